@@ -53,7 +53,7 @@ impl Args {
             match environment_problems.report_refusal(result) {
                 Ok(manifests) => {
                     if let Some(environment) = &project.environment {
-                        rendered_objects.add(environment, &manifests, problems);
+                        rendered_objects.add_and_check_conflicts(environment, &manifests, problems);
                         summary += &format!("{environment}: ");
                     }
                     let object_count = manifests.len();

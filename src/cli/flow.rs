@@ -51,7 +51,7 @@ impl Command {
             .clone()
             .unwrap_or_else(fabkube_model::words::timestamp);
         let flow = Flow {
-            chaincodes: self.chaincode_filter(),
+            only_chaincodes: self.chaincode_filter(),
             name_suffix: run_name,
             timeout_seconds: options.timeout.as_secs(),
         };

@@ -7,9 +7,9 @@ use fabkube_generate::pipeline;
 
 /// Prints the picture of the network.
 pub(super) fn run(project_args: &ProjectArgs) -> anyhow::Result<()> {
-    let graph = Graph::new(
-        &project_args
-            .run_and_report(|problems| pipeline::network(&project_args.project(), problems))?,
-    );
+    let graph =
+        Graph::new(&project_args.run_and_report(|problems| {
+            pipeline::load_network(&project_args.project(), problems)
+        })?);
     print(fabkube_generate::graph::svg(&graph))
 }

@@ -1,6 +1,6 @@
 //! `fabkube import`: the blocks, organizations and exports of other companies.
 
-use super::progress::TerminalBar;
+use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
 use fabkube_generate::commands::{self, Imported};
@@ -39,7 +39,7 @@ impl Args {
                 &files,
                 &self.trust,
                 problems,
-                &TerminalBar::new(),
+                &TerminalProgress::new(),
             )
         })?;
         import.messages.iter().for_each(report::line);

@@ -359,7 +359,7 @@ fn missing_files(
     problems: &mut Problems,
 ) -> Result<Vec<ProjectFile>, Stop> {
     let project = Project::in_dir(dir);
-    let network = pipeline::network(&project, problems)?;
+    let network = pipeline::load_network(&project, problems)?;
     if let Some(channel) = network.channels.first() {
         let message = format!("the project already has the channel `{}`", channel.name);
         let help = "`fabkube init NAME` creates a new network in the folder `NAME`";

@@ -315,7 +315,7 @@ fn set_up_and_run(
     project_args: &mut ProjectArgs,
     matches: &ArgMatches,
 ) -> anyhow::Result<()> {
-    set_test_time()?;
+    override_clock_for_tests()?;
 
     if !matches!(command, Command::Init(_)) {
         project_args.find_project();
@@ -395,7 +395,7 @@ fn kube_context_option(matches: &ArgMatches) -> Option<&str> {
 /// Sets the clock to `FABKUBE_TEST_TIME`, in Unix seconds, so that tests can choose the time even
 /// for a release binary. As with a wrong clock, `apply` refuses to run if this time differs from
 /// the cluster's.
-fn set_test_time() -> anyhow::Result<()> {
+fn override_clock_for_tests() -> anyhow::Result<()> {
     if let Ok(text) = std::env::var("FABKUBE_TEST_TIME") {
         let seconds: u32 = text.parse().context("invalid `FABKUBE_TEST_TIME`")?;
         clock::set(OffsetDateTime::from_unix_timestamp(seconds.into())?);

@@ -49,7 +49,7 @@ impl Args {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<ConnectionProfile, Stop> {
-        let network = pipeline::network(project, problems)?;
+        let network = pipeline::load_network(project, problems)?;
         let material = pipeline::deployed_material(project, &network, problems)?;
         let org = self.select_org(&network, problems)?;
 
@@ -59,7 +59,7 @@ impl Args {
         } else if self.local {
             ConnectionProfile::local(&network, org, public_material)
         } else {
-            ConnectionProfile::new(&network, org, public_material)
+            ConnectionProfile::in_cluster(&network, org, public_material)
         };
         let imported_orderers = pipeline::imported_orderers(project, &network, problems)?;
         Ok(profile.with_imported_orderers(&network, &imported_orderers))

@@ -6,11 +6,11 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::time::Duration;
 
 /// A progress bar on stderr. Nothing is drawn with `--quiet`, or if stderr is not a terminal.
-pub(super) struct TerminalBar {
+pub(super) struct TerminalProgress {
     pub(super) bar: ProgressBar,
 }
 
-impl TerminalBar {
+impl TerminalProgress {
     pub(super) fn new() -> Self {
         let target = if report::is_quiet() {
             ProgressDrawTarget::hidden()
@@ -25,7 +25,7 @@ impl TerminalBar {
     }
 }
 
-impl Progress for TerminalBar {
+impl Progress for TerminalProgress {
     fn begin(&self, label: &str, total: usize) {
         self.bar.set_length(total as u64);
         self.bar.set_message(label.to_owned());

@@ -271,7 +271,7 @@ impl ProjectArgs {
             is_in_ci: ci::is_detected(),
             ..Project::default()
         };
-        if let Some(guessed_dir) = find::crypto_dir(&project) {
+        if let Some(guessed_dir) = find::guess_crypto_dir(&project) {
             project.crypto_dir_override = Some(guessed_dir);
             project.is_crypto_dir_guessed = true;
         }

@@ -1,13 +1,13 @@
 //! `fabkube render`: prints the manifests, writes them to a folder or compares them with a folder.
 
-use super::crypto::report_new_network;
-use super::progress::TerminalBar;
+use super::crypto::report_if_network_replaced;
+use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::terminal::DeferredMessages;
 use super::{print, report, terminal};
 use clap::ValueEnum;
-use fabkube_generate::crypto::PrivateKeys;
+use fabkube_generate::crypto::KeyRequirement;
 use fabkube_generate::output;
 use fabkube_generate::pipeline::{
     self, BuildMode, BuildOptions, Generated, KeyLifetime, Saved, Stores,
@@ -212,7 +212,7 @@ impl Args {
     fn build_options<'a>(
         &self,
         project: &'a Project,
-        progress: &'a TerminalBar,
+        progress: &'a TerminalProgress,
     ) -> BuildOptions<'a> {
         let mode = if self.frozen || self.check {
             BuildMode::Frozen
@@ -225,7 +225,7 @@ impl Args {
         };
         // Frozen renders may run on unreviewed files, so they open no keys that they do not need.
         let private_keys = match SecretsMode::from(self.secrets).private_keys() {
-            PrivateKeys::Optional if mode == BuildMode::Frozen => PrivateKeys::Unopened,
+            KeyRequirement::Optional if mode == BuildMode::Frozen => KeyRequirement::Unopened,
             keys => keys,
         };
         BuildOptions {
@@ -244,7 +244,7 @@ impl Args {
     ) -> Result<Saved, Stop> {
         let has_real_secrets =
             self.secrets != SecretsArg::Redact && objects.iter().any(Manifest::is_secret);
-        let has_temporary_keys = stores.key_lifetime == KeyLifetime::Lost;
+        let has_temporary_keys = stores.key_lifetime == KeyLifetime::LostWithCiJob;
         if has_temporary_keys && !has_real_secrets {
             stores.discard(problems);
             return Ok(Saved::default());
@@ -265,7 +265,7 @@ impl Args {
         problems: &mut Problems,
     ) -> Result<Rendering, Stop> {
         let templates = self.templates.load(project, problems)?;
-        let progress = TerminalBar::new();
+        let progress = TerminalProgress::new();
         let options = self.build_options(project, &progress);
         let network = options.network(problems)?;
         project_args
@@ -282,7 +282,7 @@ impl Args {
             mut objects,
         ) = build.into_manifests(secrets, problems)?;
 
-        let has_temporary_keys = stores.key_lifetime == KeyLifetime::Lost;
+        let has_temporary_keys = stores.key_lifetime == KeyLifetime::LostWithCiJob;
         let written_dir = if self.check { None } else { output_dir };
         if let Some(dir) = written_dir {
             output::check_no_unrelated_manifests(&objects, dir, secrets)?;
@@ -308,7 +308,7 @@ impl Args {
             None => DeferredMessages::start(),
         };
         report::list_additions(project, &saved.additions);
-        report_new_network(project, &saved, project_args);
+        report_if_network_replaced(project, &saved, project_args);
         if saved.has_changed_lock {
             if is_first_render {
                 report_inferred_version(&network);

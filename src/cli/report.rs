@@ -233,7 +233,7 @@ pub(super) fn list_generated_in(dir: &Path, things: &[String]) {
 
 /// Prints a line for each new block and node port, and one line for all new keys.
 pub(super) fn list_additions(project: &Project, additions: &Additions) {
-    let dir = project.crypto_store();
+    let dir = project.crypto_dir();
     match &additions.keys[..] {
         [] => {}
         [key_path] => line(format!(

@@ -42,7 +42,7 @@ impl Args {
         let text = project_args.run_and_report(|problems| {
             let project = project_args.project();
             Ok(match self.output {
-                Format::Tree => network_overview(&pipeline::network(&project, problems)?),
+                Format::Tree => network_overview(&pipeline::load_network(&project, problems)?),
                 Format::Yaml => {
                     let json = template_variables(&project, problems)?;
                     let document = yaml::to_value(&json).map_err(Stop::Internal)?;
@@ -65,7 +65,7 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
         creates_shared_channels: true,
         ..BuildOptions::for_review(project)
     };
-    let network = pipeline::network(project, problems)?;
+    let network = pipeline::load_network(project, problems)?;
     let generated = pipeline::generate(options, network, problems)?;
     let unallocated_ports = &generated.stores.additions.ports;
     if !unallocated_ports.is_empty() {
@@ -79,7 +79,7 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
         &generated.network,
         &generated.material,
         &Templates::built_in(),
-        Masking::TypeNames,
+        Masking::ForDisplay,
     );
     let scopes = builder.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
 
@@ -275,7 +275,7 @@ fn node_line(node: &Node, network: &Network) -> String {
         };
         exposure.ports.iter().any(|exposed_port| {
             exposed_port.node_port == Some(number)
-                && network.is_newly_allotted(exposure, exposed_port)
+                && network.has_unsaved_node_port(exposure, exposed_port)
         })
     };
     let ports: Vec<_> = node
@@ -303,7 +303,7 @@ fn exposure_text(exposure: Option<&Exposure>, network: &Network) -> String {
     let Some(exposure) = exposure else {
         return String::new();
     };
-    let expose_type = match exposure.by {
+    let expose_type = match exposure.exposed_by {
         ExposedBy::NodePort { .. } => "nodePort",
         ExposedBy::LoadBalancer { .. } => "loadBalancer",
         ExposedBy::Ingress { .. } => "ingress",
@@ -311,10 +311,10 @@ fn exposure_text(exposure: Option<&Exposure>, network: &Network) -> String {
     };
 
     let ports = exposure.ports.iter().map(|exposed_port| {
-        let name = exposed_port.name.as_str();
-        let address = exposure.address(exposed_port.name);
+        let name = exposed_port.listener.as_str();
+        let address = exposure.address(exposed_port.listener);
         // Only `render` saves a new node port, and it may choose another number.
-        let is_provisional = network.is_newly_allotted(exposure, exposed_port);
+        let is_provisional = network.has_unsaved_node_port(exposure, exposed_port);
         if is_provisional {
             let address_has_node_port = exposed_port.node_port == Some(exposed_port.port);
             match address {

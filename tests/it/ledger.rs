@@ -136,7 +136,7 @@ fn selection(collection: Option<&str>, text: &str) -> KeySelection {
     KeySelection {
         chaincode: "store".into(),
         collection: collection.map(Into::into),
-        text: text.into(),
+        key_text: text.into(),
     }
 }
 

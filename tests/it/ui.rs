@@ -5,7 +5,7 @@ use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root, set_clock};
 use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
 use fabkube_live::reconcile::history::HistoryEntry;
-use fabkube_live::reconcile::observed::Definition;
+use fabkube_live::reconcile::observed::ObservedDefinition;
 use fabkube_live::reconcile::status::{
     Cause, ChaincodeStatus, ChannelStatus, Finding, FindingSeverity, Health, LedgerStatus,
     NodeStatus, QuorumStatus, Status,
@@ -137,11 +137,11 @@ impl NetworkMonitor for Invented {
             chaincodes: vec![ChaincodeStatus {
                 name: "store".into(),
                 channel: "mychannel".into(),
-                committed: Some(Definition {
+                committed: Some(ObservedDefinition {
                     version: "1.0".into(),
                     sequence: Some(1),
                     approvals: [("Org1MSP".into(), true), ("Org2MSP".into(), true)].into(),
-                    ..Definition::default()
+                    ..ObservedDefinition::default()
                 }),
                 pending: None,
                 servers: [("org1-store".into(), true), ("org2-store".into(), true)].into(),

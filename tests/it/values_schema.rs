@@ -218,7 +218,7 @@ fn problems(values: &str) -> Vec<Code> {
     let folder = Project::sample();
     folder.write("values.yaml", values);
     let mut problems = Problems::new();
-    let _ = pipeline::network(
+    let _ = pipeline::load_network(
         &fabkube_model::project::Project::in_dir(folder.path()),
         &mut problems,
     );

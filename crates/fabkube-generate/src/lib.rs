@@ -15,7 +15,7 @@
 //!
 //! // Each stage adds the user's mistakes to `problems`, and fails if it cannot continue.
 //! let mut problems = Problems::new();
-//! let network = pipeline::network(&project, &mut problems)?;
+//! let network = pipeline::load_network(&project, &mut problems)?;
 //! let options = BuildOptions::generating(&project, &NoProgress);
 //! let build = pipeline::build(options, network, &Templates::built_in(), &mut problems)?;
 //! let (generated, manifests) = build.into_manifests(SecretsMode::Include, &mut problems)?;

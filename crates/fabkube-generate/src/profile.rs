@@ -27,7 +27,7 @@ pub struct ConnectionProfile {
 impl ConnectionProfile {
     /// The profile for applications in the cluster, with the org's own peers and the orderers of
     /// its channels.
-    pub fn new(network: &Network, org: &Org, material: &PublicMaterial) -> Self {
+    pub fn in_cluster(network: &Network, org: &Org, material: &PublicMaterial) -> Self {
         Self::from_view(&ClientView::new(
             network,
             org,
@@ -314,7 +314,7 @@ impl<'a> ClientView<'a> {
                     .org
                     .nodes
                     .iter()
-                    .find_map(|node| node.client_names.first())?;
+                    .find_map(|node| node.shared_service_hosts.first())?;
                 let port = service
                     .ports
                     .iter()

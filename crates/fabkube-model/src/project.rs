@@ -33,7 +33,7 @@ pub struct Project {
     /// The folder of keys and certificates (`--crypto-dir`); `None` for the project's
     /// `crypto-config`.
     pub crypto_dir_override: Option<PathBuf>,
-    /// Whether `crypto_dir` was found by [`crate::input::find::crypto_dir`], not named by the user.
+    /// Whether `crypto_dir` was found by [`crate::input::find::guess_crypto_dir`], not named by the user.
     pub is_crypto_dir_guessed: bool,
     /// The folder of genesis blocks (`--artifacts-dir`); `None` for the project's
     /// `channel-artifacts`.
@@ -103,7 +103,7 @@ impl Project {
 
     /// The candidates for configtx.yaml; the first that exists is used (fabric
     /// `internal/configtxgen/genesisconfig`).
-    pub fn configtx_files(&self) -> Vec<PathBuf> {
+    pub fn configtx_candidates(&self) -> Vec<PathBuf> {
         if let Some(file) = &self.explicit_configtx_file {
             return vec![file.clone()];
         }
@@ -134,7 +134,7 @@ impl Project {
     }
 
     /// The folder of keys and certificates: `crypto-config`, unless `crypto_dir` is set.
-    pub fn crypto_store(&self) -> UserPath {
+    pub fn crypto_dir(&self) -> UserPath {
         let default_dir = self.environment_path("crypto-config");
         self.user_path(self.crypto_dir_override.as_ref().unwrap_or(&default_dir))
     }

@@ -79,7 +79,7 @@ pub struct BlockHashes {
     /// The hash of the block's data, followed by the hash of the previous block.
     pub header: Vec<u8>,
     /// A peer's [`ValidationCode`] for each transaction.
-    pub codes: Vec<u8>,
+    pub validation_codes: Vec<u8>,
     /// The hash of all that a peer has written to its state up to this block. Empty if the peer has
     /// joined the channel before Fabric 1.4.2 (fabric `core/ledger/kvledger/kv_ledger.go`).
     pub commit_hash: Vec<u8>,
@@ -324,7 +324,7 @@ impl Block {
         let commit_hash = Metadata::decode(self.metadata_at(COMMIT_HASH)).unwrap_or_default();
         BlockHashes {
             header: [header.data_hash, header.previous_hash].concat(),
-            codes: self.metadata_at(TRANSACTIONS_FILTER).to_vec(),
+            validation_codes: self.metadata_at(TRANSACTIONS_FILTER).to_vec(),
             commit_hash: commit_hash.value,
         }
     }

@@ -157,12 +157,12 @@ impl Effects {
         let mut effects = Self::default();
         let mut operations_by_key = BTreeMap::<_, Operations>::new();
         for chaincode_set in decode::<TxReadWriteSet>(results)?.ns_rwset {
-            let chaincode = abbreviate_name(&chaincode_set.namespace);
+            let chaincode = shorten_if_overlong(&chaincode_set.namespace);
             let public_set = decode::<KvRwSet>(&chaincode_set.rwset)?;
             effects.add_public_set(&chaincode, public_set, &mut operations_by_key);
 
             for collection_set in &chaincode_set.collection_hashed_rwset {
-                let collection = abbreviate_name(&collection_set.collection_name);
+                let collection = shorten_if_overlong(&collection_set.collection_name);
                 let hashed_set = decode::<HashedRwSet>(&collection_set.hashed_rwset)?;
                 effects.add_hashed_set(&chaincode, &collection, hashed_set, &mut operations_by_key);
             }
@@ -320,7 +320,7 @@ impl Operations {
 
 /// Shortens a name that exceeds `MAX_NAME_LENGTH` to its beginning and its hash, so that different
 /// names stay different.
-fn abbreviate_name(name: &str) -> String {
+fn shorten_if_overlong(name: &str) -> String {
     if name.len() <= MAX_NAME_LENGTH {
         return name.to_owned();
     }

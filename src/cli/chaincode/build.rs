@@ -20,7 +20,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let network = project_args.run_without_warnings(|problems| {
-            pipeline::network(&project_args.project(), problems)
+            pipeline::load_network(&project_args.project(), problems)
         })?;
         let selected_context = self.cluster_args.kube_context(&network);
         project_args

@@ -1,6 +1,6 @@
 //! `fabkube channel anchors`: the transaction that sets the anchor peers of an org.
 
-use super::choice::Choice;
+use super::choice::ChannelArgs;
 use crate::cli::output::{Output, check_output_is_new};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
@@ -11,7 +11,7 @@ use fabkube_model::project::Project;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Anchors {
     #[command(flatten)]
-    channel_args: Choice,
+    channel_args: ChannelArgs,
     /// The organization, by name or MSP ID
     #[arg(long, value_name = "ORG")]
     org: String,

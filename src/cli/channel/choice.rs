@@ -3,7 +3,7 @@
 use fabkube_model::project::ChannelChoice;
 
 #[derive(Debug, clap::Args)]
-pub(super) struct Choice {
+pub(super) struct ChannelArgs {
     /// The channel's profile in configtx.yaml (default: as in network.yaml)
     #[arg(long, value_name = "PROFILE", requires = "channel")]
     profile: Option<String>,
@@ -12,7 +12,7 @@ pub(super) struct Choice {
     channel: Option<String>,
 }
 
-impl Choice {
+impl ChannelArgs {
     /// The channel and profile that the options select. `None` without `--channel`.
     pub(super) fn selected_channel(&self) -> Option<ChannelChoice> {
         self.channel.clone().map(|channel| ChannelChoice {

@@ -1,8 +1,8 @@
 //! `fabkube channel genesis`: the genesis blocks of channels.
 
-use super::choice::Choice;
+use super::choice::ChannelArgs;
 use crate::cli::output::check_output_is_new;
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
@@ -15,7 +15,7 @@ use std::path::PathBuf;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Genesis {
     #[command(flatten)]
-    channel_args: Choice,
+    channel_args: ChannelArgs,
     /// Use the hosts exactly as in configtx.yaml, like configtxgen; needs `-o` (default: the
     /// addresses of the deployed nodes)
     #[arg(long, requires = "output")]
@@ -60,7 +60,7 @@ impl Genesis {
     /// Generates the genesis blocks that the options ask for, and saves them in `channel-artifacts`
     /// or in the file of `-o`.
     fn generate(&self, project: &Project, problems: &mut Problems) -> Result<Saved, Stop> {
-        let progress = TerminalBar::new();
+        let progress = TerminalProgress::new();
         let options = BuildOptions {
             creates_shared_channels: self.is_founder,
             ..BuildOptions::generating(project, &progress)

@@ -1,6 +1,6 @@
 //! `fabkube channel tx`: the transactions that create channels through a system channel.
 
-use super::choice::Choice;
+use super::choice::ChannelArgs;
 use crate::cli::output::{Output, check_output_is_new};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
@@ -11,7 +11,7 @@ use fabkube_model::project::Project;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Tx {
     #[command(flatten)]
-    channel_args: Choice,
+    channel_args: ChannelArgs,
     /// Has no effect here, because these transactions contain no hosts
     #[arg(long, hide = true)]
     as_written: bool,

@@ -1,7 +1,7 @@
 //! `fabkube channel update`: config updates of a running channel.
 
 use crate::cli::output::{check_files_are_new, check_not_stdout};
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
@@ -121,7 +121,7 @@ impl Update {
                     problems,
                 );
                 running_config.updates_to(
-                    explicit_target.with_trial_inputs_of(wanted_config.as_ref()),
+                    explicit_target.with_identities_and_chaincodes_of(wanted_config.as_ref()),
                     format,
                     problems,
                 )?
@@ -174,7 +174,7 @@ impl Update {
         let mut project =
             project_args.project_for_channel(Some(self.channel_choice(running_config)));
         project.address_form = super::address_form(self.as_written);
-        let progress = TerminalBar::new();
+        let progress = TerminalProgress::new();
         let options = BuildOptions::generating(&project, &progress);
         let ChannelUpdates { updates, stores } =
             commands::channel_updates(options, running_config, format, problems)?;

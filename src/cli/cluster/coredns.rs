@@ -18,7 +18,7 @@ pub(crate) struct Coredns {
 impl Coredns {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let network = project_args
-            .run_and_report(|problems| pipeline::network(&project_args.project(), problems))?;
+            .run_and_report(|problems| pipeline::load_network(&project_args.project(), problems))?;
         let resolves_exposed_hosts = self.outside;
         let exposed_host_dns = if resolves_exposed_hosts {
             ExposedHostDns::Cluster

@@ -67,7 +67,7 @@ impl Args {
             report::line(format!(
                 "{missing_count} of {} expected certificates are missing in `{}`",
                 entries.len(),
-                project.crypto_store().display()
+                project.crypto_dir().display()
             ));
         }
 

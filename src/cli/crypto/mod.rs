@@ -7,9 +7,9 @@ mod revoke;
 mod seal;
 mod verify;
 
-pub(super) use restore::report_new_network;
+pub(super) use restore::report_if_network_replaced;
 
-use super::progress::TerminalBar;
+use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
@@ -92,7 +92,7 @@ impl Command {
 impl GenerateArgs {
     fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
-        let progress = TerminalBar::new();
+        let progress = TerminalProgress::new();
         let mut options = BuildOptions::generating(&project, &progress);
         if self.new_network {
             options.mode = BuildMode::Generate(LockPolicy::Replace);
@@ -100,11 +100,11 @@ impl GenerateArgs {
 
         let (orgs, saved) = project_args.run_and_report(|problems| {
             let (orgs, saved) = commands::generate_keys(options, problems)?;
-            report_new_network(&project, &saved, project_args);
+            report_if_network_replaced(&project, &saved, project_args);
             problems.stop_on_errors()?;
             Ok((orgs, saved))
         })?;
-        let dir = project.crypto_store();
+        let dir = project.crypto_dir();
         report::list_generated_in(&dir, &saved.additions.keys);
 
         let member_count: usize = orgs

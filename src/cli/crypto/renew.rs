@@ -1,7 +1,7 @@
 //! `fabkube crypto renew`: new certificates, and new keys.
 
 use super::revoke;
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
@@ -101,7 +101,7 @@ impl Args {
                 &project_args.project(),
                 &selection,
                 problems,
-                &TerminalBar::new(),
+                &TerminalProgress::new(),
             )
         })?;
         report_renewed(&renewals, &selection, project_args);
@@ -183,7 +183,7 @@ fn replace_keys(
             &project_args.project(),
             selection,
             problems,
-            &TerminalBar::new(),
+            &TerminalProgress::new(),
         )
     })?;
 
@@ -218,7 +218,7 @@ fn replace_authorities(
             &project_args.project(),
             selection,
             problems,
-            &TerminalBar::new(),
+            &TerminalProgress::new(),
         )
     })?;
 

@@ -1,6 +1,6 @@
 //! `fabkube crypto restore`: the way back from `--new-network`.
 
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
@@ -19,8 +19,9 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
-        let archive_dir = project_args
-            .run_and_report(|_| commands::restore(&project, &self.folder, &TerminalBar::new()))?;
+        let archive_dir = project_args.run_and_report(|_| {
+            commands::restore(&project, &self.folder, &TerminalProgress::new())
+        })?;
 
         report::line(format!(
             "restored the keys, blocks and lock file of `{}`",
@@ -39,13 +40,13 @@ impl Args {
 fn report_archive_dir(project: &Project, name: &Path) {
     report::line(format!(
         "kept the earlier files in `{}`, which git ignores",
-        project.crypto_store().join(name).display()
+        project.crypto_dir().join(name).display()
     ));
 }
 
 /// Prints what `--new-network` has replaced, and the command that restores it. Prints nothing if no
 /// files were replaced.
-pub(in crate::cli) fn report_new_network(
+pub(in crate::cli) fn report_if_network_replaced(
     project: &Project,
     saved: &Saved,
     project_args: &ProjectArgs,

@@ -1,6 +1,6 @@
 //! `fabkube crypto revoke`.
 
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
@@ -23,7 +23,7 @@ impl Args {
                 &project_args.project(),
                 &self.names,
                 problems,
-                &TerminalBar::new(),
+                &TerminalProgress::new(),
             )
         })?;
 

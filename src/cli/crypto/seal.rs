@@ -1,6 +1,6 @@
 //! `fabkube crypto seal` and `unseal`: private keys in git.
 
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
 use fabkube_generate::commands;
@@ -44,10 +44,10 @@ impl SealArgs {
                 owners: &parse_recipients(project_args, "--to", &self.to)?,
                 deployers: &parse_recipients(project_args, "--deployer", &self.deployer)?,
             };
-            commands::seal(project, audience, problems, &TerminalBar::new())
+            commands::seal(project, audience, problems, &TerminalProgress::new())
         })?;
 
-        let dir = project.crypto_store();
+        let dir = project.crypto_dir();
         let newly_sealed_keys = added_keys + resealed_keys;
         let deployers_clause = if self.deployer.is_empty() {
             "without a `--deployer`"
@@ -154,14 +154,14 @@ impl UnsealArgs {
                 project,
                 &self.load_identities(project_args)?,
                 problems,
-                &TerminalBar::new(),
+                &TerminalProgress::new(),
             )
         })?;
 
         report::line(format!(
             "restored {} in `{}`; {existing_keys} were already there",
             count(restored_keys, "key"),
-            project.crypto_store().display()
+            project.crypto_dir().display()
         ));
         if skipped_keys > 0 {
             report::line(format!(

@@ -3,7 +3,7 @@
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
-use fabkube_generate::crypto::PrivateKeys;
+use fabkube_generate::crypto::KeyRequirement;
 use fabkube_model::words::count;
 
 #[derive(Debug, clap::Args)]
@@ -17,9 +17,9 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let key_requirement = if self.without_keys {
-            PrivateKeys::Optional
+            KeyRequirement::Optional
         } else {
-            PrivateKeys::AllOrNone
+            KeyRequirement::AllOrNone
         };
         let certificate_count = project_args.run_and_report(|problems| {
             let certificate_count =

@@ -73,7 +73,7 @@ impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         ClusterAccess::default().run(project_args, async |cluster| {
             if let Task::Job = self.task {
-                replace_jobs(&cluster, &self.bundle).await?;
+                become_only_agent(&cluster, &self.bundle).await?;
             }
             let loaded_agent = self.load_agent_with_retries(&cluster).await?;
             let configured_domain = &loaded_agent.live.desired.cluster_domain;
@@ -183,7 +183,7 @@ fn job_name() -> String {
     std::env::var("JOB").unwrap_or_default()
 }
 
-async fn replace_jobs(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
+async fn become_only_agent(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
     // The bundle has the name of the Job's account, which is the network's name and a suffix.
     let account_suffix = names::job_account("");
     let network_name = bundle

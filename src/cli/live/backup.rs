@@ -300,7 +300,7 @@ fn assign_series_ages(rows_oldest_first: &mut [Row]) {
     for row in rows_oldest_first.iter_mut().rev() {
         let has_series = row.is_scheduled() && !row.volume_ids.is_empty();
         if has_series {
-            row.series_age = Some(series_finder.assign(&row.volume_ids));
+            row.series_age = Some(series_finder.assign_series_number(&row.volume_ids));
         }
     }
 }

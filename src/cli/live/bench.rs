@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::signals::{interrupted, report_interruption};
 use crate::cli::formats::TextOrJson;
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::table::Table;
@@ -71,13 +71,14 @@ impl Args {
 
         self.call
             .with_invocation(project_args, async |caller, invocation| {
-                let bench = match Bench::new(caller, load, invocation, &arguments).await {
-                    Err(failure) if matches!(failure.error, Error::Unsupported(_)) => bail!(
-                        "{}\n  help: `bench` needs the gateway of Fabric 2.4 or later, and TLS",
-                        one_line(&failure.to_string())
-                    ),
-                    result => result?,
-                };
+                let bench =
+                    match Bench::connect_and_probe(caller, load, invocation, &arguments).await {
+                        Err(failure) if matches!(failure.error, Error::Unsupported(_)) => bail!(
+                            "{}\n  help: `bench` needs the gateway of Fabric 2.4 or later, and TLS",
+                            one_line(&failure.to_string())
+                        ),
+                        result => result?,
+                    };
                 if load.kind == CallKind::Transaction && !self.yes {
                     super::user::confirm_action(&format!(
                         "add transactions to `{}` (context {}) permanently",
@@ -116,7 +117,7 @@ impl Args {
     }
 
     async fn run_with_progress(&self, bench: &Bench<'_>) -> anyhow::Result<BenchReport> {
-        let bar = TerminalBar::new();
+        let bar = TerminalProgress::new();
         tokio::select! {
             result = bench.run() => {
                 bar.end();
@@ -130,7 +131,7 @@ impl Args {
         }
     }
 
-    async fn show_progress(&self, bench: &Bench<'_>, bar: &TerminalBar) -> Infallible {
+    async fn show_progress(&self, bench: &Bench<'_>, bar: &TerminalProgress) -> Infallible {
         let total_seconds = usize::try_from(self.duration.as_secs()).unwrap_or(usize::MAX);
         let mut ticks = tokio::time::interval(Duration::from_secs(1));
         let mut elapsed_seconds = 0;
@@ -159,7 +160,7 @@ impl Args {
 
 /// Stops sending calls at the first Ctrl-C, so that the report is still right, and returns at the
 /// second, which ends the wait for pending calls.
-async fn stop_on_request(bench: &Bench<'_>, bar: &TerminalBar) {
+async fn stop_on_request(bench: &Bench<'_>, bar: &TerminalProgress) {
     interrupted().await;
     bench.stop();
     bar.end();

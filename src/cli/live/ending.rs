@@ -79,8 +79,8 @@ fn report_waiting_for_others(
     waiting_proposals: &[WaitingProposal],
     project_args: &ProjectArgs,
 ) -> anyhow::Error {
-    if !plan.foreign_rights.is_empty() {
-        report_refusals(project_args, &plan.foreign_rights);
+    if !plan.foreign_rights_problems.is_empty() {
+        report_refusals(project_args, &plan.foreign_rights_problems);
     }
 
     let mut waiting_steps: Vec<_> = plan

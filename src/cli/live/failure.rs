@@ -1,7 +1,7 @@
 //! Explains why a call of a chaincode has failed.
 
 use crate::cli::live::{ledger, live_args, logs};
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
@@ -29,7 +29,9 @@ pub(super) async fn explain_invalid_transaction(
     reporter: &Reporter,
 ) -> String {
     if let Ok(ledger) = ledger::open_ledger(caller.clone())
-        && let Ok(transaction) = ledger.find_transaction(tx_id, &TerminalBar::new()).await
+        && let Ok(transaction) = ledger
+            .find_transaction(tx_id, &TerminalProgress::new())
+            .await
         && let Some(explanation) = &transaction.explanation
     {
         return ledger::text::format_explanation(explanation, reporter)

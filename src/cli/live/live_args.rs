@@ -76,7 +76,7 @@ impl ClusterAccess {
     ) -> anyhow::Result<()> {
         self.run_with_optional_cluster(project_args, async |cluster| {
             let mut cluster = cluster?;
-            cluster.compare_clocks().await;
+            cluster.measure_clock_skew().await;
             if let Some(mut problem) = cluster.clock_skew_problem() {
                 problem.severity = Severity::Warning;
                 report::error(report::format_problem(&problem, &project_args.reporter));
@@ -104,7 +104,7 @@ impl ClusterAccess {
     ) -> anyhow::Result<()> {
         let command_with_clock_check = async |cluster: Result<Cluster, cluster::Error>| {
             let mut cluster = cluster?;
-            cluster.compare_clocks().await;
+            cluster.measure_clock_skew().await;
             match cluster.clock_skew_problem() {
                 Some(problem) => Err(Stop::from(problem).into()),
                 None => command(cluster).await,

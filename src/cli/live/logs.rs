@@ -118,7 +118,7 @@ fn workload_selectors<'a>(network: &'a Network, name: &str) -> BTreeSet<PodSelec
                 .iter()
                 .any(|node| node.common_name == name && node.name == workload.name);
             let serves_named_chaincode = org
-                .chaincodes
+                .chaincode_servers
                 .iter()
                 .any(|server| server.chaincode == name && server.name == workload.name);
             if org.is_selected_by(name)

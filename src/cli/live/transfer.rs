@@ -1,6 +1,6 @@
 //! The progress of backups, restores and repairs on stderr.
 
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::report::Reporter;
 use fabkube_live::engine::backup::CopyProgress;
 use fabkube_model::advice::Advice;
@@ -15,7 +15,7 @@ pub(super) struct CopyBar {
 
 impl CopyBar {
     pub(super) fn new(reporter: Reporter) -> Self {
-        let TerminalBar { bar } = TerminalBar::new();
+        let TerminalProgress { bar } = TerminalProgress::new();
         if let Ok(style) =
             ProgressStyle::with_template("[{bar:30}] {bytes}/{total_bytes}, {bytes_per_sec}")
         {

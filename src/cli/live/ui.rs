@@ -18,7 +18,7 @@ use fabkube_live::reconcile::history::HistoryEntry;
 use fabkube_live::reconcile::status::Status;
 use fabkube_live::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
 use fabkube_model::fs::{self, FileMode, UserPath};
-use fabkube_model::input::watch::Watch;
+use fabkube_model::input::watch::InputWatcher;
 use fabkube_model::network::Network;
 use fabkube_model::{advice, command};
 use std::process::{Command, Stdio};
@@ -60,7 +60,7 @@ enum CachedTarget {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
-        let mut file_watch = Watch::with_templates(project.templates_dir());
+        let mut file_watch = InputWatcher::with_templates(project.templates_dir());
         file_watch.record_baseline(&project);
         let (network, wallets) = live_args::load_network(project_args)?;
 
@@ -243,7 +243,7 @@ fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
     Some(dir)
 }
 
-async fn wait_for_change(file_watch: &Watch) {
+async fn wait_for_change(file_watch: &InputWatcher) {
     while file_watch.changed_file().is_none() {
         tokio::time::sleep(POLL_PERIOD).await;
     }

@@ -214,7 +214,7 @@ fn peers_do_not_join_a_channel_because_their_org_is_listed_under_orderer() {
     );
     folder.append("network.yaml", "      orgs: [Org1]\n");
     let project = fabkube_model::project::Project::in_dir(folder.path());
-    let network = pipeline::network(&project, &mut Problems::new()).unwrap();
+    let network = pipeline::load_network(&project, &mut Problems::new()).unwrap();
     let members = |name: &str| -> Vec<&str> {
         let channel = network.channels.iter().find(|channel| channel.name == name);
         network

@@ -74,7 +74,7 @@ async fn the_state_equals_that_of_the_peer() {
         let ledger = ledger_of(blocks.clone(), network.project.path());
         compare(&ledger, &peer, &*user).await;
         for transaction in committed.iter().filter(|one| one.code.0 == 0) {
-            let shown = ledger.transaction(transaction.height, &NoProgress).await;
+            let shown = ledger.transaction_at(transaction.height, &NoProgress).await;
             assert_eq!(shown.unwrap().signers.len(), 2, "{transaction:?}");
             valid += 1;
         }

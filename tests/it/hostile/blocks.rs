@@ -99,7 +99,7 @@ fn without_digests(text: &str) -> String {
 fn review(project: &Project) -> Result<String, Stop> {
     let project = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
-    let network = pipeline::network(&project, problems)?;
+    let network = pipeline::load_network(&project, problems)?;
     let options = BuildOptions::for_review(&project);
     let build = pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)?;
     let (_, manifests) = build.into_manifests(SecretsMode::Redact, problems)?;

@@ -121,7 +121,7 @@ pub fn case(
 pub fn make(folder: &Project, mode: BuildMode, context: &dyn Fn() -> String) -> Build {
     let mut problems = Problems::new();
     let project = in_folder(folder);
-    let outcome = pipeline::network(&project, &mut problems).and_then(|network| {
+    let outcome = pipeline::load_network(&project, &mut problems).and_then(|network| {
         pipeline::build_despite_faults(
             BuildOptions::new(&project, mode),
             network,

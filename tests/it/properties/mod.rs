@@ -109,7 +109,7 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
             std::fs::write(folder.path().join(name), &bytes).unwrap();
             let mut problems = Problems::new();
             let project = in_folder(&folder);
-            let stopped = match pipeline::network(&project, &mut problems) {
+            let stopped = match pipeline::load_network(&project, &mut problems) {
                 // Occasionally run the whole pipeline.
                 Ok(network) if seed % 20 == 0 => {
                     let templates = Templates::built_in();

@@ -42,7 +42,7 @@ fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
             let nodes: Vec<&str> = org.nodes.iter().map(|node| &*node.name).collect();
             add(&org.namespace, &service.name, &nodes);
         }
-        for server in &org.chaincodes {
+        for server in &org.chaincode_servers {
             add(&server.namespace, &server.name, &[&server.name]);
         }
         if let Some(docker) = &org.docker {

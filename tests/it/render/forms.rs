@@ -64,7 +64,7 @@ fn apply_creates_only_objects_that_reviewers_see() {
     let files = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
     let templates = Templates::for_project(&files, problems).unwrap();
-    let network = pipeline::network(&files, problems).unwrap();
+    let network = pipeline::load_network(&files, problems).unwrap();
     let options = BuildOptions::new(&files, BuildMode::Plan);
     let build = pipeline::build(options, network, &templates, problems).unwrap();
     for applied in build

@@ -1,7 +1,7 @@
 //! What users of Helm charts expect: a folder `templates/`, and labels for all objects.
 
 use crate::support::{Project, copy_tree, root};
-use fabkube_model::input::watch::Watch;
+use fabkube_model::input::watch::InputWatcher;
 use fabkube_model::yaml;
 
 const ACCOUNT: &str = "peer/serviceaccount.yaml.j2";
@@ -31,7 +31,7 @@ fn the_projects_templates_need_no_option() {
 #[test]
 fn a_new_template_ends_a_watch() {
     let project = Project::sample();
-    let mut watch = Watch::with_templates(fabkube_model::fs::testing::plain_path(
+    let mut watch = InputWatcher::with_templates(fabkube_model::fs::testing::plain_path(
         project.join("templates"),
     ));
     watch.record_baseline(&fabkube_model::project::Project::in_dir(project.path()));

@@ -42,7 +42,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     let mut project = fabkube_model::project::Project::in_dir(folder.path());
     project.extra_values_files = vec![folder.path().join("more.yaml")];
     let mut problems = Problems::new();
-    let network = pipeline::network(&project, &mut problems).ok();
+    let network = pipeline::load_network(&project, &mut problems).ok();
     for problem in problems
         .iter()
         .filter(|problem| problem.severity == Severity::Error)

@@ -181,7 +181,7 @@ fn built_in_pod_names_are_reserved() {
             text: setting.clone(),
         }];
         let mut problems = Problems::new();
-        pipeline::network(&project, &mut problems).unwrap_err();
+        pipeline::load_network(&project, &mut problems).unwrap_err();
         assert!(
             problems
                 .iter()

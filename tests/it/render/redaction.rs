@@ -116,7 +116,7 @@ fn a_folder_to_deploy_from_has_no_digest_of_the_whole() {
 fn generate(project: &Project) -> Result<Build, Stop> {
     let project = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
-    let network = pipeline::network(&project, problems)?;
+    let network = pipeline::load_network(&project, problems)?;
     let options = BuildOptions::new(&project, BuildMode::Plan);
     pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)
 }

@@ -78,7 +78,7 @@ fn inputs(folder: &Path, project: &Project) {
 fn network(project: &Project) -> Network {
     let mut problems = Problems::new();
     let folder = fabkube_model::project::Project::in_dir(project.path());
-    let network = pipeline::network(&folder, &mut problems);
+    let network = pipeline::load_network(&folder, &mut problems);
     assert_eq!(problems.count(Severity::Error), 0, "{problems:?}");
     network.unwrap()
 }

@@ -137,7 +137,7 @@ fn findings(mode: &Mode, trials: &[Trial<'_>]) -> Vec<String> {
     for trial in trials {
         let name = format!("{} in {}", trial.setting.path, mode.name);
         let mut problems = Problems::new();
-        let _ = pipeline::network(&with_values(&folder, &values_of(&[trial])), &mut problems);
+        let _ = pipeline::load_network(&with_values(&folder, &values_of(&[trial])), &mut problems);
 
         if let Some(error) = problems
             .iter()

@@ -127,7 +127,7 @@ fn entry<'a>(values: &'a mut Value, path: &str) -> &'a mut Value {
 /// Checks that fabkube reports an error at the line that has [`JUNK`].
 fn check_refusal(folder: &Project, values: &Value) -> Result<(), String> {
     let mut problems = Problems::new();
-    if pipeline::network(&with_values(folder, values), &mut problems).is_ok() {
+    if pipeline::load_network(&with_values(folder, values), &mut problems).is_ok() {
         return Err("accepted".to_owned());
     }
 

@@ -146,7 +146,7 @@ fn render(
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
     let project = with_values(folder, values);
-    let network = pipeline::network(&project, problems)?;
+    let network = pipeline::load_network(&project, problems)?;
     let secrets = if folder.read("values.yaml").contains("externalSecrets") {
         SecretsMode::External
     } else {

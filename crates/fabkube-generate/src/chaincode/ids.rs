@@ -34,7 +34,7 @@ impl PackageIds {
             let is_org_deployed = old_lock
                 .deployed
                 .contains_key(&Lock::deployed_key(&org.namespace, &org.name));
-            for server in &org.chaincodes {
+            for server in &org.chaincode_servers {
                 let mut entry = self.lock_entry(org, server);
                 let old_key_and_entry = old_lock.chaincode_server(
                     &org.namespace,
@@ -66,7 +66,7 @@ impl PackageIds {
     pub fn record_in_lock(&self, network: &Network, lock: &mut Lock) {
         lock.chaincodes.clear();
         for org in &network.orgs {
-            for server in &org.chaincodes {
+            for server in &org.chaincode_servers {
                 let key = Lock::deployed_key(&server.namespace, &server.name);
                 lock.chaincodes.insert(key, self.lock_entry(org, server));
             }
@@ -119,7 +119,7 @@ pub(crate) fn compute_package_ids(
 
     let mut ids_by_server = BTreeMap::new();
     for org in &network.orgs {
-        for server in &org.chaincodes {
+        for server in &org.chaincode_servers {
             if let Some(id) = ids_by_install.get(&(org.id, &server.chaincode, &server.version)) {
                 ids_by_server.insert((server.namespace.clone(), server.name.clone()), id.clone());
             }

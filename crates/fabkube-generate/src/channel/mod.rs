@@ -27,9 +27,9 @@ pub(crate) use encode::creation::{
     without_timestamp,
 };
 pub(crate) use encode::definition::{as_base64, chaincode_definition};
-pub use encode::definition::{definition_digest, instantiation};
+pub use encode::definition::{definition_digest, to_instantiation};
 pub(crate) use encode::definition_json::definition_json;
-pub use encode::definition_lines::definition_lines;
+pub use encode::definition_lines::definition_yaml;
 pub(crate) use encode::deployment::encode_deployment_spec;
 pub(crate) use encode::genesis::genesis_block;
 pub use encode::input::AddressForm;

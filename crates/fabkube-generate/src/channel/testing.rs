@@ -81,7 +81,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgCerts {
             fabkube_model::fs::named::exists(&plain_path(dir.join(org.dir()).join(&signing)));
         MemberCerts {
             msp: MspFolder::default(),
-            certificate: if has_signing.unwrap() {
+            signing_cert: if has_signing.unwrap() {
                 parsed(&signing)
             } else {
                 tls.clone()

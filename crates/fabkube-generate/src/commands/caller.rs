@@ -2,7 +2,7 @@
 
 use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::org_joins_channel;
-use crate::pipeline::network;
+use crate::pipeline::load_network;
 use crate::pipeline::save::lock_file;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
@@ -16,8 +16,8 @@ pub fn load_wallets(
     project: &Project,
     problems: &mut Problems,
 ) -> Result<(Network, Vec<Wallet>), Stop> {
-    let network = network(project, problems)?;
-    let store = crypto::open_key_store(&project.crypto_store())?;
+    let network = load_network(project, problems)?;
+    let store = crypto::open_key_store(&project.crypto_dir())?;
     let lock = lock_file::load(project, problems)?;
     let wallets =
         crypto::read_wallets(&crypto::KeyRequest::new(&network, &store, &lock), problems)?;

@@ -1,7 +1,7 @@
 //! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
 
 use crate::channel;
-use crate::crypto::{self, BackupKey, PrivateKeys};
+use crate::crypto::{self, BackupKey, KeyRequirement};
 use crate::pipeline::save::lock_file;
 use crate::pipeline::{BuildOptions, Saved, generate, load};
 use fabkube_model::diag::{NoProgress, Problems, Progress, Stop};
@@ -22,7 +22,7 @@ pub struct Signers {
 /// Reads the keys of the project's administrators.
 pub fn load_administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
-    let store = crypto::open_key_store(&project.crypto_store())?;
+    let store = crypto::open_key_store(&project.crypto_dir())?;
     let lock = lock_file::load(project, problems)?;
     crypto::warn_of_committable_keys(&store, problems);
     let request = crypto::KeyRequest::new(&network, &store, &lock);
@@ -38,7 +38,7 @@ pub fn generate_keys(
     options: BuildOptions<'_>,
     problems: &mut Problems,
 ) -> Result<(Vec<Org>, Saved), Stop> {
-    let network = load::read(
+    let network = load::network_with_lock_policy(
         options.project,
         Stage::Keys,
         options.lock_policy(),
@@ -56,7 +56,7 @@ pub fn list_certificates(
     problems: &mut Problems,
 ) -> Result<Vec<crypto::CertificateEntry>, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
-    let store = Store::open(&project.crypto_store())?;
+    let store = Store::open(&project.crypto_dir())?;
     crypto::list_certificates(&network, &store, problems)
 }
 
@@ -64,7 +64,7 @@ pub fn list_certificates(
 /// is reported like other problems. Returns the number of certificates.
 pub fn verify_keys(
     project: &Project,
-    private_keys: PrivateKeys,
+    private_keys: KeyRequirement,
     problems: &mut Problems,
 ) -> Result<usize, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
@@ -72,9 +72,9 @@ pub fn verify_keys(
     let block_store = Store::open(&project.artifacts_store())?;
     let stored_channels = channel::read_stored_channels(&network, &block_store, &lock, problems)?;
 
-    let key_store = crypto::open_key_store(&project.crypto_store())?;
+    let key_store = crypto::open_key_store(&project.crypto_dir())?;
     let request = crypto::KeyRequest {
-        consenter_keys: &stored_channels.consenter_keys,
+        consenter_keys_in_blocks: &stored_channels.consenter_keys,
         orgs_in_blocks: &stored_channels.orgs_in_blocks,
         is_frozen: false,
         private_keys,
@@ -102,7 +102,7 @@ pub fn renew(
     // and `render` report those, and give the same warning once they are fixed.
     let mut ignored_problems = Problems::new();
     if let Ok(network) = load::network_for(project, Stage::Deployment, &mut ignored_problems) {
-        let store = Store::open(&project.crypto_store())?;
+        let store = Store::open(&project.crypto_dir())?;
         crypto::warn_of_keys_counted_twice(&network, &store, problems)?;
     }
     Ok(renewed)
@@ -173,7 +173,7 @@ pub fn unseal(
 /// Reads the project's key for backups; `None` if it has never had one. Fails if the key is
 /// missing, or if the administrators' keys do not confirm it.
 pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
-    let store = crypto::open_key_store(&project.crypto_store())?;
+    let store = crypto::open_key_store(&project.crypto_dir())?;
     crypto::backup_key(network, &store)
 }
 
@@ -254,7 +254,7 @@ fn with_locked_store<T>(
     progress: &dyn Progress,
     change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let store = crypto::open_key_store(&project.crypto_store())?;
+    let store = crypto::open_key_store(&project.crypto_dir())?;
     let _store_guard = store.lock_exclusive(progress)?;
     let project_lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;

@@ -59,7 +59,7 @@ pub fn organization_json(
 
     channel::org_group_json(
         &network,
-        &project.crypto_store(),
+        &project.crypto_dir(),
         org,
         project.address_form,
         problems,

@@ -33,7 +33,7 @@ impl UserOptions<'_> {
     /// Chooses the org and the user. The defaults are the first org with peers, and its first user
     /// who is not revoked. Fails if a name is unknown, or if keys are missing.
     pub fn select(self, project: &Project, problems: &mut Problems) -> Result<LocalUser, Stop> {
-        let network = crate::pipeline::network(project, problems)?;
+        let network = crate::pipeline::load_network(project, problems)?;
         let material = stored_material(project, &network, problems)?;
         let org = self.select_org(&network)?;
 
@@ -41,7 +41,7 @@ impl UserOptions<'_> {
         let mut users: Vec<_> = org_certs.users_with_certificates(org).collect();
         users.retain(|(user, _)| self.user.is_none_or(|name| user.has_name(name)));
         // Prefer users who are not revoked.
-        users.sort_by_key(|(_, identity)| org_certs.revocations.is_revoked(&identity.certificate));
+        users.sort_by_key(|(_, identity)| org_certs.revocations.is_revoked(&identity.signing_cert));
         let Some((user, _)) = users.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
             return Err(invalid_option_error(
@@ -63,7 +63,7 @@ impl UserOptions<'_> {
             LOCALHOST.to_owned()
         };
 
-        let store_dir = project.crypto_store().to_path_buf();
+        let store_dir = project.crypto_dir().to_path_buf();
         let first_orderer = network.nodes().find(|node| node.role == Role::Orderer);
         let orderer_tls_roots = first_orderer.map(|orderer| {
             let orderer_org = network.org(orderer.id.org());

@@ -1,6 +1,6 @@
 //! The objects of a flow: a pod that runs fabkube once.
 
-use crate::crypto::PrivateKeys;
+use crate::crypto::KeyRequirement;
 use crate::desired::digest;
 use crate::pipeline::save::lock_file;
 use crate::pipeline::{Build, BuildMode, BuildOptions, build_despite_faults};
@@ -21,7 +21,7 @@ pub fn render_flow(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<(Network, Vec<Manifest>), Stop> {
-    let network = crate::pipeline::network(project, problems)?;
+    let network = crate::pipeline::load_network(project, problems)?;
     check_chaincode_names(&network, flow, problems);
     let Some(image) = network.agents.image.clone() else {
         problems.push(missing_image_problem("a flow", &command::apply()));
@@ -35,7 +35,7 @@ pub fn render_flow(
         .iter()
         .any(|org| !org.secrets_for_jobs().is_empty());
     if jobs_need_secrets {
-        options.private_keys = PrivateKeys::Required;
+        options.private_keys = KeyRequirement::Required;
     }
     let Build {
         generated,
@@ -68,7 +68,7 @@ pub fn render_flow(
 }
 
 fn check_chaincode_names(network: &Network, flow: &Flow, problems: &mut Problems) {
-    let Some(selected_names) = &flow.chaincodes else {
+    let Some(selected_names) = &flow.only_chaincodes else {
         return;
     };
     let mut chaincode_names: Vec<_> = network

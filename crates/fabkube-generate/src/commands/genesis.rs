@@ -51,7 +51,7 @@ pub fn new_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<N
 
     // If all orgs have their MSPs, the block needs only these and the consenters. Otherwise, the
     // keys of peers and users are generated too.
-    let store = Store::open(&options.project.crypto_store())?;
+    let store = Store::open(&options.project.crypto_dir())?;
     let mut all_msps_exist = true;
     for org in &network.orgs {
         all_msps_exist &= store.exists(&org.dir().join("msp"))?;

@@ -4,7 +4,7 @@
 use crate::chaincode::{self, Package};
 use crate::crypto::TlsChains;
 use crate::pipeline::generate::stored_material;
-use crate::pipeline::network;
+use crate::pipeline::load_network;
 use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::network::{Chaincode, Install, Network, names};
 use fabkube_model::project::Project;
@@ -34,7 +34,7 @@ pub fn build_packages(
     selector: PackageSelector<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<OrgPackage>, Stop> {
-    let network = network(project, problems)?;
+    let network = load_network(project, problems)?;
     let chaincode = select_chaincode(&network, selector.chaincode, problems)?;
     let installs = select_installs(&network, chaincode, selector.org, problems)?;
 

@@ -70,7 +70,7 @@ pub fn import(
     progress: &dyn Progress,
 ) -> Result<Imported, Stop> {
     let inputs = fabkube_model::input::load(project, problems)?;
-    let key_store = Store::open(&project.crypto_store())?;
+    let key_store = Store::open(&project.crypto_dir())?;
     let block_store = Store::open(&project.artifacts_store())?;
     // The store is locked before the lock file is read, because another run may be writing it.
     let _store_guard = key_store.lock_exclusive(progress)?;

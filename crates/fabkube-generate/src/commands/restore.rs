@@ -14,7 +14,7 @@ pub fn restore(
     archive_dir: &Path,
     progress: &dyn Progress,
 ) -> Result<PathBuf, Stop> {
-    let mut key_store = Store::open_for_private_keys(&project.crypto_store())?.begin_staging();
+    let mut key_store = Store::open_for_private_keys(&project.crypto_dir())?.begin_staging();
     let mut block_store = Store::open(&project.artifacts_store())?.begin_staging();
     key_store.dir().check_keys_are_not_linked()?;
     let store_guard = key_store.lock_exclusive(progress)?;
@@ -24,7 +24,7 @@ pub fn restore(
 
     let archive_to_restore = NetworkArchive::open(&key_store, archive_dir)?;
     archive_to_restore.stage_public_files(&key_store, &block_store)?;
-    archive_to_restore.mark_replacement_finished()?;
+    archive_to_restore.remove_unfinished_marker()?;
     let current_network_archive = NetworkArchive::create(
         &key_store,
         &block_store,
@@ -40,11 +40,11 @@ pub fn restore(
             Dir::from_user_path(&lock_file_path.parent_dir())?.remove(Path::new("fabkube.lock"))?;
         }
     }
-    current_network_archive.mark_replacement_finished()?;
+    current_network_archive.remove_unfinished_marker()?;
 
     // Keys that were replaced later are in other folders. Opening the store puts each one back
     // beside its certificate.
     drop(store_guard);
-    crypto::open_key_store(&project.crypto_store())?;
+    crypto::open_key_store(&project.crypto_dir())?;
     Ok(current_network_archive.dir_name)
 }

@@ -1,6 +1,6 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
-use crate::pipeline::{BuildOptions, Generated, build, network};
+use crate::pipeline::{BuildOptions, Generated, build, load_network};
 use crate::render::{Manifest, SecretsMode, Templates};
 use crate::{crypto, output};
 use fabkube_model::diag::{Problems, Stop};
@@ -17,7 +17,7 @@ pub fn check(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
-    let network = network(project, problems)?;
+    let network = load_network(project, problems)?;
     let build = build(
         BuildOptions::for_review(project),
         network,
@@ -46,7 +46,7 @@ pub fn check(
     ]
     .concat();
 
-    let saved_store = Store::open(&project.crypto_store())?;
+    let saved_store = Store::open(&project.crypto_dir())?;
     crypto::warn_if_undeployable(&network, &saved_store, &unsaved_additions, problems)?;
     crypto::warn_of_current_keys_in_archives(&saved_store, problems)?;
     problems.stop_on_errors()?;
@@ -59,7 +59,7 @@ pub fn required_images(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<BTreeSet<String>, Stop> {
-    let network = network(project, problems)?;
+    let network = load_network(project, problems)?;
     let build = crate::pipeline::build_despite_faults(
         BuildOptions::for_review(project),
         network,

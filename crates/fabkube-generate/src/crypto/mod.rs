@@ -48,7 +48,7 @@ pub(crate) use store::replaced::{
     NetworkArchive, artifact_files, warn_of_current_keys_in_archives,
 };
 pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
-pub use store::request::{KeyRequest, PrivateKeys};
+pub use store::request::{KeyRequest, KeyRequirement};
 pub use store::sealed::backup_key::{BackupKey, backup_recipient};
 pub(crate) use store::sealed::backup_key::{
     backup_key, generate_backup_key, trust_backup_key, with_backup_proofs_updated,

@@ -148,7 +148,7 @@ fn scaled_down_chaincode_servers(network: &Network) -> BTreeSet<Key> {
     network
         .orgs
         .iter()
-        .flat_map(|org| &org.chaincodes)
+        .flat_map(|org| &org.chaincode_servers)
         .filter(|server| server.replicas == 0)
         .map(|server| Key::from(&server.workload))
         .collect()
@@ -196,7 +196,7 @@ fn desired_channel(
     let consenters = channel.config.consenters();
     let has_external_consenter = consenters
         .iter()
-        .any(|consenter| consenter.certificate_node().is_none());
+        .any(|consenter| consenter.local_node_id().is_none());
     let belongs_to_other_party = channel.followed.is_some();
     let has_bft_profile = matches!(channel.config.consensus(), Some(Consensus::Bft { .. }));
     let is_imported_as_bft = channel
@@ -208,7 +208,7 @@ fn desired_channel(
         name: channel.name.clone(),
         consenters: consenters
             .iter()
-            .filter_map(|consenter| consenter.certificate_node())
+            .filter_map(|consenter| consenter.local_node_id())
             .map(|id| Key::from(&network.node(id).workload))
             .collect(),
         chaincodes,
@@ -341,7 +341,7 @@ fn desired_chaincode(
     let orgs = channel_settings.orgs.iter().map(|org| network.org(*org));
     let servers = orgs
         .clone()
-        .flat_map(|org| &org.chaincodes)
+        .flat_map(|org| &org.chaincode_servers)
         .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
     DesiredChaincode {
         name: chaincode.name.clone(),

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 /// come and go, so a volume collects all that it has seen, and one of each is enough for a match.
 /// `templates/job/_volumes.jq` has the same rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mark {
+pub struct VolumeMark {
     /// The fingerprints of the network's genesis blocks, present and former.
     #[serde(rename = "blocks")]
     pub genesis_fingerprints: BTreeSet<String>,
@@ -20,7 +20,7 @@ pub struct Mark {
     pub ca_fingerprints: BTreeSet<String>,
 }
 
-impl Mark {
+impl VolumeMark {
     /// Whether two marks belong to the same network: they share a genesis block and a CA.
     pub fn matches(&self, other: &Self) -> bool {
         !self
@@ -43,12 +43,12 @@ impl Mark {
 impl Desired {
     /// The mark for the volume of a node. `None` if the project has no genesis block, or the node's
     /// org is unknown.
-    pub fn volume_mark(&self, node: &DesiredNode) -> Option<Mark> {
+    pub fn volume_mark(&self, node: &DesiredNode) -> Option<VolumeMark> {
         if self.genesis_fingerprints.is_empty() {
             return None;
         }
         let org = self.orgs.iter().find(|org| org.name == node.org)?;
-        Some(Mark {
+        Some(VolumeMark {
             genesis_fingerprints: self.genesis_fingerprints.clone(),
             ca_fingerprints: org
                 .ca_fingerprints

@@ -28,7 +28,7 @@ pub use settings::{SettingDigests, WorkloadSettings};
 
 pub use build::org_joins_channel;
 pub use key::{Key, ObjectKey};
-pub use mark::Mark;
+pub use mark::VolumeMark;
 
 use fabkube_model::diag::Place;
 use fabkube_model::network::{

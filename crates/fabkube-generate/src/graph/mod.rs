@@ -61,8 +61,9 @@ impl Graph {
             channels: Vec::new(),
         };
         for channel in &network.channels {
-            let orderer_orgs = graph.org_indexes(network.ordering_config(channel).orderer_orgs());
-            let application_orgs = graph.org_indexes(channel.config.application_orgs());
+            let orderer_orgs =
+                graph.find_or_add_orgs(network.ordering_config(channel).orderer_orgs());
+            let application_orgs = graph.find_or_add_orgs(channel.config.application_orgs());
             graph.channels.push(Lane {
                 name: channel.name.clone(),
                 caption: channel_caption(channel, network),
@@ -75,7 +76,7 @@ impl Graph {
 
     /// The indexes of these organizations in [`Self::orgs`]. Adds the organizations that others
     /// run.
-    fn org_indexes(&mut self, orgs: &[MemberOrg]) -> Vec<usize> {
+    fn find_or_add_orgs(&mut self, orgs: &[MemberOrg]) -> Vec<usize> {
         orgs.iter()
             .map(|org| match &org.msp {
                 MspSource::Org(id) => id.index(),

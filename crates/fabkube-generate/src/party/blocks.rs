@@ -14,7 +14,7 @@ use fabkube_model::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A config block in one of the files that are being imported.
-pub(super) struct SentBlock {
+pub(super) struct BlockToImport {
     pub received: ReceivedBlock,
     /// `sha256:` and the SHA-256 of the block as it was sent, which the sender can print too. It
     /// includes the bytes that a peer adds, which are not stored.
@@ -22,7 +22,7 @@ pub(super) struct SentBlock {
     pub place: Place,
 }
 
-impl SentBlock {
+impl BlockToImport {
     /// Reads a binary file as a config block. Fails if it is not a valid block of a channel for
     /// peers.
     pub(super) fn read(party_file: &PartyFile) -> Result<Self, Box<Problem>> {
@@ -309,8 +309,8 @@ impl ChannelChanges {
     /// Compares genesis blocks and later config blocks with the channels that were imported before.
     /// Reports conflicts, and new trust that the user has not accepted.
     pub(super) fn read(
-        genesis_blocks: &[SentBlock],
-        mut later_blocks: Vec<SentBlock>,
+        genesis_blocks: &[BlockToImport],
+        mut later_blocks: Vec<BlockToImport>,
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
@@ -358,7 +358,7 @@ impl ChannelChanges {
         let history_before = orderer_history(&active_channels, local);
         active_channels.extend(changed_channels.clone());
         let history_after = orderer_history(&active_channels, local);
-        report_lost_address_override(&history_before, &history_after, &block_places, problems);
+        report_first_lost_override(&history_before, &history_after, &block_places, problems);
 
         let unlisted = changed_channels
             .keys()
@@ -421,7 +421,7 @@ impl ChannelChanges {
 }
 
 /// Reports the first imported channel that uses an address which peers redirect for another one.
-fn report_lost_address_override(
+fn report_first_lost_override(
     history_before: &OrdererHistory,
     history_after: &OrdererHistory,
     block_places: &BTreeMap<String, Place>,
@@ -452,7 +452,7 @@ fn report_lost_address_override(
 fn read_stored_channels(local: LocalState<'_>) -> Result<BTreeMap<String, ChannelBlocks>, Stop> {
     let mut channels = BTreeMap::new();
     for name in local.lock.imported_channels.keys() {
-        let Some(lock_entry) = local.lock.imported_channel(name) else {
+        let Some(lock_entry) = local.lock.current_imported_channel(name) else {
             continue;
         };
         let stored_bytes = local.block_store.read(format!("{name}.block").as_ref())?;

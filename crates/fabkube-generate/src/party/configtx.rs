@@ -55,7 +55,7 @@ pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
             text.push_str(&format!("      - {}:{}\n", node.host, node.port));
         }
         // The JSON of `configtxgen -printOrg` lacks the certificates of consenters.
-        if organization.printed_org.is_none() {
+        if organization.configtxgen_org.is_none() {
             text.push_str(&consenter_lines(organization, &dir));
         }
     } else if let Some(anchor_peer) = nodes.first() {
@@ -102,7 +102,7 @@ fn policy_lines(organization: &Organization) -> String {
     let policy_line = |name: &str, kind: &str, rule: &str| {
         format!("      {name}: {{Type: {kind}, Rule: {}}}\n", json!(rule))
     };
-    if let Some(printed_org) = &organization.printed_org {
+    if let Some(printed_org) = &organization.configtxgen_org {
         return printed_org
             .policies
             .iter()

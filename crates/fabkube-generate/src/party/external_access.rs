@@ -157,8 +157,8 @@ impl ExternalAccess {
         let port = exposure
             .ports
             .iter()
-            .find(|port| port.name == Listener::Grpc)?;
-        match (&exposure.by, &self.machine_address) {
+            .find(|port| port.listener == Listener::Grpc)?;
+        match (&exposure.exposed_by, &self.machine_address) {
             (ExposedBy::NodePort { .. }, _) => address_on_machine(port.node_port?),
             // A load balancer does not have a machine's address, but it can have a host name.
             (ExposedBy::LoadBalancer { .. }, Some(MachineAddress::HostSuffix(_))) => {

@@ -39,7 +39,7 @@ impl OrgFolderUpdate {
         let stored_msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;
         let mut files_before = super::public_msp_files(&stored_msp);
         // The JSON of configtxgen says nothing about the certificates of consenters.
-        if organization.printed_org.is_none() {
+        if organization.configtxgen_org.is_none() {
             files_before.extend(consenter_files(local.key_store, &dir)?);
         }
 

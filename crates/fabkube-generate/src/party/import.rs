@@ -1,7 +1,7 @@
 //! Saves the certificates and genesis blocks from the files of other parties. An organization
 //! replaces its earlier certificates, but a genesis block is never replaced.
 
-use super::blocks::{ChannelChanges, SentBlock};
+use super::blocks::{BlockToImport, ChannelChanges};
 use super::folder::OrgFolderUpdate;
 use super::local_state::LocalState;
 use super::organization::{self, Organization};
@@ -75,7 +75,7 @@ impl Import {
         let exported_orgs = self
             .organizations
             .iter()
-            .filter(|org| org.printed_org.is_none());
+            .filter(|org| org.configtxgen_org.is_none());
         for organization in exported_orgs {
             let org_key = lock::folder_key(&organization.dir());
             if organization.nodes.is_empty() {
@@ -92,7 +92,7 @@ impl Import {
             let new_nodes = organization.addresses();
             let old_nodes = lock.external_nodes.insert(org_key, new_nodes.clone());
             for (name, old_node) in old_nodes.unwrap_or_default() {
-                let old_address = old_node.at.as_ref().unwrap_or(&old_node.address);
+                let old_address = old_node.real_address.as_ref().unwrap_or(&old_node.address);
                 match new_nodes.get(&name) {
                     Some(new_node) if *new_node == old_node => {}
                     Some(_) => self.messages.push(format!(
@@ -159,7 +159,7 @@ pub fn read(
                     import.add_export(export, &party_file.file, local, problems)?;
                 genesis_blocks.extend(exported_blocks);
             }
-            Content::PrintedOrg(organization) => {
+            Content::ConfigtxgenOrg(organization) => {
                 import.add_organization(organization, local, problems)?;
             }
             Content::Block(block) => {
@@ -188,7 +188,7 @@ impl Import {
     /// Compares the CAs and administrators in a new block with those that this party knows.
     fn trust_problems(
         &self,
-        block: &SentBlock,
+        block: &BlockToImport,
         local: LocalState<'_>,
     ) -> Result<Vec<Problem>, Stop> {
         let imported_orgs = &self.organizations;
@@ -236,7 +236,7 @@ impl Import {
 
     fn check_members_and_trust(
         &self,
-        genesis_blocks: &[SentBlock],
+        genesis_blocks: &[BlockToImport],
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
@@ -272,7 +272,7 @@ impl Import {
         file: &Path,
         local: LocalState<'_>,
         problems: &mut Problems,
-    ) -> Result<Vec<SentBlock>, Stop> {
+    ) -> Result<Vec<BlockToImport>, Stop> {
         for organization in export.organizations {
             self.add_organization(organization, local, problems)?;
         }
@@ -293,7 +293,7 @@ impl Import {
                 .unwrap_or_default();
             let bytes = channel::without_peer_metadata(sent_bytes);
             if let Some(content) = first_blocks::read_checked(&sent_channel, &bytes, problems) {
-                let block = SentBlock {
+                let block = BlockToImport {
                     fingerprint: channel::sha256(&bytes),
                     received: channel::ReceivedBlock { bytes, content },
                     place: sent_channel.place,
@@ -335,7 +335,7 @@ impl Import {
 
     fn add_genesis_block(
         &mut self,
-        sent_block: &SentBlock,
+        sent_block: &BlockToImport,
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
@@ -390,8 +390,8 @@ impl Import {
 /// What a file contains.
 enum Content {
     Export(ImportedFile),
-    PrintedOrg(Spanned<Organization>),
-    Block(SentBlock),
+    ConfigtxgenOrg(Spanned<Organization>),
+    Block(BlockToImport),
 }
 
 /// Parses a file. A private key in it is reported before anything else, because the sender must
@@ -417,9 +417,9 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
     }
 
     let result = if looks_like_block(bytes) {
-        SentBlock::read(party_file).map(Content::Block)
-    } else if looks_like_printed_org(&text) {
-        read_printed_org(party_file).map(Content::PrintedOrg)
+        BlockToImport::read(party_file).map(Content::Block)
+    } else if looks_like_configtxgen_org(&text) {
+        read_configtxgen_org(party_file).map(Content::ConfigtxgenOrg)
     } else {
         return read_export(file, &text, problems).map(Content::Export);
     };
@@ -457,7 +457,7 @@ fn check_duplicate_is_identical(
 }
 
 fn genesis_lock_entry(
-    block: &SentBlock,
+    block: &BlockToImport,
     old_entry: Option<&ChannelLock>,
     local: LocalState<'_>,
 ) -> ChannelLock {
@@ -480,7 +480,7 @@ fn looks_like_block(bytes: &[u8]) -> bool {
     text.starts_with('\n') && text.contains(is_binary)
 }
 
-fn looks_like_printed_org(text: &str) -> bool {
+fn looks_like_configtxgen_org(text: &str) -> bool {
     const BYTE_ORDER_MARK: char = '\u{feff}';
 
     let is_json = text
@@ -491,7 +491,7 @@ fn looks_like_printed_org(text: &str) -> bool {
     is_json && !is_export
 }
 
-fn read_printed_org(party_file: &PartyFile) -> Result<Spanned<Organization>, Box<Problem>> {
+fn read_configtxgen_org(party_file: &PartyFile) -> Result<Spanned<Organization>, Box<Problem>> {
     let place = Place::file(&party_file.file);
     let import_problem = |message: String| Problem::new(Code::InvalidImport, message).at(&place);
     let domain = party_file.domain.as_deref();

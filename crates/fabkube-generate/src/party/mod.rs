@@ -215,7 +215,7 @@ fn export_organization(
         );
         files.insert(
             format!("orderers/{name}/msp/signcerts/{name}-cert.pem"),
-            lossy_string(&node_certs.certificate.pem),
+            lossy_string(&node_certs.signing_cert.pem),
         );
     }
 
@@ -232,7 +232,7 @@ fn export_organization(
         files,
         nodes,
         former_cas: org_certs.retired_ca_fingerprints(),
-        printed_org: None,
+        configtxgen_org: None,
     }
 }
 
@@ -342,7 +342,7 @@ fn has_same_address_outside(network: &Network, node: &Node, address: &HostPort) 
             .exposure
             .iter()
             .flat_map(|exposure| &exposure.ports)
-            .filter(|port| port.name == Listener::Grpc)
+            .filter(|port| port.listener == Listener::Grpc)
             .any(|port| port.port == address.port)
 }
 

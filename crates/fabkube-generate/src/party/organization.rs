@@ -28,12 +28,12 @@ pub(super) struct Organization {
     /// What the JSON of `configtxgen -printOrg` adds; `None` if the organization comes from an
     /// export.
     #[serde(skip)]
-    pub printed_org: Option<PrintedOrg>,
+    pub configtxgen_org: Option<ConfigtxgenOrg>,
 }
 
 /// What only the JSON of `configtxgen -printOrg` says about an organization.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct PrintedOrg {
+pub(super) struct ConfigtxgenOrg {
     /// The fingerprint of the JSON file: `sha256:` and its hex SHA-256.
     pub file_fingerprint: String,
     /// The organization's policies, by name.
@@ -58,7 +58,13 @@ impl Organization {
             .map(|node| {
                 let address = node.address().to_string();
                 let at = node.real_address.clone();
-                (node.name.clone(), ExternalNodeLock { address, at })
+                (
+                    node.name.clone(),
+                    ExternalNodeLock {
+                        address,
+                        real_address: at,
+                    },
+                )
             })
             .collect()
     }
@@ -159,7 +165,7 @@ pub(super) fn check(
         |message: String| Problem::new(Code::InvalidImport, message).at(&organization.place);
 
     if let Some(value) = organization.first_invalid_value() {
-        let is_from_configtxgen = organization.printed_org.is_some();
+        let is_from_configtxgen = organization.configtxgen_org.is_some();
         let message = if is_from_configtxgen {
             format!("the organization has an invalid name or address: {value:?}")
         } else {

@@ -98,7 +98,7 @@ fn collect_known_nodes<'a>(
                 org_dir: org_key.into(),
                 name,
                 address,
-                real_address: node.at.as_deref(),
+                real_address: node.real_address.as_deref(),
             }
         }));
     }

@@ -1,7 +1,7 @@
 //! Reads an organization from the JSON of `configtxgen -printOrg`, and turns its MSP into the
 //! folder that configtx.yaml needs.
 
-use super::organization::{Organization, PartyNode, PrintedOrg, is_safe_name, role_name};
+use super::organization::{ConfigtxgenOrg, Organization, PartyNode, is_safe_name, role_name};
 use crate::channel;
 use crate::crypto::TrustedItem;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -75,7 +75,7 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
             .map(|address| parse_node(address))
             .collect::<Result<_, _>>()?,
         former_cas: Vec::new(),
-        printed_org: Some(PrintedOrg {
+        configtxgen_org: Some(ConfigtxgenOrg {
             file_fingerprint: channel::sha256(bytes),
             policies: read_policies(&group["policies"])?,
         }),

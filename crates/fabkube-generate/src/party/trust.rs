@@ -108,7 +108,7 @@ fn help_unless_trusted(
     local: LocalState<'_>,
 ) -> Option<String> {
     // configtxgen prints no fingerprints, so its JSON is confirmed as a whole file.
-    if let Some(configtxgen_org) = &organization.printed_org {
+    if let Some(configtxgen_org) = &organization.configtxgen_org {
         let fingerprint = &configtxgen_org.file_fingerprint;
         if local.trusts(fingerprint) {
             return None;
@@ -176,7 +176,7 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
     }
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
-    if let Some(configtxgen_org) = &organization.printed_org {
+    if let Some(configtxgen_org) = &organization.configtxgen_org {
         lines.push(format!("  the file ({})", configtxgen_org.file_fingerprint));
     }
     lines.extend(trusted_items.iter().map(|item| format!("  {item}")));
@@ -196,7 +196,7 @@ fn address_lines(organization: &Organization) -> Vec<String> {
     organization
         .addresses()
         .into_iter()
-        .map(|(name, node)| match node.at {
+        .map(|(name, node)| match node.real_address {
             Some(at) => format!("    {name}: {}, which will resolve to {at}", node.address),
             None => format!("    {name}: {}", node.address),
         })

@@ -1,6 +1,6 @@
 //! The stages that turn a project into Kubernetes objects. Each has a folder:
 //!
-//! 1. `load`: [`network`] reads the files, and resolves them into a `Network`.
+//! 1. `load`: [`load_network`] reads the files, and resolves them into a `Network`.
 //! 2. `generate`: [`generate()`] reads the keys and genesis blocks, and creates the missing ones in
 //!    memory.
 //! 3. `assemble`: [`build()`] runs `generate`, and renders all objects.
@@ -18,7 +18,7 @@ pub(crate) mod save;
 pub use assemble::{Build, build, build_despite_faults};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use load::environments::RenderedObjects;
-pub use load::network;
+pub use load::load_network;
 pub use options::{BuildMode, BuildOptions};
 pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_gitignored_files};

@@ -1,6 +1,6 @@
 //! The options with which a command runs the pipeline.
 
-use crate::crypto::PrivateKeys;
+use crate::crypto::KeyRequirement;
 use fabkube_model::diag::{NoProgress, Progress};
 use fabkube_model::lock::{LockPolicy, Replacements};
 use fabkube_model::project::Project;
@@ -24,7 +24,7 @@ pub struct BuildOptions<'a> {
     pub project: &'a Project,
     pub mode: BuildMode,
     /// Whether the build needs the private keys, and whether it may open them.
-    pub private_keys: PrivateKeys,
+    pub private_keys: KeyRequirement,
     /// Whether the build may create the genesis block of a channel with other companies
     /// (`--found`).
     pub creates_shared_channels: bool,
@@ -40,7 +40,7 @@ impl<'a> BuildOptions<'a> {
         Self {
             project,
             mode,
-            private_keys: PrivateKeys::Optional,
+            private_keys: KeyRequirement::Optional,
             creates_shared_channels: false,
             ca_rotations: None,
             progress: &NoProgress,
@@ -59,7 +59,7 @@ impl<'a> BuildOptions<'a> {
     /// opens no private key, and nothing can be saved.
     pub fn for_review(project: &'a Project) -> Self {
         Self {
-            private_keys: PrivateKeys::Unopened,
+            private_keys: KeyRequirement::Unopened,
             ..Self::new(project, BuildMode::Plan)
         }
     }

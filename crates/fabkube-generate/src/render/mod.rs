@@ -63,7 +63,7 @@ impl<'a> Renderer<'a> {
         let mut engine = Engine::new(templates, material.public().salt())?;
         engine.patches = Patches::new(&network.patches);
         Ok(Self {
-            scope_builder: ScopeBuilder::new(network, material, templates, Masking::Digests),
+            scope_builder: ScopeBuilder::new(network, material, templates, Masking::ForRendering),
             engine,
         })
     }

@@ -22,7 +22,7 @@ pub(crate) struct Object {
     /// The keys of a ConfigMap whose values fabkube has supplied, such as the files of a Job.
     pub(super) supplied_files: Vec<String>,
     /// The digests and lists in the object that its redacted manifest leaves out.
-    pub(super) redundant_values: RedundantValues,
+    pub(super) omitted_when_redacted: RedundantValues,
     /// The Pod Security level that the object's pods need, if a patch has weakened it.
     pub(super) required_pod_security: Option<PodSecurity>,
 }
@@ -70,7 +70,7 @@ impl Object {
 
         let manifest = Manifest::new(&fields, template.name.clone(), template.place())?;
         let mut redundant_values = supplied
-            .redundant_values
+            .omitted_when_redacted
             .for_object(&manifest.kind, manifest.text());
         if let TemplateOrigin::BuiltIn(_) = template.origin {
             redundant_values.mark_config_checksum(&fields);
@@ -81,7 +81,7 @@ impl Object {
             is_for_jobs: false,
             secret_data,
             supplied_files,
-            redundant_values,
+            omitted_when_redacted: redundant_values,
             required_pod_security: None,
         })
     }

@@ -2,7 +2,7 @@
 
 use super::redact::Redactor;
 use super::{Manifest, Object, external_secrets};
-use crate::crypto::PrivateKeys;
+use crate::crypto::KeyRequirement;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::Network;
 use fabkube_model::{advice, command};
@@ -33,11 +33,11 @@ pub enum SecretsMode {
 
 impl SecretsMode {
     /// Whether this form of output requires the private keys, or also works without them.
-    pub fn private_keys(self) -> PrivateKeys {
+    pub fn private_keys(self) -> KeyRequirement {
         match self {
-            SecretsMode::Include | SecretsMode::Only => PrivateKeys::Required,
+            SecretsMode::Include | SecretsMode::Only => KeyRequirement::Required,
             SecretsMode::Omit | SecretsMode::Redact | SecretsMode::External => {
-                PrivateKeys::Optional
+                KeyRequirement::Optional
             }
         }
     }

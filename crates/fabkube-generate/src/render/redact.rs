@@ -29,8 +29,8 @@ impl Redactor {
         if !object.supplied_files.is_empty() {
             manifest.edit(|config_map| shorten_files(config_map, &object.supplied_files));
         }
-        if !object.redundant_values.is_empty() {
-            manifest.edit(|fields| object.redundant_values.leave_out(fields));
+        if !object.omitted_when_redacted.is_empty() {
+            manifest.edit(|fields| object.omitted_when_redacted.leave_out(fields));
         }
         manifest
     }

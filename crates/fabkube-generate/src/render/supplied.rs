@@ -25,7 +25,7 @@ pub(super) struct SuppliedValues {
     /// unavailable.
     secrets: BTreeMap<String, Option<Zeroizing<String>>>,
     /// The supplied digests and lists that redacted manifests leave out.
-    pub redundant_values: RedundantValues,
+    pub omitted_when_redacted: RedundantValues,
 }
 
 impl SuppliedValues {

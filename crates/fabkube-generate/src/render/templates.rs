@@ -2,7 +2,7 @@
 //! renders them.
 
 use super::ScopeKind;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, is_misspelling_of};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, resembles};
 use fabkube_model::fs::{self, UserPath};
 use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
@@ -277,7 +277,7 @@ impl Templates {
                 .files
                 .keys()
                 .filter(|candidate| is_partial(candidate))
-                .find(|candidate| is_misspelling_of(name, candidate))
+                .find(|candidate| resembles(name, candidate))
                 .cloned(),
             _ => None,
         }
@@ -319,7 +319,7 @@ fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
     };
 
     for name in dir.list(fs::Dir::itself()).unwrap_or_default() {
-        let is_misspelled = name != "templates" && is_misspelling_of(&name, "templates");
+        let is_misspelled = name != "templates" && resembles(&name, "templates");
         if is_misspelled && has_templates(name.as_ref()) {
             problems.push(misnamed_problem(
                 &project.shared_path(name),

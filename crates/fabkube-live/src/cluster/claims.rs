@@ -5,20 +5,25 @@ use super::manifests::{Manifests, resource_api};
 use super::write::WriteMode;
 use super::{Cluster, Error, objects, unexpected_error};
 use crate::reconcile::observed::Claim;
-use fabkube_generate::desired::{DesiredVolume, Key, Mark, ObjectKey};
+use fabkube_generate::desired::{DesiredVolume, Key, ObjectKey, VolumeMark};
 use fabkube_model::network::parse_quantity;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-/// The annotation with a [`Mark`], as JSON.
+/// The annotation with a [`VolumeMark`], as JSON.
 const MARK_ANNOTATION: &str = "fabkube/ledgers";
 
 impl Cluster {
     /// Annotates a volume claim with the mark that says which network its ledgers belong to, and
     /// labels it with the network's name.
-    pub async fn mark_claim(&self, network: &str, claim: &Key, mark: &Mark) -> Result<(), Error> {
+    pub async fn mark_claim(
+        &self,
+        network: &str,
+        claim: &Key,
+        mark: &VolumeMark,
+    ) -> Result<(), Error> {
         let mark = serde_json::to_string(mark).map_err(unexpected_error)?;
         let metadata =
             json!({"labels": {CLAIM_OWNER_LABEL: network}, "annotations": {MARK_ANNOTATION: mark}});

@@ -20,7 +20,7 @@ const DEADLINE: std::time::Duration = std::time::Duration::from_secs(2);
 impl Cluster {
     /// Measures how far this machine's clock differs from the API server's, for [`Self::now`]. If
     /// that fails, the clocks count as equal.
-    pub async fn compare_clocks(&mut self) {
+    pub async fn measure_clock_skew(&mut self) {
         let fetch_server_time = async {
             let request = http::Request::get("/version").body(Body::empty()).ok()?;
             let response = self.client.send(request).await.ok()?;
@@ -28,26 +28,26 @@ impl Cluster {
             OffsetDateTime::parse(date_header.to_str().ok()?, &Rfc2822).ok()
         };
         if let Ok(Some(server_time)) = tokio::time::timeout(DEADLINE, fetch_server_time).await {
-            self.clock_lead = clock::now() - server_time;
+            self.clock_skew = clock::now() - server_time;
         }
     }
 
     /// The current time by the API server's clock, up to a second early. Before
-    /// [`Self::compare_clocks`], the time by this machine's clock.
+    /// [`Self::measure_clock_skew`], the time by this machine's clock.
     pub fn now(&self) -> OffsetDateTime {
-        clock::now() - self.clock_lead
+        clock::now() - self.clock_skew
     }
 
-    /// The problem to report if [`Self::compare_clocks`] has found that this machine's clock
+    /// The problem to report if [`Self::measure_clock_skew`] has found that this machine's clock
     /// differs from the cluster's by more than four minutes.
     pub fn clock_skew_problem(&self) -> Option<Problem> {
-        if self.clock_lead.abs() <= MAX_CLOCK_SKEW {
+        if self.clock_skew.abs() <= MAX_CLOCK_SKEW {
             return None;
         }
 
-        let rounded_minutes = (self.clock_lead.abs() + Duration::seconds(30)).whole_minutes();
+        let rounded_minutes = (self.clock_skew.abs() + Duration::seconds(30)).whole_minutes();
         let minutes = count(usize::try_from(rounded_minutes).ok()?, "minute");
-        let is_ahead = self.clock_lead.is_positive();
+        let is_ahead = self.clock_skew.is_positive();
         let relation = if is_ahead { "ahead of" } else { "behind" };
         let message = format!("this machine's clock is {minutes} {relation} the cluster's");
         let help = "correct this machine's clock; if it is right, correct the cluster's, or \

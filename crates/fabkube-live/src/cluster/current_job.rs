@@ -31,7 +31,7 @@ impl Cluster {
             return Ok(None);
         };
 
-        let is_complete = job.true_condition("Complete").is_some();
+        let is_complete = job.active_condition("Complete").is_some();
         let state = if is_complete {
             JobState::Complete
         } else {
@@ -55,7 +55,7 @@ impl Cluster {
         let path = resource_api("v1", "Pod", namespace).url_path;
         let pods: Vec<objects::Pod> = self.list(path, &list_params).await?;
 
-        if let Some(failure) = job.true_condition("Failed") {
+        if let Some(failure) = job.active_condition("Failed") {
             let reason = find_failure_reason(&pods).unwrap_or(&failure.message);
             return Ok(JobState::Failed(reason.to_owned()));
         }
@@ -65,7 +65,7 @@ impl Cluster {
 
         let stuck_reason = match pods.iter().find(|pod| pod.status.phase == "Pending") {
             Some(pod) => self.pending_reason(namespace, pod).await,
-            None if pods.is_empty() => self.failed_create_event(namespace, &job.metadata).await,
+            None if pods.is_empty() => self.pod_creation_error(namespace, &job.metadata).await,
             None => None,
         };
         Ok(match stuck_reason {

@@ -151,11 +151,11 @@ pub(super) fn leftover_fields<'a>(
     manifest: &Value,
 ) -> Vec<FieldChange<'a>> {
     let mut fields = Vec::new();
-    find_leftovers("", managed_fields, live, manifest, &mut fields);
+    collect_leftovers("", managed_fields, live, manifest, &mut fields);
     fields
 }
 
-fn find_leftovers<'a>(
+fn collect_leftovers<'a>(
     path: &str,
     managed_fields: &Value,
     live: &'a Value,
@@ -199,7 +199,7 @@ fn find_leftovers<'a>(
                 new: &Value::Null,
             });
         } else {
-            find_leftovers(
+            collect_leftovers(
                 &child_path,
                 managed_children,
                 live_value,

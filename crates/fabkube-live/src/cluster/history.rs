@@ -46,7 +46,7 @@ impl Cluster {
         let is_config_map_missing = stored_entries.is_none();
         if is_config_map_missing {
             // The merge patch below cannot create the ConfigMap, but writing any key does.
-            self.write_note(network, &config_map, "network", &network)
+            self.write_bookkeeping_config_map(network, &config_map, "network", &network)
                 .await?;
         }
 

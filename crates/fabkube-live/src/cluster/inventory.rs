@@ -3,8 +3,8 @@
 use super::admission::{Existence, POD_SECURITY_VIOLATION};
 use super::claims::label_changes;
 use super::labels::{
-    MANAGED_BY, MANAGER_NAME, NETWORK_LABEL, NOTE_COMPONENT, PART_OF, field_managers, is_kubectl,
-    label_value, last_writer, name_of,
+    BOOKKEEPING_COMPONENT, MANAGED_BY, MANAGER_NAME, NETWORK_LABEL, PART_OF, field_managers,
+    is_kubectl, label_value, last_writer, name_of,
 };
 use super::manifests::{ESSENTIAL_KINDS, EXTERNAL_SECRET, Manifests, PRUNED_KINDS, resource_api};
 use super::tools::{self, AppliedManifest, HELM};
@@ -69,7 +69,7 @@ fn find_owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a>
     let part_of_label = label_value(live, PART_OF);
     let has_fabkube_labels = !network_label.is_empty()
         && (label_value(live, MANAGED_BY) == MANAGER_NAME || part_of_label == network_label);
-    let [likely_network, possible_network] = tools::network_names(live);
+    let [likely_network, possible_network] = tools::candidate_network_names(live);
     let is_labelled_for_network = likely_network == network || possible_network == network;
     let belongs_to_other_network = has_fabkube_labels
         && !is_labelled_for_network
@@ -111,7 +111,7 @@ impl Cluster {
         manifests: &Manifests,
     ) -> Result<BTreeMap<ObjectKey, ObjectState>, Error> {
         let mut live_objects = self
-            .list_labelled_objects(network, namespaces)
+            .list_network_objects(network, namespaces)
             .await?
             .objects;
         let mut object_states = BTreeMap::new();
@@ -149,7 +149,7 @@ impl Cluster {
             let is_extra = !has_owner
                 && !is_deleting
                 && object.kind != EXTERNAL_SECRET
-                && component != NOTE_COMPONENT;
+                && component != BOOKKEEPING_COMPONENT;
             if is_extra {
                 let org = label_value(&live, "org").to_owned();
                 object_states.insert(object, ObjectState::Extra { org, component });
@@ -201,12 +201,12 @@ impl Cluster {
         network: &str,
         namespaces: &SearchedNamespaces<'_>,
     ) -> Result<FoundObjects<ComponentLabel>, Error> {
-        let inventory = self.list_labelled_objects(network, namespaces).await?;
+        let inventory = self.list_network_objects(network, namespaces).await?;
         let mut components = BTreeMap::new();
         for (key, object) in inventory.objects {
             let component = label_value(&object, names::COMPONENT_LABEL);
             let has_owner = !object["metadata"]["ownerReferences"].is_null();
-            if component != NOTE_COMPONENT && !has_owner {
+            if component != BOOKKEEPING_COMPONENT && !has_owner {
                 components.insert(key, component.to_owned());
             }
         }
@@ -220,7 +220,7 @@ impl Cluster {
     }
 
     /// The objects of all pruned kinds that have the network's labels.
-    async fn list_labelled_objects(
+    async fn list_network_objects(
         &self,
         network: &str,
         namespaces: &SearchedNamespaces<'_>,
@@ -344,7 +344,7 @@ impl Cluster {
                     .await?;
                 matches!(state, ObjectState::Same | ObjectState::Unadopted)
             }
-            Some(AppliedManifest::Unrecorded) => true,
+            Some(AppliedManifest::OverlayOfSameManifest) => true,
             None => false,
         };
         if is_kept_current_by_tool {
@@ -421,7 +421,7 @@ impl Cluster {
 
         let DryRunInput {
             dry_run_manifest,
-            changed_claim_templates,
+            outdated_claim_templates: changed_claim_templates,
         } = keep_live_claim_templates(live, manifest);
         let dry_run = match self
             .server_side_apply(manifests, object, &dry_run_manifest, WriteMode::DryRun)
@@ -466,7 +466,7 @@ impl Cluster {
         }
         Ok(ObjectState::Changed(ObjectChange {
             fields,
-            changed_claim_templates,
+            outdated_claim_templates: changed_claim_templates,
             ..ObjectChange::default()
         }))
     }
@@ -492,7 +492,7 @@ impl Cluster {
 struct DryRunInput {
     dry_run_manifest: Value,
     /// The names of the live claim templates, if the manifest changes these templates.
-    changed_claim_templates: Option<Vec<String>>,
+    outdated_claim_templates: Option<Vec<String>>,
 }
 
 /// Prepares a manifest for a dry run, in which claim templates cannot change. If they differ from
@@ -500,7 +500,7 @@ struct DryRunInput {
 fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
     let mut input = DryRunInput {
         dry_run_manifest: manifest.clone(),
-        changed_claim_templates: None,
+        outdated_claim_templates: None,
     };
     let old_claims = live["spec"][CLAIM_TEMPLATES].as_array();
     let new_claims = manifest["spec"][CLAIM_TEMPLATES].as_array();
@@ -526,7 +526,7 @@ fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
     if old_names != new_names {
         input.dry_run_manifest["spec"]["template"] = live["spec"]["template"].clone();
     }
-    input.changed_claim_templates = Some(old_names);
+    input.outdated_claim_templates = Some(old_names);
     input
 }
 

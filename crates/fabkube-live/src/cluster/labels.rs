@@ -20,7 +20,7 @@ pub(super) const CLAIM_OWNER_LABEL: &str = "fabkube/network";
 
 /// The value of the label `component` on the ConfigMaps in which fabkube keeps records,
 /// history and markers. They are never rendered or pruned.
-pub(super) const NOTE_COMPONENT: &str = fabkube_model::network::names::RECORD;
+pub(super) const BOOKKEEPING_COMPONENT: &str = fabkube_model::network::names::RECORD;
 
 /// The label selector for the pods and flows of a network. It can miss objects from git, on which
 /// Argo CD can replace [`NETWORK_LABEL`].

@@ -103,7 +103,7 @@ enum WhichRun {
 impl Cluster {
     /// Prints logs, and returns how many pods have one. It ends early if `print` fails.
     pub async fn print_logs(&self, request: &LogRequest<'_>) -> Result<usize, Error> {
-        let initial_runs = self.latest_runs(request.pod_selectors).await?;
+        let initial_runs = self.latest_container_runs(request.pod_selectors).await?;
         let mut seen_runs: BTreeSet<_> = initial_runs
             .iter()
             .cloned()
@@ -125,7 +125,7 @@ impl Cluster {
         loop {
             let mut next_poll = std::pin::pin!(async {
                 tokio::time::sleep(POLL_PERIOD).await;
-                self.latest_runs(request.pod_selectors)
+                self.latest_container_runs(request.pod_selectors)
                     .await
                     .unwrap_or_default()
             });
@@ -155,7 +155,7 @@ impl Cluster {
     }
 
     /// The latest run of the main container in each selected pod that has a log.
-    async fn latest_runs(
+    async fn latest_container_runs(
         &self,
         selectors: &BTreeSet<PodSelector<'_>>,
     ) -> Result<BTreeSet<ContainerRun>, Error> {
@@ -291,7 +291,11 @@ impl Cluster {
     /// The stack trace of the Go program that has crashed last in these pods; empty if there is
     /// none.
     pub async fn last_stack_trace(&self, selectors: &BTreeSet<PodSelector<'_>>) -> Vec<String> {
-        let mut runs = Vec::from_iter(self.latest_runs(selectors).await.unwrap_or_default());
+        let mut runs = Vec::from_iter(
+            self.latest_container_runs(selectors)
+                .await
+                .unwrap_or_default(),
+        );
         // The most recent crash comes first.
         runs.sort_by(|left, right| right.crashed_at.cmp(&left.crashed_at));
         // Until its restart, the crashed run is the current one.

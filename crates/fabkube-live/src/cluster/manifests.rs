@@ -214,7 +214,7 @@ pub(super) fn resource_api(api_version: &str, kind: &str, namespace: &str) -> Re
 
 /// A manifest with a copy of itself in the annotation [`LAST_APPLIED`], unless it is too large.
 /// Secrets get no copy, because tools show annotations.
-pub(super) fn with_last_applied(manifest: &Value) -> Value {
+pub(super) fn with_last_applied_annotation(manifest: &Value) -> Value {
     let json = manifest.to_string();
     let mut manifest = manifest.clone();
     let annotations = &manifest["metadata"]["annotations"];

@@ -229,7 +229,7 @@ pub struct Cluster {
     has_answered: Arc<AtomicBool>,
     /// How far this machine's clock is ahead of the API server's; negative if it is behind. Zero
     /// before [`Self::compare_clocks`].
-    clock_lead: time::Duration,
+    clock_skew: time::Duration,
 }
 
 impl Cluster {
@@ -290,7 +290,7 @@ impl Cluster {
             server,
             client,
             has_answered: Arc::default(),
-            clock_lead: time::Duration::ZERO,
+            clock_skew: time::Duration::ZERO,
         }
     }
 
@@ -504,7 +504,7 @@ async fn config_for_context(kubeconfig: Kubeconfig, context: &str) -> Result<Con
         .map_err(no_config_error)?;
 
     let read_env = |name: &str| env::var(name).ok();
-    config.proxy_url = proxy::choose(&config.cluster_url, configured_proxy, read_env)?;
+    config.proxy_url = proxy::choose_proxy(&config.cluster_url, configured_proxy, read_env)?;
     Ok(config)
 }
 

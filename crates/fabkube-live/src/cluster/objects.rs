@@ -59,7 +59,7 @@ pub(super) struct Job {
 
 impl Job {
     /// The Job's condition of the type `name`, if its status is `True`.
-    pub(super) fn true_condition(&self, name: &str) -> Option<&Condition> {
+    pub(super) fn active_condition(&self, name: &str) -> Option<&Condition> {
         self.status
             .conditions
             .iter()

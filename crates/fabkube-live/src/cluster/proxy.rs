@@ -24,7 +24,7 @@ pub(super) fn in_kubeconfig(kubeconfig: &Kubeconfig, context_name: &str) -> Opti
 
 /// The proxy for a server: `configured_proxy`, or else that of the environment, which `read_env`
 /// reads. `None` for a direct connection. Fails if the proxy's address is invalid.
-pub(super) fn choose(
+pub(super) fn choose_proxy(
     server: &Uri,
     configured_proxy: Option<String>,
     read_env: impl Fn(&str) -> Option<String>,
@@ -97,7 +97,7 @@ mod tests {
             "NO_PROXY" => Some(no_proxy.to_owned()),
             _ => None,
         };
-        let chosen = choose(
+        let chosen = choose_proxy(
             &server.parse().unwrap(),
             configured.map(Into::into),
             variable,

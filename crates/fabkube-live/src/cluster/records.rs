@@ -1,7 +1,7 @@
 //! fabkube's bookkeeping in ConfigMaps: the record of each channel, the signatures of agents, and
 //! the markers of backups and restores.
 
-use super::labels::{MANAGED_BY, MANAGER_NAME, NETWORK_LABEL, NOTE_COMPONENT};
+use super::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY, MANAGER_NAME, NETWORK_LABEL};
 use super::manifests::resource_api;
 use super::{Cluster, Error, objects, unexpected_error};
 use crate::reconcile::observed::{Claim, Revision};
@@ -34,12 +34,12 @@ pub struct RestoreMarker {
     pub backup: String,
     /// The StatefulSets whose volumes the restore replaces.
     #[serde(rename = "sets")]
-    pub sets: BTreeSet<Key>,
+    pub stateful_sets: BTreeSet<Key>,
 }
 
 /// What fabkube has stored in the ConfigMaps of one namespace, for all networks.
 #[derive(Default)]
-pub struct Notes {
+pub struct Bookkeeping {
     /// The names of the networks that have any bookkeeping in the namespace.
     pub networks: BTreeSet<String>,
     /// The records of channels, each with the name of its network.
@@ -57,7 +57,7 @@ pub struct Notes {
     genesis_hashes: BTreeMap<String, String>,
 }
 
-impl Notes {
+impl Bookkeeping {
     /// Leaves out the records and digests of other networks whose volumes are all gone, according
     /// to the marks of `claims`. Those of the `desired` network stay, because they show that
     /// ledgers were lost.
@@ -108,7 +108,10 @@ fn joined_genesis_hashes(desired: &Desired) -> String {
 
 /// Parses the JSON under the key `file` of a ConfigMap; `None` if it is missing, damaged, or from a
 /// newer fabkube.
-fn parse_note<T: DeserializeOwned>(config_map: &objects::DataObject, file: &str) -> Option<T> {
+fn parse_json_entry<T: DeserializeOwned>(
+    config_map: &objects::DataObject,
+    file: &str,
+) -> Option<T> {
     match config_map.data.get("format") {
         Some(format) if format != FORMAT_VERSION => None,
         _ => serde_json::from_str(config_map.data.get(file)?).ok(),
@@ -120,13 +123,14 @@ impl Cluster {
     ///
     /// Fails with [`Error::UnreadableRecord`] if a record cannot be read: without it, old files
     /// could undo revocations.
-    pub async fn read_notes(&self, namespace: &str) -> Result<Notes, Error> {
-        let selector =
-            format!("{MANAGED_BY}={MANAGER_NAME},app.kubernetes.io/component={NOTE_COMPONENT}");
+    pub async fn read_bookkeeping(&self, namespace: &str) -> Result<Bookkeeping, Error> {
+        let selector = format!(
+            "{MANAGED_BY}={MANAGER_NAME},app.kubernetes.io/component={BOOKKEEPING_COMPONENT}"
+        );
         let path = resource_api("v1", "ConfigMap", namespace).url_path;
         let list_params = ListParams::default().labels(&selector);
 
-        let mut bookkeeping = Notes::default();
+        let mut bookkeeping = Bookkeeping::default();
         for config_map in self.list::<objects::DataObject>(path, &list_params).await? {
             let key = Key::new(namespace, &config_map.metadata.name);
             let network = config_map.metadata.label(NETWORK_LABEL).to_owned();
@@ -139,14 +143,14 @@ impl Cluster {
 
             if config_map.data.contains_key(SIGNATURES_FILE) {
                 // If the signatures cannot be read, their agent signs again.
-                let signatures = parse_note(&config_map, SIGNATURES_FILE).unwrap_or_default();
+                let signatures = parse_json_entry(&config_map, SIGNATURES_FILE).unwrap_or_default();
                 bookkeeping.signatures.push((network, signatures));
             } else if let Some(text) = config_map.data.get(DIGESTS_FILE) {
                 bookkeeping.digests.insert(key, Digests::parse(text));
             } else if config_map.data.contains_key(STOPPED_FILE) {
                 // A damaged marker only leaves the nodes stopped until `apply` starts them.
                 let stopped_workloads: BTreeMap<String, Revision> =
-                    parse_note(&config_map, STOPPED_FILE).unwrap_or_default();
+                    parse_json_entry(&config_map, STOPPED_FILE).unwrap_or_default();
                 for (name, revision) in stopped_workloads {
                     bookkeeping
                         .stopped_by_backup
@@ -154,7 +158,7 @@ impl Cluster {
                 }
             } else if config_map.data.contains_key(RECORD_FILE) {
                 // The channel becomes part of the name of a ConfigMap that fabkube deletes.
-                let record = parse_note::<Record>(&config_map, RECORD_FILE)
+                let record = parse_json_entry::<Record>(&config_map, RECORD_FILE)
                     .filter(|record| check_channel_name(&record.channel).is_ok())
                     .map(Record::without_unusable_digests)
                     .ok_or(Error::UnreadableRecord(key))?;
@@ -177,7 +181,7 @@ impl Cluster {
         );
         let text = serde_json::to_string(record).map_err(unexpected_error)?;
         let data = json!({RECORD_FILE: text, GENESIS_HASHES_FILE: joined_genesis_hashes(desired)});
-        self.write_note_data(&desired.name, &key, data).await
+        self.write_bookkeeping_data(&desired.name, &key, data).await
     }
 
     /// Replaces the signatures that the agent of a namespace has for a channel.
@@ -189,7 +193,7 @@ impl Cluster {
         signatures: &[PublishedSignature],
     ) -> Result<(), Error> {
         let key = Key::new(namespace, &names::signatures_config_map(network, channel));
-        self.write_note(network, &key, SIGNATURES_FILE, &signatures)
+        self.write_bookkeeping_config_map(network, &key, SIGNATURES_FILE, &signatures)
             .await
     }
 
@@ -201,7 +205,7 @@ impl Cluster {
         digests: &Digests,
     ) -> Result<(), Error> {
         let data = json!({DIGESTS_FILE: digests.to_string(), GENESIS_HASHES_FILE: joined_genesis_hashes(desired)});
-        self.write_note_data(&desired.name, key, data).await
+        self.write_bookkeeping_data(&desired.name, key, data).await
     }
 
     /// Gives the genesis blocks of the files to the records and digests of their channels in a
@@ -216,7 +220,7 @@ impl Cluster {
             return Ok(());
         }
 
-        let recorded_hashes = self.read_notes(namespace).await?.genesis_hashes;
+        let recorded_hashes = self.read_bookkeeping(namespace).await?.genesis_hashes;
         let config_maps = resource_api("v1", "ConfigMap", namespace);
         let patch =
             Patch::Merge(json!({"data": {GENESIS_HASHES_FILE: joined_genesis_hashes(desired)}}));
@@ -238,7 +242,7 @@ impl Cluster {
     }
 
     /// Creates or replaces the ConfigMap `key`, with `content` as JSON under the data key `file`.
-    pub(super) async fn write_note(
+    pub(super) async fn write_bookkeeping_config_map(
         &self,
         network: &str,
         key: &Key,
@@ -246,11 +250,11 @@ impl Cluster {
         content: &impl Serialize,
     ) -> Result<(), Error> {
         let text = serde_json::to_string(content).map_err(unexpected_error)?;
-        self.write_note_data(network, key, json!({file: text}))
+        self.write_bookkeeping_data(network, key, json!({file: text}))
             .await
     }
 
-    async fn write_note_data(
+    async fn write_bookkeeping_data(
         &self,
         network: &str,
         key: &Key,
@@ -258,7 +262,7 @@ impl Cluster {
     ) -> Result<(), Error> {
         data["format"] = FORMAT_VERSION.into();
         let no_org = None;
-        let labels = names::labels(network, "fabkube", NOTE_COMPONENT, no_org);
+        let labels = names::labels(network, "fabkube", BOOKKEEPING_COMPONENT, no_org);
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
@@ -300,7 +304,7 @@ impl Cluster {
     ) -> Result<(), Error> {
         let key = Key::new(namespace, &names::stop_marker(network));
         // Other nodes that a killed backup has stopped keep their entries.
-        let already_stopped = self.read_notes(namespace).await?.stopped_by_backup;
+        let already_stopped = self.read_bookkeeping(namespace).await?.stopped_by_backup;
         let mut revisions: BTreeMap<_, _> = already_stopped
             .iter()
             .map(|(workload, revision)| (workload.name.as_str(), revision))
@@ -308,14 +312,14 @@ impl Cluster {
         for (&name, revision) in newly_stopped {
             revisions.insert(name, revision);
         }
-        self.write_note(network, &key, STOPPED_FILE, &revisions)
+        self.write_bookkeeping_config_map(network, &key, STOPPED_FILE, &revisions)
             .await
     }
 
     /// Deletes a network's history, digests, markers and records in a namespace.
-    pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
+    pub async fn delete_bookkeeping(&self, network: &str, namespace: &str) -> Result<(), Error> {
         let digests_name_prefix = format!("{network}-record-");
-        let bookkeeping = self.read_notes(namespace).await?;
+        let bookkeeping = self.read_bookkeeping(namespace).await?;
         for key in bookkeeping.digests.keys() {
             if key.name.starts_with(&digests_name_prefix) {
                 self.delete_config_map(namespace, &key.name).await?;
@@ -351,7 +355,10 @@ impl Cluster {
         for namespace in namespaces {
             let key = Key::new(namespace, &names::restore_marker(network));
             match marker {
-                Some(marker) => self.write_note(network, &key, RESTORE_FILE, marker).await?,
+                Some(marker) => {
+                    self.write_bookkeeping_config_map(network, &key, RESTORE_FILE, marker)
+                        .await?
+                }
                 None => self.delete_config_map(namespace, &key.name).await?,
             }
         }
@@ -369,8 +376,8 @@ impl Cluster {
             let config_maps = resource_api("v1", "ConfigMap", namespace);
             let key = Key::new(namespace, &names::restore_marker(network));
             if let Some(config_map) = self.get_optional(&config_maps, &key.name).await? {
-                let marker =
-                    parse_note(&config_map, RESTORE_FILE).ok_or(Error::UnreadableRecord(key))?;
+                let marker = parse_json_entry(&config_map, RESTORE_FILE)
+                    .ok_or(Error::UnreadableRecord(key))?;
                 return Ok(Some(marker));
             }
         }

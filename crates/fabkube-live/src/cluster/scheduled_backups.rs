@@ -51,7 +51,7 @@ impl Cluster {
         Ok(Some(ObservedCronJob {
             schedule: cron_job.spec.schedule,
             is_suspended: cron_job.spec.suspend,
-            unsuccessful_since: no_success_since,
+            no_success_since,
             last_run: jobs_newest_first
                 .first()
                 .and_then(|job| job.metadata.creation_timestamp),
@@ -80,10 +80,10 @@ impl Cluster {
 /// Whether a Job has failed since the last success, or is unfinished. Even an older unfinished Job
 /// matters, because it keeps the CronJob from starting the next one.
 fn is_unresolved(job: &objects::Job, last_success: OffsetDateTime) -> bool {
-    if job.true_condition("Failed").is_some() {
+    if job.active_condition("Failed").is_some() {
         job.metadata.creation_timestamp >= Some(last_success)
     } else {
-        job.true_condition("Complete").is_none()
+        job.active_condition("Complete").is_none()
     }
 }
 

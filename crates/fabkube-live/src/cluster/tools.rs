@@ -24,7 +24,7 @@ pub(super) fn applying_tool(live: &Value) -> Option<&'static str> {
 /// The two label values that can be the name of an object's network, the more reliable one first.
 /// An overlay can replace [`PART_OF`]. If Argo CD tracks by label, [`NETWORK_LABEL`] is the name of
 /// its application, which can be that of another network, so both values are [`PART_OF`].
-pub(super) fn network_names(live: &Value) -> [&str; 2] {
+pub(super) fn candidate_network_names(live: &Value) -> [&str; 2] {
     let is_tracked_by_argo_label = field_managers(live)
         .any(|entry| entry["manager"] == "argocd-controller")
         && live["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
@@ -43,7 +43,7 @@ pub(super) fn network_names(live: &Value) -> [&str; 2] {
 /// Whether an object belongs to this network, and fabkube may delete it. Helm deletes its own
 /// objects, except those that the manifests tell it to keep.
 pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
-    let owners = network_names(live);
+    let owners = candidate_network_names(live);
     match label_value(live, MANAGED_BY) {
         MANAGER_NAME => owners.contains(&network),
         HELM => owners.iter().all(|owner| *owner == network) && has_keep_annotations(live),
@@ -121,7 +121,7 @@ pub(super) enum AppliedManifest {
     Known(Value),
     /// An overlay of the same manifest was applied, but its result is unknown, because a
     /// server-side apply does not record it.
-    Unrecorded,
+    OverlayOfSameManifest,
 }
 
 /// The manifest as another tool has applied it to the `live` object. `None` unless a tool has
@@ -162,7 +162,7 @@ fn applied_overlay(manifest: &Value, live: &Value) -> Option<AppliedManifest> {
     if manifest_checksum(&applied_manifest) == Some(expected_checksum) {
         Some(AppliedManifest::Known(applied_manifest))
     } else {
-        Some(AppliedManifest::Unrecorded)
+        Some(AppliedManifest::OverlayOfSameManifest)
     }
 }
 
@@ -252,7 +252,10 @@ mod tests {
         let mut live = manifest("a1");
         live["metadata"]["labels"][names::RENDERED_LABEL] = "kustomize".into();
         let of = |live: &Value, checksum| as_applied_by_tool(&manifest(checksum), live);
-        assert_eq!(of(&live, "a1"), Some(AppliedManifest::Unrecorded));
+        assert_eq!(
+            of(&live, "a1"),
+            Some(AppliedManifest::OverlayOfSameManifest)
+        );
         let last = live.clone();
         live["metadata"]["annotations"][LAST_APPLIED] = last.to_string().into();
         assert_eq!(of(&live, "a1"), Some(AppliedManifest::Known(last)));

@@ -280,7 +280,7 @@ impl Cluster {
     /// The message of the last `FailedCreate` event of `controller`, which says why it
     /// cannot create pods. It selects by UID, because events outlive an earlier object with the
     /// same name.
-    pub(super) async fn failed_create_event(
+    pub(super) async fn pod_creation_error(
         &self,
         namespace: &str,
         controller: &objects::Metadata,

@@ -3,7 +3,7 @@
 use super::labels::{
     CLAIM_OWNER_LABEL, MANAGER_NAME, NETWORK_LABEL, is_kubectl, label_value, network_selector,
 };
-use super::manifests::{Manifests, resource_api, with_last_applied};
+use super::manifests::{Manifests, resource_api, with_last_applied_annotation};
 use super::tools::with_autoscaled_replicas;
 use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects, secrets};
 use fabkube_generate::desired::{Key, ObjectKey};
@@ -115,7 +115,7 @@ impl Cluster {
     ) -> Result<Value, Error> {
         let mut options = PatchParams::apply(MANAGER_NAME).force();
         options.dry_run = mode == WriteMode::DryRun;
-        let patch = Patch::Apply(with_last_applied(manifest));
+        let patch = Patch::Apply(with_last_applied_annotation(manifest));
         let request = manifests
             .api_for(object)
             .patch(&object.key.name, &options, &patch);

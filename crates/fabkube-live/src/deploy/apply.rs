@@ -5,8 +5,8 @@ use super::prepare::{channels_without_saved_block, save_block};
 use super::proposals::{self, WaitingProposal};
 use super::state::CommandState;
 use super::target::DeployTarget;
-use super::{Error, Message, Question, UserInterface, run_until, without_warnings};
-use crate::engine::Proposals;
+use super::{Error, Message, Question, UserInterface, discarding_warnings, run_until};
+use crate::engine::ProposalHandler;
 use crate::reconcile::Plan;
 use crate::reconcile::action::Action;
 use crate::reconcile::history::{RunKind, RunOutcome};
@@ -25,7 +25,7 @@ pub async fn plan(
     target.adopt_cluster_ca_stages().await?;
     for proposal in received_proposals {
         let observed = target.observe_own_network().await?;
-        let handler = Proposals::new(&target.live, &target.deployment, &observed);
+        let handler = ProposalHandler::new(&target.live, &target.deployment, &observed);
         proposals::review(&handler, proposal, user).await?;
     }
 
@@ -111,7 +111,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
     fn report_outcome(&mut self, foreign_rights_problems: Vec<Problem>) -> Result<(), Error> {
         if !self.waiting_proposals.is_empty() {
             let plan = Plan {
-                foreign_rights: foreign_rights_problems,
+                foreign_rights_problems,
                 ..Plan::default()
             };
             self.state
@@ -145,7 +145,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             ..
         } = self;
         let observed = target.observe_own_network().await?;
-        let handler = Proposals::new(&target.live, &target.deployment, &observed);
+        let handler = ProposalHandler::new(&target.live, &target.deployment, &observed);
         let Some(review) = proposals::review(&handler, &proposal, *user).await? else {
             return Ok(());
         };
@@ -167,7 +167,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         let user = self.user;
         let (mut plan, unbuilt_servers) = self.target.plan().await?;
         if plan.is_empty() && self.target.is_replacing_ca() {
-            return Ok(plan.foreign_rights);
+            return Ok(plan.foreign_rights_problems);
         }
 
         self.target.announce_ca_stage(user);
@@ -185,7 +185,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         let target = &self.target;
         while !plan.is_empty() {
             plan = match self.state.converge(target, plan, &consent, user).await? {
-                Ending::Done => return Ok(self.state.plan().foreign_rights.clone()),
+                Ending::Done => return Ok(self.state.plan().foreign_rights_problems.clone()),
                 Ending::Unconfirmed(changed_plan) => changed_plan,
                 Ending::WaitsForOtherOrgs(plan) => {
                     proposals::write_for_other_orgs(
@@ -206,7 +206,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             self.report_problems(&plan)?;
             consent = user.confirm_changed_plan(target, &plan).await?;
         }
-        Ok(plan.foreign_rights)
+        Ok(plan.foreign_rights_problems)
     }
 
     /// Shows the warnings that come before a plan. Fails if the plan has refusals.
@@ -218,9 +218,9 @@ impl<U: UserInterface> ApplyRun<'_, U> {
 
         // If a destructive step revokes another company's rights, these warnings explain why.
         let has_destructive_steps = !plan.hazard_ids().is_empty();
-        if has_destructive_steps && !plan.foreign_rights.is_empty() {
+        if has_destructive_steps && !plan.foreign_rights_problems.is_empty() {
             let mut warnings = Problems::new();
-            warnings.extend(plan.foreign_rights.iter().cloned());
+            warnings.extend(plan.foreign_rights_problems.iter().cloned());
             self.user.show(Message::Warnings(&warnings));
         }
         Ok(())
@@ -234,7 +234,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             !plan.is_empty() || is_first_generation
         });
         if let Some(stores) = stores_to_save {
-            let saved_stores = without_warnings(|problems| stores.save(problems))?;
+            let saved_stores = discarding_warnings(|problems| stores.save(problems))?;
             self.user.show(Message::Generated(
                 &options.project,
                 &saved_stores.additions,
@@ -242,7 +242,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         }
 
         if let Some(ca_rotations) = &options.ca_rotations {
-            without_warnings(|problems| {
+            discarding_warnings(|problems| {
                 pipeline::save_ca_rotations(&options.project, ca_rotations, problems)
             })?;
         }

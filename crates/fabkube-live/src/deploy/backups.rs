@@ -1,7 +1,7 @@
 //! Creates, lists, verifies and deletes the backups of a project. `engine::backup` copies the data.
 
 use super::prepare::{DeployOptions, Prepared, read_retired_keys};
-use super::{Error, Message, Question, UserInterface, without_warnings};
+use super::{Error, Message, Question, UserInterface, discarding_warnings};
 use crate::cluster::{self, Cluster};
 use crate::engine::Live;
 use crate::engine::LoadedAgent;
@@ -139,14 +139,14 @@ impl BackupSession {
         }
 
         let project = &self.options.project;
-        let key = without_warnings(|problems| {
+        let key = discarding_warnings(|problems| {
             let key = commands::generate_backup_key(project, &self.network, problems)?;
             user.show(Message::Warnings(problems));
             Ok(key)
         })?;
         user.show(Message::Advice(&advice!(
             "note: generated `{}`; without it, your backups cannot be restored: keep it with {}",
-            project.crypto_store().join("backup.key").display(),
+            project.crypto_dir().join("backup.key").display(),
             command::fabkube("crypto seal")
         )));
         Ok(key)
@@ -330,7 +330,7 @@ fn check_admin_keys_present(scope: RunScope<'_>, wallet_per_org: &[Wallet]) -> R
 async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error> {
     let mut records = Vec::new();
     for namespace in live.scope().managed_namespaces() {
-        records.extend(live.cluster.read_notes(namespace).await?.records);
+        records.extend(live.cluster.read_bookkeeping(namespace).await?.records);
     }
 
     records.retain(|(network, record)| {

@@ -1,6 +1,6 @@
 //! The order of the work in `plan`, `apply`, `repair` and `backup`.
 //!
-//! A command reads the files once, with [`fabkube_generate::pipeline::network`] and [`prepare()`].
+//! A command reads the files once, with [`fabkube_generate::pipeline::load_network`] and [`prepare()`].
 //! The functions here get the result, and reach the person who runs them only through
 //! [`UserInterface`].
 
@@ -164,7 +164,9 @@ impl From<Problem> for Error {
 
 /// Runs a stage of the generator, and drops its warnings: they were reported when the files were
 /// read.
-fn without_warnings<T>(stage: impl FnOnce(&mut Problems) -> Result<T, Stop>) -> Result<T, Error> {
+fn discarding_warnings<T>(
+    stage: impl FnOnce(&mut Problems) -> Result<T, Stop>,
+) -> Result<T, Error> {
     let mut problems = Problems::new();
     let result = stage(&mut problems);
     match problems.report_refusal(result) {

@@ -101,7 +101,7 @@ pub struct Prepared {
 /// Loads and builds a project as `render` does, and adds the input for plans and the data that
 /// their actions send. Writes nothing. Fails if the project has errors.
 pub fn prepare(options: DeployOptions, problems: &mut Problems) -> Result<Prepared, Stop> {
-    let network = pipeline::network(&options.project, problems)?;
+    let network = pipeline::load_network(&options.project, problems)?;
     let build = pipeline::build(
         options.build_options(),
         network,
@@ -139,7 +139,7 @@ pub fn rendered_files(
         applied_by: AppliedBy::OtherTool,
         ..options
     };
-    let network = pipeline::network(&options.project, problems)?;
+    let network = pipeline::load_network(&options.project, problems)?;
     let build = pipeline::build_despite_faults(
         options.build_options(),
         network,
@@ -197,7 +197,7 @@ fn prepare_from_build(
     let key_request = crypto::KeyRequest::new(network, key_store, &stores.old_lock);
     let wallets = crypto::read_wallets(&key_request, problems)?;
     crypto::warn_of_unsealed_keys(
-        &Store::open_for_private_keys(&options.project.crypto_store())?,
+        &Store::open_for_private_keys(&options.project.crypto_dir())?,
         problems,
     )?;
     let selected_org = resolve_org_option(network, &options, problems)?;
@@ -416,6 +416,6 @@ pub(super) fn read_retired_keys(
     project: &Project,
     network: &Network,
 ) -> Result<Vec<RetiredKeys>, Stop> {
-    let store = crypto::open_key_store(&project.crypto_store())?;
+    let store = crypto::open_key_store(&project.crypto_dir())?;
     crypto::retired_orderer_keys(network, &store)
 }

@@ -2,8 +2,8 @@
 //! others.
 
 use super::target::DeployTarget;
-use super::{Error, Message, UserInterface, without_warnings};
-use crate::engine::{Journal, Proposals};
+use super::{Error, Message, UserInterface, discarding_warnings};
+use crate::engine::{Journal, ProposalHandler};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
 use fabkube_generate::channel::{ConfigChange, ProposalState, Review, SignableUpdate};
@@ -31,11 +31,11 @@ pub struct WaitingProposal {
 /// Shows what a proposal would do, and returns that review; `None` if the channel already has its
 /// changes. Fails if the proposal is outdated, or would break the channel.
 pub(super) async fn review(
-    handler: &Proposals<'_>,
+    handler: &ProposalHandler<'_>,
     proposal: &SignableUpdate,
     user: &impl UserInterface,
 ) -> Result<Option<Review>, Error> {
-    let review = review_if_open(handler.review(proposal).await?, proposal, user)?;
+    let review = into_review_if_open(handler.review(proposal).await?, proposal, user)?;
     if let Some(review) = &review {
         user.show(Message::Review(proposal, review));
         check_not_fatal(proposal, review)?;
@@ -57,7 +57,7 @@ fn check_not_fatal(proposal: &SignableUpdate, review: &Review) -> Result<(), Err
 
 /// The review of a proposal that is still open. If the channel already has its changes, tells the
 /// user and returns `None`. Fails if the proposal is outdated.
-fn review_if_open(
+fn into_review_if_open(
     state: ProposalState,
     proposal: &SignableUpdate,
     user: &impl UserInterface,
@@ -91,7 +91,7 @@ fn review_if_open(
 /// changes.
 pub(super) async fn sign_and_submit_or_save(
     target: &DeployTarget,
-    handler: &Proposals<'_>,
+    handler: &ProposalHandler<'_>,
     mut proposal: SignableUpdate,
     journal: &Journal,
     user: &impl UserInterface,
@@ -103,12 +103,12 @@ pub(super) async fn sign_and_submit_or_save(
         .join(proposal.file_name());
     if fs::named::exists(&proposal_file).map_err(Stop::from)? {
         let saved_proposal =
-            without_warnings(|problems| SignableUpdate::read(&proposal_file, problems))?;
+            discarding_warnings(|problems| SignableUpdate::read(&proposal_file, problems))?;
         proposal.try_merge_signatures(&saved_proposal);
     }
 
     let state = handler.sign(&mut proposal).await?;
-    let Some(review) = review_if_open(state, &proposal, user)? else {
+    let Some(review) = into_review_if_open(state, &proposal, user)? else {
         return Ok(None);
     };
     // The channel may have changed since the review.
@@ -163,7 +163,7 @@ pub(super) async fn write_for_other_orgs(
     user: &impl UserInterface,
 ) -> Result<(), Error> {
     let observed = target.live.observe_for_plan(&target.deployment).await?;
-    let handler = Proposals::new(&target.live, &target.deployment, &observed);
+    let handler = ProposalHandler::new(&target.live, &target.deployment, &observed);
 
     let mut seen_channels = BTreeSet::new();
     for step in &plan.steps {

@@ -4,11 +4,12 @@ use super::backups::BackupSession;
 use super::prepare::{AppliedBy, Prepared, prepare_despite_faults, read_retired_keys};
 use super::state::CommandState;
 use super::target::DeployTarget;
-use super::{Error, Message, Question, UserInterface, run_until, without_warnings};
+use super::{Error, Message, Question, UserInterface, discarding_warnings, run_until};
 use crate::cluster::{self, Manifests};
 use crate::engine::Live;
 use crate::engine::backup::{
-    Error as BackupError, MissingStatefulSets, Restoration, Salvage, UnusableCopies, VolumeRun,
+    Error as BackupError, MissingStatefulSets, RestorablePart, Restoration, UnusableCopies,
+    VolumeRun,
 };
 use crate::reconcile::backup::{self, BackupIndex};
 use crate::reconcile::history::RunKind;
@@ -100,7 +101,7 @@ impl BackupSession {
             targets: &targets,
             missing: MissingStatefulSets {
                 keys: missing_workloads,
-                manifests: manifests_for_missing,
+                manifests_to_deploy: manifests_for_missing,
             },
             manifests: &updated_manifests,
             accepts_old_keys: adjustments.accepts_old_keys,
@@ -131,7 +132,7 @@ impl BackupSession {
     async fn wait_for_catch_up(
         &self,
         live: &Live,
-        restored_part: &Salvage<'_>,
+        restored_part: &RestorablePart<'_>,
         user: &impl UserInterface,
     ) -> Result<(), BackupError> {
         let progress = user.copy_progress();
@@ -152,7 +153,9 @@ impl BackupSession {
     fn prepare_with_manifests(&self) -> Result<Prepared, Error> {
         let mut options = self.options.clone();
         options.applied_by = AppliedBy::Fabkube;
-        without_warnings(|problems| prepare_despite_faults(self.network.clone(), options, problems))
+        discarding_warnings(|problems| {
+            prepare_despite_faults(self.network.clone(), options, problems)
+        })
     }
 }
 
@@ -216,7 +219,7 @@ fn announce_missing_workloads(workloads: &BTreeSet<&Key>, user: &impl UserInterf
 fn fabric_ca_names<'a>(targets: &'a [backup::RestoreTarget<'_>]) -> impl Iterator<Item = &'a str> {
     targets
         .iter()
-        .map(|target| target.stateful_set)
+        .map(|target| target.workload)
         .filter(|set| set.component == names::CA)
         .map(|set| set.key.name.as_str())
 }
@@ -230,14 +233,14 @@ fn describe_data_loss(
     let max_listed = 4;
     let nodes = list_at_most(
         max_listed,
-        targets.iter().map(|target| &target.stateful_set.key.name),
+        targets.iter().map(|target| &target.workload.key.name),
     );
     let mut text = format!(
         "replace the data of {nodes} with that of {}",
         index.formatted_time()
     );
 
-    let is_restored = |key| targets.iter().any(|target| &target.stateful_set.key == key);
+    let is_restored = |key| targets.iter().any(|target| &target.workload.key == key);
     let has_external_couchdb = desired
         .nodes
         .iter()

@@ -5,7 +5,7 @@
 
 use super::prepare::prepare_despite_faults;
 use super::target::DeployTarget;
-use super::{Error, UserInterface, without_warnings};
+use super::{Error, UserInterface, discarding_warnings};
 use crate::cluster;
 use fabkube_generate::desired::DesiredOrg;
 use fabkube_model::lock::{self, Replacements, RotationStage};
@@ -41,7 +41,7 @@ impl DeployTarget {
         if rotations != self.ca_rotations {
             let mut options = self.options.clone();
             options.ca_rotations = Some(rotations);
-            let prepared = without_warnings(|problems| {
+            let prepared = discarding_warnings(|problems| {
                 prepare_despite_faults(self.network.clone(), options, problems)
             })?;
 

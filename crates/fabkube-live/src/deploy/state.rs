@@ -20,10 +20,10 @@ use tokio::time::Instant;
 pub(super) struct CommandState {
     /// The changes that the command has made so far.
     pub journal: Journal,
-    progress: RunState,
+    run_state: RunState,
     /// The outcome and its reason, which [`Self::finish`] writes to the history. `Failed` until the
     /// command sets another.
-    summary: (RunOutcome, Option<String>),
+    outcome_and_reason: (RunOutcome, Option<String>),
 }
 
 impl CommandState {
@@ -35,18 +35,18 @@ impl CommandState {
             .and_then(|dir| dir.head_commit());
         Self {
             journal: Journal::new(command, commit),
-            progress: RunState::default(),
-            summary: (RunOutcome::Failed, None),
+            run_state: RunState::default(),
+            outcome_and_reason: (RunOutcome::Failed, None),
         }
     }
 
     /// Sets the outcome for the history, with the reason why the command is not done.
     pub(super) fn set_outcome(&mut self, outcome: RunOutcome, reason: &str) {
-        self.summary = (outcome, Some(reason.to_owned()));
+        self.outcome_and_reason = (outcome, Some(reason.to_owned()));
     }
 
     pub(super) fn set_done(&mut self) {
-        self.summary = (RunOutcome::Done, None);
+        self.outcome_and_reason = (RunOutcome::Done, None);
     }
 
     /// Runs the loop once, beginning with a plan that the user has accepted, and returns how it has
@@ -72,9 +72,9 @@ impl CommandState {
             report: &user.loop_progress(),
         };
 
-        self.progress = RunState::new(plan);
-        let ending = run.converge(&mut self.progress).await;
-        self.summary = match &ending {
+        self.run_state = RunState::new(plan);
+        let ending = run.converge(&mut self.run_state).await;
+        self.outcome_and_reason = match &ending {
             Ok(ending) => engine::outcome_and_reason(ending),
             Err(error) => (RunOutcome::Failed, Some(error.to_string())),
         };
@@ -83,7 +83,7 @@ impl CommandState {
 
     /// The newest plan of the loop.
     pub(super) fn plan(&self) -> &Plan {
-        &self.progress.plan
+        &self.run_state.plan
     }
 
     /// Runs the loop after a repair or a restore has changed volumes. Consent for that change does
@@ -130,7 +130,7 @@ impl CommandState {
         } else {
             OutdatedJobs::Failed
         };
-        let (outcome, reason) = self.summary;
+        let (outcome, reason) = self.outcome_and_reason;
         self.journal.end(live, outcome, reason).await;
         if result.is_ok() {
             live.delete_jobs(outdated_jobs).await?;
@@ -143,7 +143,7 @@ impl CommandState {
         live.cluster.release_leases(&live.lease_namespaces()).await;
         self.journal.end_interrupted(live).await;
 
-        let mut remaining_plan = self.progress.plan;
+        let mut remaining_plan = self.run_state.plan;
         remaining_plan
             .steps
             .retain(|step| !self.journal.contains(step));

@@ -45,7 +45,7 @@ const MAX_REMEMBERED_LINES: usize = 100;
 
 /// The `reason` field of a Kubernetes Event, which also begins the line in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Reason {
+enum EventReason {
     Done,
     Signed,
     Retrying,
@@ -56,7 +56,7 @@ enum Reason {
     InSync,
 }
 
-impl Reason {
+impl EventReason {
     fn kind(self) -> EventKind {
         match self {
             Self::Done | Self::Signed | Self::Retrying | Self::Waiting | Self::InSync => {
@@ -69,8 +69,8 @@ impl Reason {
 
 /// A line of the log. The operator also writes it as an Event.
 #[derive(Clone, PartialEq, Eq)]
-struct Line {
-    reason: Reason,
+struct LogLine {
+    reason: EventReason,
     message: String,
 }
 
@@ -138,7 +138,7 @@ pub async fn load_agent(
             .iter()
             .map(|admin| admin.msp_id().to_owned())
             .collect(),
-        checksum,
+        bundle_checksum: checksum,
         task,
     };
     let input = Rc::new(PlanInput::for_agent(&agent_bundle, channel_facts, run));
@@ -185,14 +185,14 @@ pub struct AgentLoop {
     metrics: Metrics,
     journal: Journal,
     /// The lines that are not Events yet.
-    unsent_events: RefCell<Vec<Line>>,
+    unsent_events: RefCell<Vec<LogLine>>,
     /// The outcome and reason that are still to be written to the history; `None` if there is no
     /// news.
     pending_outcome: Cell<Option<(RunOutcome, Option<String>)>>,
     /// Wakes [`Self::publish_events_and_history`] when there is a new Event or outcome to write.
     publisher_wakeup: Notify,
     /// The lines logged since the last progress, which are not repeated.
-    logged_lines: RefCell<Vec<Line>>,
+    logged_lines: RefCell<Vec<LogLine>>,
     /// When a step last succeeded, or the network last equalled the files.
     last_progress: Cell<Instant>,
 }
@@ -244,7 +244,7 @@ impl AgentLoop {
         // If the user switches back to Jobs, a finished Job would not run again, and so would not
         // delete the operator.
         while let Err(error) = self.live.delete_jobs(OutdatedJobs::Finished).await {
-            self.log_if_stalled(Reason::Waiting, vec![error.to_string()]);
+            self.log_if_stalled(EventReason::Waiting, vec![error.to_string()]);
             sleep(SHORT_PAUSE).await;
         }
 
@@ -260,7 +260,7 @@ impl AgentLoop {
             let (outcome, failure_reason) = outcome_and_reason(&ending);
             self.queue_outcome(outcome, failure_reason.clone());
             if let Some(failure_reason) = failure_reason {
-                self.log_once(Reason::Failed, failure_reason);
+                self.log_once(EventReason::Failed, failure_reason);
                 sleep(FAILURE_PAUSE).await;
             } else {
                 self.report_in_sync();
@@ -273,9 +273,12 @@ impl AgentLoop {
         // Forget all other lines, so that a problem that returns is logged again.
         self.logged_lines
             .borrow_mut()
-            .retain(|line| line.reason == Reason::InSync);
+            .retain(|line| line.reason == EventReason::InSync);
         self.last_progress.set(Instant::now());
-        self.log_once(Reason::InSync, "the network equals the files".to_owned());
+        self.log_once(
+            EventReason::InSync,
+            "the network equals the files".to_owned(),
+        );
     }
 
     /// Runs until the network equals the files, or cannot, or `timeout` has passed. Returns `None`
@@ -360,7 +363,7 @@ impl AgentLoop {
                 forbidden_since.is_some_and(|since| since.elapsed() > RETRY_TIME_LIMIT);
 
             // A run is not a success while other companies have rights over our orgs.
-            let rights_problems = &state.plan.foreign_rights;
+            let rights_problems = &state.plan.foreign_rights_problems;
             let result = result.map(|ending| match ending {
                 Ending::Done if !rights_problems.is_empty() => Ending::Refused(Plan {
                     obstacles: rights_problems.clone(),
@@ -381,7 +384,7 @@ impl AgentLoop {
                     return Ending::Refused(Plan::refused([problem]));
                 }
                 Err(error) => {
-                    self.log_if_stalled(Reason::Waiting, vec![error.to_string()]);
+                    self.log_if_stalled(EventReason::Waiting, vec![error.to_string()]);
                     SHORT_PAUSE
                 }
             };
@@ -409,14 +412,14 @@ impl AgentLoop {
                 if self.is_stalled() {
                     self.queue_outcome(RunOutcome::Failed, Some(message.clone()));
                 }
-                self.log_once(Reason::Retrying, message);
+                self.log_once(EventReason::Retrying, message);
             }
             RunEvent::Fault(finding) => {
                 let max_listed = 3;
                 let subjects = list_at_most(max_listed, finding.subjects.iter());
                 let help = finding.help.without_options();
                 let message = format!("{subjects}: {}; {help}", finding.message);
-                self.log_once(Reason::PodFailure, message);
+                self.log_once(EventReason::PodFailure, message);
             }
             RunEvent::WaitingForLease(_) | RunEvent::Waiting(_) => {}
         }
@@ -429,9 +432,9 @@ impl AgentLoop {
         self.queue_outcome(RunOutcome::Unfinished, failure_reason);
 
         let event_reason = if step.only_signs() {
-            Reason::Signed
+            EventReason::Signed
         } else {
-            Reason::Done
+            EventReason::Done
         };
         let message = if step.reason.is_empty() {
             step.label()
@@ -454,7 +457,7 @@ impl AgentLoop {
             })
             .collect();
         if !problems.is_empty() {
-            self.log_if_stalled(Reason::Blocked, problems);
+            self.log_if_stalled(EventReason::Blocked, problems);
             return;
         }
         if plan.has_ready_steps() {
@@ -477,7 +480,7 @@ impl AgentLoop {
         }
         if !obstacles.is_empty() {
             let summary = list_at_most(MAX_LISTED_OBSTACLES, obstacles.iter());
-            self.log_if_stalled(Reason::Waiting, vec![summary]);
+            self.log_if_stalled(EventReason::Waiting, vec![summary]);
         }
     }
 
@@ -488,9 +491,9 @@ impl AgentLoop {
 
     /// Logs why the run waits or is blocked, and notes it for the history. Does nothing until the
     /// run has stalled for [`TIME_TO_SETTLE`].
-    fn log_if_stalled(&self, reason: Reason, messages: Vec<String>) {
+    fn log_if_stalled(&self, reason: EventReason, messages: Vec<String>) {
         if self.is_stalled() {
-            let outcome = if reason == Reason::Blocked {
+            let outcome = if reason == EventReason::Blocked {
                 RunOutcome::Blocked
             } else {
                 RunOutcome::Waiting
@@ -509,8 +512,8 @@ impl AgentLoop {
 
     /// Logs a line, unless it repeats one since the last progress. The operator also queues it as
     /// an Event.
-    fn log_once(&self, reason: Reason, message: String) {
-        let line = Line { reason, message };
+    fn log_once(&self, reason: EventReason, message: String) {
+        let line = LogLine { reason, message };
         let mut logged_lines = self.logged_lines.borrow_mut();
         if logged_lines.contains(&line) {
             return;
@@ -521,7 +524,7 @@ impl AgentLoop {
             logged_lines.clear();
         }
         // After any other line, being in sync is news again.
-        logged_lines.retain(|logged_line| logged_line.reason != Reason::InSync);
+        logged_lines.retain(|logged_line| logged_line.reason != EventReason::InSync);
         logged_lines.push(line.clone());
 
         match reason.kind() {
@@ -543,7 +546,7 @@ impl AgentLoop {
             if let Some((outcome, failure_reason)) = self.pending_outcome.take() {
                 self.journal.write(live, outcome, failure_reason).await;
             }
-            for Line { reason, message } in self.unsent_events.take() {
+            for LogLine { reason, message } in self.unsent_events.take() {
                 // The operator's Deployment has the name of its bundle.
                 if let Some(deployment) = live.scope().agent_bundle() {
                     // A lost Event does not matter, because the log has the same line.

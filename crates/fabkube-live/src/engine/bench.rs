@@ -58,7 +58,7 @@ struct Gateway {
 
 impl<'a> Bench<'a> {
     /// Connects, and tries the call without writing to the ledger. Fails if it cannot work.
-    pub async fn new(
+    pub async fn connect_and_probe(
         caller: &'a Caller,
         load: Load,
         invocation: &Invocation,
@@ -88,7 +88,7 @@ impl<'a> Bench<'a> {
         // A trial call finds mistakes before the run starts.
         let mut call_number = 0;
         loop {
-            match bench.endorse(&gateway.peer, call_number).await {
+            match bench.endorse_or_evaluate(&gateway.peer, call_number).await {
                 // The chaincode may reject only the arguments of some calls.
                 Err(Error::Chaincode(_)) if call_number + 1 < TRIAL_CALLS => call_number += 1,
                 Err(Error::NoEndorsers(_)) if created_at.elapsed() < TIME_TO_DISCOVER => {
@@ -207,7 +207,7 @@ impl<'a> Bench<'a> {
         call_number: u64,
         due_at: Instant,
     ) -> Result<(), Error> {
-        let transaction = self.endorse(&gateway.peer, call_number).await?;
+        let transaction = self.endorse_or_evaluate(&gateway.peer, call_number).await?;
         let until_endorsed = due_at.elapsed();
         let mut until_submitted = until_endorsed;
         let mut commit = None;
@@ -246,7 +246,7 @@ impl<'a> Bench<'a> {
 
     /// Runs the chaincode with the arguments for call `call_number`, and returns the endorsed
     /// transaction; `None` for a query.
-    async fn endorse(
+    async fn endorse_or_evaluate(
         &self,
         peer: &PeerClient,
         call_number: u64,

@@ -171,7 +171,7 @@ impl<O: Driver> Run<'_, O> {
                 }
                 // Only a complete observation, after all steps, can show that nothing is left.
                 let ended_steps = running_steps.collect_ended_steps().await;
-                self.note_attempts(&ended_steps, state);
+                self.record_and_report_attempts(&ended_steps, state);
                 continue;
             }
 
@@ -183,7 +183,7 @@ impl<O: Driver> Run<'_, O> {
             cached_objects = reusable_objects(&observed, &state.plan);
             running_steps.start(state.plan.ready_steps(), &Rc::new(observed));
             let ended_steps = running_steps.collect_ended_steps().await;
-            let any_step_succeeded = self.note_attempts(&ended_steps, state);
+            let any_step_succeeded = self.record_and_report_attempts(&ended_steps, state);
             if any_step_succeeded || !running_steps.is_empty() {
                 continue;
             }
@@ -228,7 +228,7 @@ impl<O: Driver> Run<'_, O> {
 
     /// Notes the results of ended steps in `state`, and reports them. Returns whether any step
     /// has succeeded.
-    fn note_attempts(&self, ended_steps: &[EndedStep], state: &mut RunState) -> bool {
+    fn record_and_report_attempts(&self, ended_steps: &[EndedStep], state: &mut RunState) -> bool {
         let mut succeeded_steps = Vec::new();
         for (step, result) in ended_steps {
             let attempt = match result {

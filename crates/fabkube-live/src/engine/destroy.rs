@@ -45,7 +45,7 @@ pub struct Teardown {
 
 impl Teardown {
     /// Whether [`Live::destroy`] would find nothing to delete.
-    pub fn is_empty(&self, volumes: VolumeFate) -> bool {
+    pub fn has_nothing_to_delete(&self, volumes: VolumeFate) -> bool {
         match volumes {
             VolumeFate::Keep => self.objects.is_empty(),
             VolumeFate::Delete => self.objects.is_empty() && self.namespaces.is_empty(),
@@ -77,7 +77,7 @@ impl Live {
         let desired = &self.desired;
         let scope = self.scope();
         let observed = self.observe_without_nodes().await?;
-        let desired_with_all_cas = observed.with_marked_authorities(desired);
+        let desired_with_all_cas = observed.desired_with_cas_from_marks(desired);
         let other_network_problem =
             reconcile::other_network_problem(&desired_with_all_cas, &observed);
         let refusal = match volume_fate {
@@ -142,7 +142,7 @@ impl Live {
             .values()
             .all(|record| record.belongs_to(&self.desired));
         if owns_all_records {
-            namespaces.extend(inventory.namespaces_with_notes.iter().cloned());
+            namespaces.extend(inventory.namespaces_with_bookkeeping.iter().cloned());
         }
         namespaces
     }
@@ -251,7 +251,7 @@ impl Live {
                 // The network's records protect its volumes, so they are deleted last.
                 self.delete_all(teardown.claims.iter()).await?;
                 for namespace in &namespaces {
-                    cluster.delete_notes(network_name, namespace).await?;
+                    cluster.delete_bookkeeping(network_name, namespace).await?;
                 }
             }
             Ok(())

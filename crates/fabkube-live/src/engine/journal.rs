@@ -175,7 +175,7 @@ impl Journal {
 
 /// The subject of a step as the history shows it. That of an update includes the changed values.
 fn history_subject(step: &Step) -> String {
-    if step.action.kind() == ActionKind::Update && !step.details.is_empty() {
+    if step.action.kind() == ActionKind::ConfigUpdate && !step.details.is_empty() {
         format!(
             "{} ({:.300})",
             step.subject,

@@ -42,7 +42,7 @@ pub struct Caller {
 }
 
 /// A node from which a channel can be read, with an open connection.
-pub(super) struct BlockSource<'a> {
+pub(super) struct SourceNode<'a> {
     pub node: &'a DesiredNode,
     /// The number of blocks in the node's ledger of the channel.
     pub height: u64,
@@ -87,7 +87,7 @@ impl Caller {
 
     /// Fetches one block of the channel. Fails if no node of the user's org delivers it.
     pub async fn block(&self, position: BlockPosition) -> Result<Block, NodeFailure> {
-        let BlockSource { node, blocks, .. } = self.best_source(Some(position)).await?;
+        let SourceNode { node, blocks, .. } = self.best_source(Some(position)).await?;
         blocks.get(position).await.map_err(at_node(node))
     }
 
@@ -158,7 +158,7 @@ impl Caller {
     pub(super) async fn best_source(
         &self,
         needed_block: Option<BlockPosition>,
-    ) -> Result<BlockSource<'_>, NodeFailure> {
+    ) -> Result<SourceNode<'_>, NodeFailure> {
         let mut answers: FuturesUnordered<_> = self
             .live
             .desired
@@ -208,7 +208,7 @@ impl Caller {
         &self,
         node: &'a DesiredNode,
         needed_block: Option<BlockPosition>,
-    ) -> fabric_client::Result<BlockSource<'a>> {
+    ) -> fabric_client::Result<SourceNode<'a>> {
         let (height_result, blocks, peer) = match node.role {
             Role::Peer => {
                 let peer = self.live.peer_client(node, &self.user)?;
@@ -246,7 +246,7 @@ impl Caller {
                     .to_owned(),
             }));
         }
-        Ok(BlockSource {
+        Ok(SourceNode {
             node,
             height,
             peer,

@@ -113,7 +113,7 @@ impl Metrics {
         let text = render_gauges(scope, observed, plan);
         if let Ok(mut values) = self.values.lock() {
             values.text = text;
-            if plan.is_empty() && plan.foreign_rights.is_empty() {
+            if plan.is_empty() && plan.foreign_rights_problems.is_empty() {
                 values.is_ready = true;
             }
         }

@@ -29,7 +29,7 @@ pub use destroy::{Teardown, VolumeFate};
 pub(crate) use driver::Driver;
 pub(crate) use driver::ObjectStates;
 pub(crate) use execute::Error as StepError;
-pub(crate) use execute::{Executor, Proposals};
+pub(crate) use execute::{Executor, ProposalHandler};
 pub(crate) use journal::Journal;
 pub use journal::outcome_and_reason;
 pub use ledger::Caller;
@@ -79,7 +79,7 @@ pub struct Live {
     pub cluster: Cluster,
     /// Observes and changes the peers and orderers: Fabric's own, unless a simulation replaces
     /// them.
-    pub nodes: Box<dyn Nodes>,
+    pub node_backend: Box<dyn Nodes>,
     route: Route,
     /// The open connections and cached answers of each node, by the node's key.
     sessions: RefCell<BTreeMap<Key, Session>>,
@@ -123,7 +123,7 @@ impl Nodes for FabricNodes {
         executor: &'a Executor<'_>,
         step: &'a Step,
     ) -> LocalBoxFuture<'a, std::result::Result<(), StepError>> {
-        Box::pin(executor.call_nodes(step))
+        Box::pin(executor.run_fabric_action(step))
     }
 }
 
@@ -185,7 +185,7 @@ impl Live {
             emptied_databases: BTreeSet::new(),
             wallets,
             cluster,
-            nodes: Box::new(FabricNodes),
+            node_backend: Box::new(FabricNodes),
             route: Route::PortForwards,
             sessions: RefCell::default(),
         }

@@ -134,7 +134,7 @@ impl<'a, O: Driver> RunningSteps<'a, O> {
 /// time.
 fn conflicts_with(step: &Step, running_step: &Step) -> bool {
     let kind = step.action.kind();
-    let are_both_snapshots = kind == ActionKind::Snapshot && running_step.action.kind() == kind;
+    let are_both_snapshots = kind == ActionKind::SnapshotJoin && running_step.action.kind() == kind;
     let is_exclusive = kind == ActionKind::Restart || are_both_snapshots;
     let busy_nodes = running_step.action.required_nodes();
     is_exclusive

@@ -1,6 +1,6 @@
 //! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
 
-use super::ledger::{BlockSource, Caller, POLL_PERIOD, at_node};
+use super::ledger::{Caller, POLL_PERIOD, SourceNode, at_node};
 use crate::ledger::NodeFailure;
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::network::Role;
@@ -152,7 +152,7 @@ impl Caller {
         timeout: Duration,
     ) -> Result<Gateway<'_>, NodeFailure> {
         let needed_block = None;
-        let BlockSource {
+        let SourceNode {
             node, height, peer, ..
         } = self.best_source(needed_block).await?;
         let peer = peer.ok_or_else(|| {

@@ -49,7 +49,7 @@ pub(super) struct TransactionGroup {
 
 /// A block's row in a list: its transaction counts, chaincodes and sending organizations.
 #[derive(Clone, Debug, Serialize)]
-pub struct BlockCount {
+pub struct BlockActivity {
     pub number: u64,
     /// The time of the block's newest transaction, in RFC 3339.
     pub time: String,

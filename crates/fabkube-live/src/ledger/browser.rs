@@ -107,11 +107,11 @@ impl<S: BlockSource> LedgerBrowser<S> {
         progress: &dyn Progress,
     ) -> Result<TransactionDetails, Error> {
         if let Some(height) = parse_height(reference) {
-            return self.transaction(height, progress).await;
+            return self.transaction_at(height, progress).await;
         }
         let is_full_id = reference.len() >= TX_ID_LENGTH;
         if is_full_id {
-            return match self.locate(reference).await? {
+            return match self.locate_transaction(reference).await? {
                 Some(located) => self.describe(located, progress).await,
                 None => Err(self.unknown_transaction_error(reference).await),
             };
@@ -122,7 +122,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             .await?;
         match candidates.as_slice() {
             [] => Err(self.unknown_transaction_error(reference).await),
-            [summary] => self.transaction(summary.height, progress).await,
+            [summary] => self.transaction_at(summary.height, progress).await,
             summaries => {
                 let short_ids = summaries
                     .iter()
@@ -137,7 +137,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
     }
 
     /// Asks the peers for the first transaction with this whole ID.
-    pub async fn locate(&self, id: &str) -> Result<Option<LocatedTransaction>, Error> {
+    pub async fn locate_transaction(&self, id: &str) -> Result<Option<LocatedTransaction>, Error> {
         let Some(block) = self.source.block_with_transaction(id).await? else {
             return Ok(None);
         };
@@ -161,7 +161,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
 
     /// Describes the transaction at this block and position. Fails with [`Error::NotFound`] if
     /// there is none.
-    pub async fn transaction(
+    pub async fn transaction_at(
         &self,
         height: Height,
         progress: &dyn Progress,
@@ -225,7 +225,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
                 details.explanation = Some(self.with_index(progress, explain).await?);
             }
             ValidationCode::DUPLICATE_TXID => {
-                let original = self.locate(&transaction.id).await?;
+                let original = self.locate_transaction(&transaction.id).await?;
                 if let Some(explanation) = &mut details.explanation {
                     explanation.winner =
                         original.map(|original| Summary::new(&original.transaction));
@@ -345,7 +345,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         let index = self.open_index(height)?;
         let mut indexed_blocks = index.block_range()?;
         if indexed_blocks.is_empty() {
-            let oldest_block = self.first_block(height).await?;
+            let oldest_block = self.oldest_available_block(height).await?;
             indexed_blocks = oldest_block..oldest_block;
         } else {
             self.check_same_ledger(&index, &indexed_blocks, height)
@@ -421,7 +421,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
     }
 
     /// The oldest block that the peers have.
-    async fn first_block(&self, height: u64) -> Result<u64, Error> {
+    async fn oldest_available_block(&self, height: u64) -> Result<u64, Error> {
         let mut candidates = 0..height;
         let mut number = 0;
         while !candidates.is_empty() {

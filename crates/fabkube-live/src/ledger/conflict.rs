@@ -13,14 +13,14 @@ use fabric_proto::effects::{Height, RangeRead, StateKey, ValueUpdate, Write};
 use std::collections::BTreeMap;
 
 /// Only this many range queries are examined, because each is compared with each write.
-const MAX_RANGES: usize = 100;
+const MAX_SEARCHED_RANGES: usize = 100;
 
 /// A search for the cause of `MVCC_READ_CONFLICT` or `PHANTOM_READ_CONFLICT`.
 pub(super) struct ConflictSearch<'a> {
     loser: &'a BlockTransaction,
     /// The reads that can still be the cause, with their versions.
     suspect_reads: BTreeMap<&'a StateKey, Option<Height>>,
-    ranges: &'a [RangeRead],
+    suspect_ranges: &'a [RangeRead],
 }
 
 impl<'a> ConflictSearch<'a> {
@@ -29,10 +29,10 @@ impl<'a> ConflictSearch<'a> {
         let mut search = Self {
             loser,
             suspect_reads: BTreeMap::new(),
-            ranges: &[],
+            suspect_ranges: &[],
         };
         if loser.code == ValidationCode::PHANTOM_READ_CONFLICT {
-            search.ranges = &loser.effects.ranges;
+            search.suspect_ranges = &loser.effects.ranges;
         } else {
             for read in &loser.effects.reads {
                 search.suspect_reads.insert(&read.key, read.version);
@@ -44,7 +44,7 @@ impl<'a> ConflictSearch<'a> {
     /// Whether the search can stop, because no read is left that an older block could have made
     /// stale.
     pub(super) fn has_no_suspects_left(&self) -> bool {
-        self.suspect_reads.is_empty() && self.ranges.is_empty()
+        self.suspect_reads.is_empty() && self.suspect_ranges.is_empty()
     }
 
     /// Searches the transactions of one block for the conflicting write, and returns the
@@ -117,9 +117,9 @@ impl<'a> ConflictSearch<'a> {
             ValueUpdate::Delete | ValueUpdate::Keep => !is_missing_from_results(range),
         };
         let range = self
-            .ranges
+            .suspect_ranges
             .iter()
-            .take(MAX_RANGES)
+            .take(MAX_SEARCHED_RANGES)
             .find(|range| range.contains(&write.key) && changes_results(range))?;
 
         let verb = if write.update == ValueUpdate::Delete {
@@ -152,9 +152,12 @@ impl<'a> ConflictSearch<'a> {
                 ),
             );
         }
-        if self.ranges.len() > MAX_RANGES {
+        if self.suspect_ranges.len() > MAX_SEARCHED_RANGES {
             return Explanation::new(
-                format!("one of its {} range queries was stale", self.ranges.len()),
+                format!(
+                    "one of its {} range queries was stale",
+                    self.suspect_ranges.len()
+                ),
                 "repeat the call; if this is frequent, read fewer ranges in calls that write",
             );
         }

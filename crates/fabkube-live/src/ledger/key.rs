@@ -109,28 +109,28 @@ pub struct KeySelection {
     pub collection: Option<String>,
     /// The typed key or key prefix, with ` / ` between the parts of a composite key. In a
     /// collection, a whole key or the start of its hash.
-    pub text: String,
+    pub key_text: String,
 }
 
 impl KeySelection {
     /// The prefixes of stored keys that the text can mean, sorted. None is the prefix of another.
     pub(super) fn prefixes(&self) -> Vec<Vec<u8>> {
-        if self.text.is_empty() {
+        if self.key_text.is_empty() {
             let empty_prefix = Vec::new();
             return vec![empty_prefix];
         }
 
         let mut prefixes = if self.collection.is_some() {
             // The text is either a key, which is stored as its hash, or the beginning of a hash.
-            let mut hashes = vec![Sha256::digest(&self.text).to_vec()];
-            if let Ok(hash_prefix) = hex::decode(self.text.trim_start_matches("sha256:"))
+            let mut hashes = vec![Sha256::digest(&self.key_text).to_vec()];
+            if let Ok(hash_prefix) = hex::decode(self.key_text.trim_start_matches("sha256:"))
                 && hash_prefix.len() >= MIN_HASH_PREFIX_BYTES
             {
                 hashes.push(hash_prefix);
             }
             hashes
         } else {
-            vec![self.composite_prefix(), self.text.clone().into_bytes()]
+            vec![self.composite_prefix(), self.key_text.clone().into_bytes()]
         };
 
         // A prefix already selects all keys of any longer one.
@@ -142,12 +142,12 @@ impl KeySelection {
     /// The whole public keys that the text can mean, the literal one first.
     pub(super) fn public_state_keys(&self) -> [Vec<u8>; 2] {
         [
-            self.text.clone().into(),
+            self.key_text.clone().into(),
             [self.composite_prefix(), vec![0]].concat(),
         ]
     }
 
     fn composite_prefix(&self) -> Vec<u8> {
-        format!("\0{}", self.text.replace(SEPARATOR, "\0")).into()
+        format!("\0{}", self.key_text.replace(SEPARATOR, "\0")).into()
     }
 }

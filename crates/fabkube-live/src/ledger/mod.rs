@@ -17,7 +17,7 @@ mod summary;
 mod transaction;
 mod value;
 
-pub use activity::{BlockCount, ChannelActivity, Count};
+pub use activity::{BlockActivity, ChannelActivity, Count};
 pub use browser::{LedgerBrowser, TX_ID_LENGTH, parse_height};
 pub use disagreement::{Disagreement, PeerAnswer};
 pub use explanation::Explanation;

@@ -69,7 +69,8 @@ pub(super) fn explain(
     }
 
     for key in keys {
-        if let Some(explanation) = explain_key(key, transaction, &endorser_msp_ids, config, index)?
+        if let Some(explanation) =
+            explain_key_policy(key, transaction, &endorser_msp_ids, config, index)?
         {
             return Ok(explanation);
         }
@@ -98,7 +99,7 @@ fn msp_id_of_each_endorser(details: &TransactionDetails) -> Vec<&str> {
 }
 
 /// Explains how the transaction fails the policy that applies to this key; `None` if it meets it.
-fn explain_key(
+fn explain_key_policy(
     key: &StateKey,
     transaction: &BlockTransaction,
     endorsers: &[&str],
@@ -151,7 +152,7 @@ fn explain_inherited_policy(
     } else if key.chaincode == "_lifecycle" {
         (chaincode_label, channel_group.map(commit_policy))
     } else {
-        let definition = index.definition(&key.chaincode, transaction.height)?;
+        let definition = index.chaincode_definition_before(&key.chaincode, transaction.height)?;
         if let Some(collection) = definition.collection(&key.collection)
             && let Some(policy) = &collection.endorsement_policy
         {

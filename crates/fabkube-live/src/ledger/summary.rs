@@ -83,7 +83,7 @@ pub(super) fn sender_signature_verdict(code: ValidationCode, height: Height) -> 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Summary {
-    /// The transaction ID. It can be empty for config transactions; [`Self::label`] never is.
+    /// The transaction ID. It can be empty for config transactions; [`Self::short_id`] never is.
     pub id: String,
     /// The number of the transaction's block, and its position in that block.
     #[serde(flatten)]
@@ -123,7 +123,7 @@ impl Summary {
     }
 
     /// A short name that `ledger tx` accepts: the start of its ID, or else `BLOCK.POSITION`.
-    pub fn label(&self) -> String {
+    pub fn short_id(&self) -> String {
         if self.id.is_empty() || self.validity == ValidationCode::DUPLICATE_TXID.to_string() {
             format!("{}.{}", self.height.block, self.height.index)
         } else {

@@ -3,7 +3,7 @@
 use super::hazard::Hazard;
 use super::record::Record;
 use fabkube_generate::channel::{Edit, SettingKey};
-use fabkube_generate::desired::{Digests, Key, Mark, ObjectKey};
+use fabkube_generate::desired::{Digests, Key, ObjectKey, VolumeMark};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -67,7 +67,7 @@ pub enum Action {
     /// Annotates a volume claim with the network that its ledgers belong to.
     MarkVolume {
         claim: Key,
-        mark: Mark,
+        mark: VolumeMark,
         /// The genesis blocks of the old mark, if the ledgers have disproved them. Records with
         /// these blocks are corrected too.
         wrong_blocks: BTreeSet<String>,
@@ -91,19 +91,19 @@ pub enum ActionKind {
     Start,
     Restart,
     /// Creating a channel through the system channel.
-    Creation,
+    ChannelCreation,
     /// A join that starts from a genesis block or a config block.
     Join,
     /// A join that copies a snapshot.
-    Snapshot,
+    SnapshotJoin,
     /// A config update of a channel.
-    Update,
+    ConfigUpdate,
     /// Installing a chaincode package on a peer.
-    Package,
+    PackageInstall,
     /// A transaction in the lifecycle of a chaincode, such as an approval or a commit.
-    Definition,
+    LifecycleCall,
     /// Removing an orderer from a channel.
-    Departure,
+    Leave,
     /// Deleting a Kubernetes object.
     Deletion,
     /// Bookkeeping, waits and preparation, which change neither rendered objects nor channels.
@@ -117,17 +117,17 @@ impl Action {
             Self::GrowVolume { .. } => ActionKind::Volume,
             Self::Start { .. } => ActionKind::Start,
             Self::Restart { .. } => ActionKind::Restart,
-            Self::CreateChannel { .. } => ActionKind::Creation,
+            Self::CreateChannel { .. } => ActionKind::ChannelCreation,
             Self::Join { from, .. } => match from {
-                JoinSource::Snapshot(_) => ActionKind::Snapshot,
+                JoinSource::Snapshot(_) => ActionKind::SnapshotJoin,
                 JoinSource::Genesis
                 | JoinSource::GenesisFromNode(_)
                 | JoinSource::ConfigBlock(_) => ActionKind::Join,
             },
-            Self::Update { .. } => ActionKind::Update,
-            Self::Install { .. } => ActionKind::Package,
-            Self::Chaincode { .. } => ActionKind::Definition,
-            Self::Leave { .. } => ActionKind::Departure,
+            Self::Update { .. } => ActionKind::ConfigUpdate,
+            Self::Install { .. } => ActionKind::PackageInstall,
+            Self::Chaincode { .. } => ActionKind::LifecycleCall,
+            Self::Leave { .. } => ActionKind::Leave,
             Self::Delete(_) => ActionKind::Deletion,
             Self::WriteRecord(_)
             | Self::WriteDigests { .. }
@@ -172,14 +172,14 @@ impl Action {
             ActionKind::Start
             | ActionKind::Restart
             | ActionKind::Join
-            | ActionKind::Snapshot
-            | ActionKind::Package => true,
+            | ActionKind::SnapshotJoin
+            | ActionKind::PackageInstall => true,
             ActionKind::Object
             | ActionKind::Volume
-            | ActionKind::Creation
-            | ActionKind::Update
-            | ActionKind::Definition
-            | ActionKind::Departure
+            | ActionKind::ChannelCreation
+            | ActionKind::ConfigUpdate
+            | ActionKind::LifecycleCall
+            | ActionKind::Leave
             | ActionKind::Deletion
             | ActionKind::Bookkeeping => false,
         }
@@ -192,11 +192,11 @@ impl ActionKind {
         match self {
             Self::Object | Self::Volume | Self::Start => 0,
             Self::Restart => 1,
-            Self::Creation | Self::Join | Self::Snapshot => 2,
-            Self::Update => 3,
-            Self::Package => 4,
-            Self::Definition => 5,
-            Self::Departure | Self::Deletion => 6,
+            Self::ChannelCreation | Self::Join | Self::SnapshotJoin => 2,
+            Self::ConfigUpdate => 3,
+            Self::PackageInstall => 4,
+            Self::LifecycleCall => 5,
+            Self::Leave | Self::Deletion => 6,
             Self::Bookkeeping => 7,
         }
     }
@@ -206,13 +206,13 @@ impl ActionKind {
         match self {
             Self::Object | Self::Volume | Self::Start | Self::Deletion => true,
             Self::Restart
-            | Self::Creation
+            | Self::ChannelCreation
             | Self::Join
-            | Self::Snapshot
-            | Self::Update
-            | Self::Package
-            | Self::Definition
-            | Self::Departure
+            | Self::SnapshotJoin
+            | Self::ConfigUpdate
+            | Self::PackageInstall
+            | Self::LifecycleCall
+            | Self::Leave
             | Self::Bookkeeping => false,
         }
     }
@@ -220,16 +220,16 @@ impl ActionKind {
     /// Whether the channel's record must announce such an action before it runs.
     pub(super) fn needs_record(self) -> bool {
         match self {
-            Self::Update | Self::Definition => true,
+            Self::ConfigUpdate | Self::LifecycleCall => true,
             Self::Object
             | Self::Volume
             | Self::Start
             | Self::Restart
-            | Self::Creation
+            | Self::ChannelCreation
             | Self::Join
-            | Self::Snapshot
-            | Self::Package
-            | Self::Departure
+            | Self::SnapshotJoin
+            | Self::PackageInstall
+            | Self::Leave
             | Self::Deletion
             | Self::Bookkeeping => false,
         }
@@ -238,14 +238,14 @@ impl ActionKind {
     /// Whether such an action can change which nodes take part in a channel.
     pub(super) fn changes_membership(self) -> bool {
         match self {
-            Self::Join | Self::Snapshot | Self::Update | Self::Departure => true,
+            Self::Join | Self::SnapshotJoin | Self::ConfigUpdate | Self::Leave => true,
             Self::Object
             | Self::Volume
             | Self::Start
             | Self::Restart
-            | Self::Creation
-            | Self::Package
-            | Self::Definition
+            | Self::ChannelCreation
+            | Self::PackageInstall
+            | Self::LifecycleCall
             | Self::Deletion
             | Self::Bookkeeping => false,
         }
@@ -255,15 +255,15 @@ impl ActionKind {
     /// minutes, and no quorum depends on them.
     pub fn is_slow(self) -> bool {
         match self {
-            Self::Snapshot | Self::Package | Self::Definition => true,
+            Self::SnapshotJoin | Self::PackageInstall | Self::LifecycleCall => true,
             Self::Object
             | Self::Volume
             | Self::Start
             | Self::Restart
-            | Self::Creation
+            | Self::ChannelCreation
             | Self::Join
-            | Self::Update
-            | Self::Departure
+            | Self::ConfigUpdate
+            | Self::Leave
             | Self::Deletion
             | Self::Bookkeeping => false,
         }
@@ -272,17 +272,17 @@ impl ActionKind {
     /// How long such an action may take before it counts as failed.
     pub fn time_limit(self) -> Duration {
         let minutes = match self {
-            Self::Snapshot => 6 * 60,
+            Self::SnapshotJoin => 6 * 60,
             // A peer can take five minutes to build a chaincode.
-            Self::Package | Self::Definition => 7,
+            Self::PackageInstall | Self::LifecycleCall => 7,
             Self::Object
             | Self::Volume
             | Self::Start
             | Self::Restart
-            | Self::Creation
+            | Self::ChannelCreation
             | Self::Join
-            | Self::Update
-            | Self::Departure
+            | Self::ConfigUpdate
+            | Self::Leave
             | Self::Deletion
             | Self::Bookkeeping => 2,
         };
@@ -298,7 +298,7 @@ pub enum StepId {
     Start(Key),
     Restart(Key),
     Digests(Key),
-    Mark(Key),
+    MarkVolume(Key),
     Join {
         node: Key,
         channel: String,
@@ -307,7 +307,7 @@ pub enum StepId {
         node: Key,
         channel: String,
     },
-    Create {
+    CreateChannel {
         channel: String,
     },
     Update {
@@ -329,7 +329,7 @@ pub enum StepId {
         channel: String,
     },
     /// The ID of all steps that the loop never runs: [`Action::OutsideLoop`] and [`Action::Wait`].
-    None,
+    NotRunnable,
 }
 
 /// What happens to a signed update.
@@ -405,7 +405,7 @@ pub struct Step {
     /// The workload that may not work until this step has run. The plan adds no separate wait for
     /// that workload.
     #[serde(skip)]
-    pub unblocked_workload: Option<Key>,
+    pub dependent_workload: Option<Key>,
     /// The other program that has last changed the step's object, by the name of its field manager.
     #[serde(skip)]
     pub last_writer: Option<String>,
@@ -457,13 +457,13 @@ impl Step {
             signers: Vec::new(),
             awaited_orgs: Vec::new(),
             wait: None,
-            unblocked_workload: None,
+            dependent_workload: None,
             last_writer: None,
         }
     }
 
     /// A step that changes nothing, and only waits for what `reason` describes.
-    pub(super) fn waiting(subject: &impl ToString, reason: impl Into<String>) -> Self {
+    pub(super) fn wait_only(subject: &impl ToString, reason: impl Into<String>) -> Self {
         let reason = reason.into();
         let wait = Wait::Network(format!("{}: {reason}", subject.to_string()));
         Self::new(Action::Wait, Effect::Wait, "wait", subject)
@@ -530,7 +530,7 @@ impl Step {
             Action::Restart { node, .. } => StepId::Restart(node),
             Action::Join { node, channel, .. } => StepId::Join { node, channel },
             Action::Leave { node, channel } => StepId::Leave { node, channel },
-            Action::CreateChannel { channel } => StepId::Create { channel },
+            Action::CreateChannel { channel } => StepId::CreateChannel { channel },
             Action::Update {
                 channel,
                 edit,
@@ -557,8 +557,8 @@ impl Step {
                 channel: record.channel,
             },
             Action::WriteDigests { key, .. } => StepId::Digests(key),
-            Action::MarkVolume { claim, .. } => StepId::Mark(claim),
-            Action::OutsideLoop | Action::Wait => StepId::None,
+            Action::MarkVolume { claim, .. } => StepId::MarkVolume(claim),
+            Action::OutsideLoop | Action::Wait => StepId::NotRunnable,
         }
     }
 

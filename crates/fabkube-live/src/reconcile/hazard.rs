@@ -13,7 +13,7 @@ pub enum Harm {
     /// A change of a channel setting that is dangerous in itself, such as removing a member.
     Setting(SettingHazard),
     /// The update may make the channel unusable. `reason` is one of the
-    /// [`fabkube_generate::channel::Comparison::doubts`].
+    /// [`fabkube_generate::channel::Comparison::breakage_risks`].
     MayBreakChannel { reason: String },
     /// Overwrites the value `what`, which both the files and somebody else have changed.
     OverwritesChange { what: String },

@@ -39,7 +39,7 @@ pub(crate) struct AgentRun<'a> {
     /// The namespace and the name of the bundle.
     pub bundle_key: &'a Key,
     /// The checksum of the bundle.
-    pub checksum: &'a str,
+    pub bundle_checksum: &'a str,
     /// The MSP IDs of the administrators whose keys the pod mounts.
     pub signers: BTreeSet<String>,
     pub task: &'a AgentTask,
@@ -83,7 +83,7 @@ impl PlanInput {
         let Bundle { desired, facts, .. } = &agent_bundle.bundle;
         let base_limits = RunLimits {
             signers: run.signers,
-            bundle_checksum: run.checksum.to_owned(),
+            bundle_checksum: run.bundle_checksum.to_owned(),
             ..RunLimits::default()
         };
         let limits = match run.task {

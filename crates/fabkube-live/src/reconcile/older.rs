@@ -57,7 +57,7 @@ impl Inventory {
     }
 
     /// Whether the records know a newer CA or a revocation of an org that the files lack.
-    pub(super) fn is_newer_than(&self, desired: &Desired, org: &DesiredOrg) -> bool {
+    pub(super) fn has_newer_keys_than(&self, desired: &Desired, org: &DesiredOrg) -> bool {
         self.has_newer_ca(org)
             || self.has_revocations_beyond(desired, org, &org.current_revocations)
     }

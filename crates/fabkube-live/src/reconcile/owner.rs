@@ -4,7 +4,7 @@
 
 use super::observed::ObservedLedger;
 use super::{Observed, PlanInput};
-use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key, Mark};
+use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key, VolumeMark};
 use fabkube_model::advice::Advice;
 use fabkube_model::network::{CreatedBy, SYSTEM_BLOCK_FILE};
 use fabkube_model::{advice, command};
@@ -61,7 +61,7 @@ impl ForeignVolume {
     }
 
     /// The help for [`VolumeOwner::OtherGenesisBlocks`], from a command that reads no genesis block.
-    pub(super) fn other_blocks_help(&self, desired: &Desired) -> Advice {
+    pub(super) fn other_genesis_blocks_help(&self, desired: &Desired) -> Advice {
         let Some(channel) = desired.channels.first() else {
             return self.help();
         };
@@ -123,7 +123,7 @@ impl Observed {
     /// A copy of `desired` for the comparisons of `destroy`, in which orgs without a CA get the CAs
     /// from the marks of volumes with the same genesis blocks. After an edit of its `Domain`, an
     /// org has no CA yet, which is no sign of another network.
-    pub(crate) fn with_marked_authorities(&self, desired: &Desired) -> Desired {
+    pub(crate) fn desired_with_cas_from_marks(&self, desired: &Desired) -> Desired {
         let marked_cas: Vec<_> = self
             .inventory
             .claims
@@ -197,7 +197,7 @@ impl Observed {
         &self,
         desired: &Desired,
         node: &DesiredNode,
-        mark: &Mark,
+        mark: &VolumeMark,
         matching_nodes: &[&Key],
     ) -> VolumeOwner {
         // A volume is a stray if others belong to this network. Other namespaces count only with a
@@ -310,7 +310,7 @@ impl Observed {
     }
 }
 
-fn shares_genesis_block(mark: &Mark, desired: &Desired) -> bool {
+fn shares_genesis_block(mark: &VolumeMark, desired: &Desired) -> bool {
     !mark
         .genesis_fingerprints
         .is_disjoint(&desired.genesis_fingerprints)

@@ -186,7 +186,7 @@ impl Fake {
         let input = std::rc::Rc::new(input);
         let cluster = Cluster::with_client("fake".to_owned(), "fake".to_owned(), client(&self.0));
         let mut live = Live::for_plans(&input, Vec::new(), cluster);
-        live.nodes = Box::new(self.clone());
+        live.node_backend = Box::new(self.clone());
         let deployment = Deployment {
             additional_admins: Vec::new(),
             manifests: manifests(&self.api().controller.files).into(),

@@ -282,7 +282,7 @@ fn destroy_survives_each_fault() {
         let LoadedAgent { live, .. } = fake.process(Some(RunMode::WithoutManifests));
         let destroy = async {
             let teardown = live.plan_teardown(VolumeFate::Delete).await?.unwrap();
-            assert!(!teardown.is_empty(VolumeFate::Delete));
+            assert!(!teardown.has_nothing_to_delete(VolumeFate::Delete));
             live.destroy(&teardown, VolumeFate::Delete, TIMEOUT, |_| {})
                 .await
         };

@@ -403,7 +403,7 @@ impl Config {
             },
             new_tls_keys: replaced.map(|(consenter, _)| newest(consenter)).collect(),
             state: ConsensusState::Normal,
-            doubts: BTreeMap::new(),
+            breakage_risks: BTreeMap::new(),
             approval_policies: BTreeMap::new(),
             commit_policy: self.majority(PrincipalRole::Peer),
         }

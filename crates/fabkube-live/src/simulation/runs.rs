@@ -73,14 +73,15 @@ impl Driver for Simulation<'_> {
 
     async fn execute(&self, step: &Step, _: &Observed) -> Result<(), StepError> {
         assert!(self.has_lease.get(), "{} without the Lease", step.label());
-        let is_lost_consenter = step.action.kind() == ActionKind::Update && step.hazards.is_empty();
+        let is_lost_consenter =
+            step.action.kind() == ActionKind::ConfigUpdate && step.hazards.is_empty();
         let removes = step.effect == Effect::Remove && !is_lost_consenter;
         assert!(
             !removes || self.input.scope().agent_bundle().is_none(),
             "an agent removes: {}",
             step.label()
         );
-        if step.action.kind() == ActionKind::Package {
+        if step.action.kind() == ActionKind::PackageInstall {
             let build_time = self.world.borrow().build_time;
             sleep(build_time).await;
         }

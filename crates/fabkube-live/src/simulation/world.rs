@@ -2,8 +2,8 @@
 
 use super::files::{Config, Files, key, object, org};
 use crate::reconcile::observed::{
-    self, ComparedConfig, Fact, ObjectChange, ObjectState, OrgApprovals, PackageUse, PodState,
-    Runnable,
+    self, ComparedConfig, ObjectChange, ObjectState, OrgApprovals, PackageUse, PodState,
+    QueryResult, Runnable,
 };
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, Plan, PlanInput, plan};
@@ -108,10 +108,10 @@ impl Channel {
         })
     }
 
-    fn with_approvals(&self, definition: &Definition) -> observed::Definition {
+    fn with_approvals(&self, definition: &Definition) -> observed::ObservedDefinition {
         let orgs = self.config.members.iter();
         let approvals = orgs.map(|org| (org.clone(), self.has_approved(org, definition)));
-        observed::Definition::new(definition.clone(), approvals.collect())
+        observed::ObservedDefinition::new(definition.clone(), approvals.collect())
     }
 }
 
@@ -303,7 +303,7 @@ impl World {
     pub(crate) fn add_answers(
         &self,
         desired: &Desired,
-        calls: Vec<(Key, Fact<()>)>,
+        calls: Vec<(Key, QueryResult<()>)>,
         observed: &mut Observed,
     ) {
         for (node, answer) in calls {
@@ -353,7 +353,7 @@ impl World {
         }
     }
 
-    fn node(&self, name: &str, answer: Fact<()>) -> observed::ObservedNode {
+    fn node(&self, name: &str, answer: QueryResult<()>) -> observed::ObservedNode {
         let volume = &self.volumes[name];
         let mut packages: observed::Packages = volume
             .packages

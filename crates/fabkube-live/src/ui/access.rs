@@ -95,7 +95,7 @@ impl Guard {
 
         if has_query_token {
             Access::Login
-        } else if has_cookie_token && let Some(uri) = self.strip_root(request.uri()) {
+        } else if has_cookie_token && let Some(uri) = self.strip_root_path(request.uri()) {
             Access::Granted(uri)
         } else {
             Access::NoToken
@@ -109,7 +109,7 @@ impl Guard {
             .any(|name| host == format!("{name}:{}", self.port) || (can_omit_port && host == name))
     }
 
-    fn strip_root(&self, uri: &Uri) -> Option<Uri> {
+    fn strip_root_path(&self, uri: &Uri) -> Option<Uri> {
         let rest = uri
             .path_and_query()?
             .as_str()

@@ -64,7 +64,7 @@ impl Query {
             .filter(|text| !text.is_empty())
     }
 
-    fn before_height(&self) -> Option<Height> {
+    fn page_cursor(&self) -> Option<Height> {
         parse_height(self.get("before")?)
     }
 
@@ -72,7 +72,7 @@ impl Query {
         KeySelection {
             chaincode: self.get("chaincode").unwrap_or_default().to_owned(),
             collection: self.get("collection").map(str::to_owned),
-            text: self.get(key_parameter).unwrap_or_default().to_owned(),
+            key_text: self.get(key_parameter).unwrap_or_default().to_owned(),
         }
     }
 }
@@ -196,7 +196,7 @@ impl<S: BlockSource> Pages<'_, S> {
             ["invalid"] => {
                 let read = |index: &LedgerIndex| {
                     let transactions =
-                        index.invalid_transactions(query.before_height(), ROWS_WITH_LOOKAHEAD)?;
+                        index.invalid_transactions(query.page_cursor(), ROWS_WITH_LOOKAHEAD)?;
                     Ok(paginate(transactions))
                 };
                 let index_values = self.read_index_for_template(ledger, read).await?;
@@ -214,7 +214,7 @@ impl<S: BlockSource> Pages<'_, S> {
                     .ok_or_else(page_not_found)?;
                 // The index lets the page show the values before writes.
                 self.update_index(ledger).await?;
-                let transaction = ledger.transaction(tx_height, &NoProgress).await?;
+                let transaction = ledger.transaction_at(tx_height, &NoProgress).await?;
                 html_page(
                     "transaction",
                     run_blocking(move || truncated_transaction(transaction)).await,
@@ -342,9 +342,7 @@ impl<S: BlockSource> Pages<'_, S> {
         ledger: &LedgerBrowser<S>,
         query: &Query,
     ) -> Result<Value, Error> {
-        let before_block = query
-            .before_height()
-            .map_or(u64::MAX, |height| height.block);
+        let before_block = query.page_cursor().map_or(u64::MAX, |height| height.block);
         let read = |index: &LedgerIndex| {
             Ok(json!({
                 "activity": index.activity(OffsetDateTime::now_utc().unix_timestamp())?,
@@ -426,7 +424,7 @@ impl<S: BlockSource> Pages<'_, S> {
                 Error::NotFound("no valid transaction has written this key".to_owned())
             })?;
             let policy = index.key_policy_text(&key)?;
-            let changes = index.history(&key, query.before_height(), ROWS_WITH_LOOKAHEAD)?;
+            let changes = index.history(&key, query.page_cursor(), ROWS_WITH_LOOKAHEAD)?;
             Ok(json!({"policy": policy, "changes": paginate(changes), "key": key}))
         };
         Ok(json!({"index": self.read_index_for_template(ledger, read).await?}))

@@ -139,7 +139,7 @@ async fn search_without_index<S: BlockSource>(
     if query.len() != crate::ledger::TX_ID_LENGTH {
         return Ok(None);
     }
-    let location = ledger.locate(query).await?;
+    let location = ledger.locate_transaction(query).await?;
     Ok(location.map(|location| transaction_match(channel, Summary::new(&location.transaction))))
 }
 
@@ -187,7 +187,7 @@ fn search_keys(
     let public_selection = KeySelection {
         chaincode: chaincode.to_owned(),
         collection: None,
-        text: query.to_owned(),
+        key_text: query.to_owned(),
     };
     let start_after = None;
     let mut keys: Vec<LedgerKey> = index
@@ -219,7 +219,7 @@ fn search_keys(
             .map(|collection| KeySelection {
                 chaincode: chaincode.to_owned(),
                 collection: Some(collection),
-                text: query.to_owned(),
+                key_text: query.to_owned(),
             });
     for selection in private_selections.chain([public_selection]) {
         if let Some(exact_key) = index.find_key(&selection)?

@@ -12,7 +12,7 @@ pub use alike::lookalike_msp_id_warnings;
 pub use codes::Code;
 pub use excerpt::SourceText;
 pub(crate) use near::edit_distance;
-pub use near::{closest_match, is_misspelling_of};
+pub use near::{closest_match, resembles};
 pub use place::Place;
 
 use crate::advice::Advice;

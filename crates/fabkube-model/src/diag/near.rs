@@ -17,7 +17,7 @@ pub fn closest_match<'k>(word: &str, candidates: &[&'k str]) -> Option<&'k str> 
 
 /// Whether `name` equals `expected` except for case, for `-` and `_`, or for one typo. This is
 /// stricter than [`closest_match`], because the name may have a purpose of its own.
-pub fn is_misspelling_of(name: &str, expected: &str) -> bool {
+pub fn resembles(name: &str, expected: &str) -> bool {
     let name = name.to_lowercase();
     let without_separators = |text: &str| text.replace(['-', '_'], "");
     without_separators(&name) == without_separators(expected) || edit_distance(&name, expected) == 1

@@ -105,7 +105,7 @@ impl Dir {
             FollowLinks::Anywhere,
         )?;
         check_inside(tree, &self.real_path, &dir.real_path)
-            .map_err(|reason| reason.at(&dir.display_path))?;
+            .map_err(|reason| reason.into_error_at(&dir.display_path))?;
         Ok(dir)
     }
 
@@ -171,7 +171,7 @@ impl Dir {
     pub fn check_link_type(&self, relative_path: &Path) -> Result<()> {
         let target = self.subdir(relative_path)?;
         links::check_link_type(relative_path, &target.real_path)
-            .map_err(|reason| reason.at(&target.display_path))
+            .map_err(|reason| reason.into_error_at(&target.display_path))
     }
 
     /// Reads a regular file into `bytes`, with LF as line ends; false if it does not exist. Fails
@@ -190,7 +190,7 @@ impl Dir {
         let display_path = self.display_path(relative_path);
         let is_special_file = !metadata.is_file() && !metadata.is_dir();
         if is_special_file {
-            return Err(RefusalReason::SpecialFile.at(&display_path));
+            return Err(RefusalReason::SpecialFile.into_error_at(&display_path));
         }
 
         // One byte more than the file, so that reading its end does not move a secret in memory.
@@ -205,7 +205,7 @@ impl Dir {
             .map_err(io_context("read", &display_path))?;
         if bytes_read > expected_length {
             // The files in `/proc` seem to be empty, and some never end.
-            return Err(RefusalReason::SpecialFile.at(&display_path));
+            return Err(RefusalReason::SpecialFile.into_error_at(&display_path));
         }
 
         normalize_line_endings(bytes);
@@ -232,7 +232,7 @@ impl Dir {
         })?;
         file_or_refusal
             .transpose()
-            .map_err(|reason| reason.at(&self.display_path(relative_path)))
+            .map_err(|reason| reason.into_error_at(&self.display_path(relative_path)))
     }
 
     /// Whether a file or folder exists. Fails if this is unknown: in a folder without permission,
@@ -328,7 +328,7 @@ impl Dir {
         self.writable_path(Dir::itself())?;
         let entries = self.files_and_links(Dir::itself())?;
         match entries.iter().find(|path| self.link_target(path).is_some()) {
-            Some(link) => Err(RefusalReason::Link.at(&self.display_path(link))),
+            Some(link) => Err(RefusalReason::Link.into_error_at(&self.display_path(link))),
             None => Ok(()),
         }
     }
@@ -392,18 +392,18 @@ impl Dir {
     /// The path at which a file or folder can be written or removed. Fails if a link is on the way.
     pub fn writable_path(&self, relative_path: &Path) -> Result<PathBuf> {
         if let Some(link) = &self.untrusted_link {
-            return Err(RefusalReason::Link.at(link));
+            return Err(RefusalReason::Link.into_error_at(link));
         }
 
         let mut path = self.display_path.clone();
         for component in relative_path.components() {
             let Component::Normal(name) = component else {
                 return Err(RefusalReason::LeadsOutside(self.real_path.clone())
-                    .at(&self.display_path(relative_path)));
+                    .into_error_at(&self.display_path(relative_path)));
             };
             path.push(name);
             if fs::symlink_metadata(&path).is_ok_and(|metadata| metadata.is_symlink()) {
-                return Err(RefusalReason::Link.at(&path));
+                return Err(RefusalReason::Link.into_error_at(&path));
             }
         }
         Ok(path)

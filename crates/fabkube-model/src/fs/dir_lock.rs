@@ -27,7 +27,7 @@ impl Drop for DirLock {
 impl Dir {
     /// Locks this folder, and creates it if necessary. Returns `None` if another process has locked
     /// it. The lock needs no file, so it always ends with the process.
-    pub fn lock_exclusive(&self) -> Result<Option<DirLock>> {
+    pub fn try_lock_exclusive(&self) -> Result<Option<DirLock>> {
         let dir = self.real_path();
         loop {
             let is_missing = !self.is_dir(Dir::itself())?;

@@ -68,7 +68,7 @@ pub enum RefusalReason {
 }
 
 impl RefusalReason {
-    pub(super) fn at(self, path: &Path) -> Error {
+    pub(super) fn into_error_at(self, path: &Path) -> Error {
         Error::Refused(PathRefusal {
             path: path.to_owned(),
             reason: self,
@@ -122,7 +122,7 @@ pub(super) fn check_no_merge_conflict(path: &Path, bytes: &[u8]) -> Result<()> {
         _ if super::is_in_key_tree(path) => {}
         _ => return Ok(()),
     }
-    Err(RefusalReason::MergeConflict { line }.at(path))
+    Err(RefusalReason::MergeConflict { line }.into_error_at(path))
 }
 
 /// A function for `map_err` that adds the action and the path to an I/O error.

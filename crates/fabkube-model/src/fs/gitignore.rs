@@ -103,7 +103,7 @@ fn read_ignore_file(dir: &Dir, file: &Path) -> Result<Gitignore> {
 
     let bytes = dir.read_output(file)?.unwrap_or_default();
     parse(&String::from_utf8_lossy(&bytes))
-        .map_err(|line| RefusalReason::UnsupportedPattern { line }.at(&path))
+        .map_err(|line| RefusalReason::UnsupportedPattern { line }.into_error_at(&path))
 }
 
 /// A matcher for relative paths. Fails with the number of a line that the library cannot use.

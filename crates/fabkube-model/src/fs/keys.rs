@@ -57,7 +57,8 @@ impl Dir {
         };
 
         let path = self.display_path(&link);
-        Err(broken_link_error(&path).unwrap_or_else(|| RefusalReason::LinkAmongKeys.at(&path)))
+        Err(broken_link_error(&path)
+            .unwrap_or_else(|| RefusalReason::LinkAmongKeys.into_error_at(&path)))
     }
 
     /// All links below a folder. Unreadable folders are skipped: the code that needs them reports

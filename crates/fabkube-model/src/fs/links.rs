@@ -109,7 +109,7 @@ pub(super) fn resolve_path(
                     untrusted_link.get_or_insert_with(|| display_path.clone());
                     if follow == FollowLinks::Inside {
                         check_link(shared_tree, &link_path, &target)
-                            .map_err(|reason| reason.at(&display_path))?;
+                            .map_err(|reason| reason.into_error_at(&display_path))?;
                     }
                 }
                 real_path = target;

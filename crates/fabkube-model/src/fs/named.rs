@@ -10,14 +10,14 @@ use std::path::{Path, PathBuf};
 pub fn read(path: &UserPath) -> Result<Option<Vec<u8>>> {
     let resolved_path = path.resolve()?;
     if resolved_path.untrusted_link.is_some() && super::is_key_file(&resolved_path.real_path) {
-        return Err(RefusalReason::KeyFile.at(path));
+        return Err(RefusalReason::KeyFile.into_error_at(path));
     }
     if resolved_path.is_in_shared_tree
         && let Ok(metadata) = resolved_path.real_path.metadata()
         && !metadata.is_file()
         && !metadata.is_dir()
     {
-        return Err(RefusalReason::SpecialFile.at(path));
+        return Err(RefusalReason::SpecialFile.into_error_at(path));
     }
     none_if_missing(path, "read", fs::read(path))
 }
@@ -67,7 +67,7 @@ pub fn write(path: &UserPath, bytes: &[u8], mode: FileMode) -> Result<()> {
 /// Fails if a link of a repository or a project is on the way to a file.
 pub fn check_writable(path: &UserPath) -> Result<()> {
     match path.resolve()?.untrusted_link {
-        Some(link) => Err(RefusalReason::Link.at(&link)),
+        Some(link) => Err(RefusalReason::Link.into_error_at(&link)),
         None => Ok(()),
     }
 }

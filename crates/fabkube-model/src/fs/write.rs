@@ -33,7 +33,7 @@ impl FileMode {
     /// Fails if a public file would contain a private key.
     pub fn check_no_key_leak(self, path: &Path, bytes: &[u8]) -> Result<()> {
         if self == FileMode::Public && guard::contains_private_key(bytes) {
-            return Err(RefusalReason::ContainsPrivateKey.at(path));
+            return Err(RefusalReason::ContainsPrivateKey.into_error_at(path));
         }
         Ok(())
     }

@@ -180,7 +180,7 @@ fn format_environment_options(names: &[String]) -> String {
 /// environment could otherwise generate new keys for the namespace of that network.
 fn check_no_keys_outside_environments(project: &Project) -> Result<(), Stop> {
     let target = shell_quoted_path(project.shared_path(ENVIRONMENTS).join("NAME").display());
-    let crypto_dir = project.crypto_store();
+    let crypto_dir = project.crypto_dir();
     let stray_paths: Vec<_> = PER_ENVIRONMENT_PATHS
         .iter()
         .map(|name| project.shared_path(name))

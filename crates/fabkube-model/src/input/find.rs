@@ -30,7 +30,7 @@ pub fn enclosing_project() -> Option<PathBuf> {
 
 /// Searches the project's subfolders for configtx.yaml, and reports which file is used. `None` if
 /// there is none, or more than one (which is also reported).
-pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
+pub fn configtx_in_subfolders(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
     let candidates = search_configtx_files(project);
     let file_list = format_file_list(project, &candidates);
     match candidates.as_slice() {
@@ -71,17 +71,17 @@ fn search_configtx_files(project: &Project) -> Vec<PathBuf> {
 /// Guesses the folder of keys for a project without a `crypto-config` folder, from an `MSPDir` in
 /// configtx.yaml: `organizations` in Fabric's test-network. `None` unless that folder is inside the
 /// project, and contains keys or (before the first run) the crypto-config files.
-pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
+pub fn guess_crypto_dir(project: &Project) -> Option<PathBuf> {
     crypto_dir_from_msp_dirs(project).filter(|key_dir| is_inside_project(project, key_dir))
 }
 
-/// Tells the user if the folder of keys was guessed by [`crypto_dir`]. Reports a problem if
+/// Tells the user if the folder of keys was guessed by [`guess_crypto_dir`]. Reports a problem if
 /// `MSPDir` names a folder outside the project, because only the command line can choose one there.
 pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
     if project.is_crypto_dir_guessed {
         let message = format!(
             "using the keys in `{}`, because `MSPDir` in configtx.yaml names this folder",
-            project.crypto_store().display()
+            project.crypto_dir().display()
         );
         let help = "to use another folder, add `--crypto-dir DIR`";
         problems.push(Problem::new(Code::FilesInSubfolder, message).help(help));
@@ -97,7 +97,7 @@ pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
         let help = format!(
             "to use them, add `--crypto-dir {}`; to generate new keys, create the folder `{}`",
             shell_quoted_path(crypto_dir.display()),
-            project.crypto_store().display()
+            project.crypto_dir().display()
         );
         problems.report_at(Code::UnsafePath, &Place::file(&crypto_dir), message, help);
     }
@@ -113,12 +113,12 @@ fn is_inside_project(project: &Project, key_dir: &Path) -> bool {
 fn crypto_dir_from_msp_dirs(project: &Project) -> Option<PathBuf> {
     let is_crypto_dir_settled = project.environment.is_some()
         || project.crypto_dir_override.is_some()
-        || project.crypto_store().exists();
+        || project.crypto_dir().exists();
     if is_crypto_dir_settled {
         return None;
     }
 
-    let mut configtx_files = project.configtx_files();
+    let mut configtx_files = project.configtx_candidates();
     configtx_files.retain(|file| file.exists());
     if configtx_files.is_empty() {
         configtx_files = search_configtx_files(project);
@@ -266,7 +266,10 @@ pub fn normalize_path(path: &Path) -> PathBuf {
 /// The paths of the project's crypto-config files. If the project folder has none, uses the files
 /// in one subfolder (often one for each org), and reports that. Fails if several subfolders have
 /// such files, or if the subfolder is a project of its own.
-pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<PathBuf>, Stop> {
+pub fn crypto_config_files(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<Vec<PathBuf>, Stop> {
     let configured_files = project.crypto_config_files();
     let are_files_explicit = !project.explicit_crypto_config_files.is_empty();
     if are_files_explicit || configured_files.iter().any(|file| file.exists()) {

@@ -69,7 +69,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     let fabric_version = project.fabric_version.as_deref().or(version_in_values);
 
     // This comes first, because it stops if the project is in another folder.
-    let crypto_config_files = find::crypto_config(project, problems)?;
+    let crypto_config_files = find::crypto_config_files(project, problems)?;
     let configtx_tree = load_configtx_tree(project, problems)?;
     let dialect = fabric_yaml_dialect(
         fabric_version.unwrap_or_default(),
@@ -77,7 +77,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     );
 
     find::check_crypto_dir(project, problems);
-    unread::warn(project, &crypto_config_files, problems);
+    unread::warn_about_unread_files(project, &crypto_config_files, problems);
     let crypto_config_place = crypto_config_files
         .first()
         .map_or_else(Place::default, |file| Place::file(file));
@@ -177,7 +177,7 @@ fn append_orgs(target: &mut CryptoConfig, source: CryptoConfig) {
 }
 
 /// configtx.yaml, before the YAML dialect is known.
-struct ConfigtxTree {
+struct ConfigTxTree {
     tree: YamlNode,
     file: PathBuf,
 }
@@ -185,11 +185,11 @@ struct ConfigtxTree {
 fn load_configtx_tree(
     project: &Project,
     problems: &mut Problems,
-) -> Result<Option<ConfigtxTree>, Stop> {
-    for file in project.configtx_files() {
+) -> Result<Option<ConfigTxTree>, Stop> {
+    for file in project.configtx_candidates() {
         if let Some(bytes) = fs::named::read(&project.user_path(&file))? {
             return Ok(parse_with_excerpts(project, &file, bytes, problems)
-                .map(|tree| ConfigtxTree { tree, file }));
+                .map(|tree| ConfigTxTree { tree, file }));
         }
     }
     if let Some(requested_file) = &project.explicit_configtx_file {
@@ -197,17 +197,17 @@ fn load_configtx_tree(
         return Ok(None);
     }
 
-    let Some(file) = find::configtx(project, problems) else {
+    let Some(file) = find::configtx_in_subfolders(project, problems) else {
         return Ok(None);
     };
     let tree = fs::named::read(&project.user_path(&file))?
         .and_then(|bytes| parse_with_excerpts(project, &file, bytes, problems));
-    Ok(tree.map(|tree| ConfigtxTree { tree, file }))
+    Ok(tree.map(|tree| ConfigTxTree { tree, file }))
 }
 
 fn read_configtx(
     project: &Project,
-    ConfigtxTree { tree, file }: ConfigtxTree,
+    ConfigTxTree { tree, file }: ConfigTxTree,
     dialect: Dialect,
     problems: &mut Problems,
 ) -> Option<ConfigTxFile> {
@@ -388,7 +388,7 @@ fn merge_values_files(
         pivt::remove_unsupported_keys(&mut file_tree, problems);
         network_overrides.files.push(NetworkValues {
             tree: pivt::take_network_keys(&mut file_tree),
-            is_shared: *file == project.shared_path("values.yaml"),
+            is_shared_by_environments: *file == project.shared_path("values.yaml"),
         });
 
         match &file_tree.content {

@@ -74,11 +74,9 @@ impl ConfigTxFile {
         let path = self.dir.join(text);
         let crypto_dir = find::normalize_path(&self.project.shared_path("crypto-config"));
         match find::normalize_path(&path).strip_prefix(crypto_dir) {
-            Ok(relative_path) if self.project.environment.is_some() => self
-                .project
-                .crypto_store()
-                .join(relative_path)
-                .to_path_buf(),
+            Ok(relative_path) if self.project.environment.is_some() => {
+                self.project.crypto_dir().join(relative_path).to_path_buf()
+            }
             _ => path,
         }
     }
@@ -104,7 +102,7 @@ impl NetworkInput {
         let mut input = Self {
             content,
             dir,
-            crypto_dir: project.crypto_store(),
+            crypto_dir: project.crypto_dir(),
             sources: BTreeMap::new(),
         };
         input.sources = input
@@ -178,7 +176,7 @@ pub(crate) fn non_empty_or<'a>(value: &'a Spanned<String>, default: &'a str) -> 
 }
 
 /// The place of `value`, or `fallback` if the value is empty.
-pub(crate) fn place_or<'a>(value: &'a Spanned<String>, fallback: &'a Place) -> &'a Place {
+pub(crate) fn place_or_fallback<'a>(value: &'a Spanned<String>, fallback: &'a Place) -> &'a Place {
     if is_non_empty(value) {
         &value.place
     } else {

@@ -20,7 +20,7 @@ pub(super) struct NetworkOverrides {
 pub(super) struct NetworkValues {
     pub tree: YamlNode,
     /// Whether the file is the project's own values.yaml, which all environments share.
-    pub is_shared: bool,
+    pub is_shared_by_environments: bool,
 }
 
 impl NetworkOverrides {
@@ -46,7 +46,7 @@ impl NetworkOverrides {
         expand_shorthands(tree, base_dir, problems)?;
 
         for mut file in self.files {
-            if file.is_shared {
+            if file.is_shared_by_environments {
                 pivt::remove_overridden_values(&mut file.tree, tree, problems);
             }
             if file.tree.entries().is_empty() {
@@ -283,7 +283,7 @@ fn expand_shorthands(
 /// Turns `channels: [mychannel]` into `channels: [{name: mychannel}]`.
 fn expand_channel_shorthand(parent: &mut YamlNode) {
     for channel in list_items_mut(parent, "channels").filter(|item| item.text().is_some()) {
-        let key = YamlNode::plain("name", channel.place.clone());
+        let key = YamlNode::unquoted("name", channel.place.clone());
         channel.content = YamlContent::Mapping(vec![(key, channel.clone())]);
     }
 }

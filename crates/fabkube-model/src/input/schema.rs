@@ -68,7 +68,7 @@ fn schema_of(shape: &Shape) -> Result<Value, String> {
         defaults_tree: defaults.apply_merges(Dialect::Strict, &mut problems),
         problems: RefCell::new(problems),
     };
-    let levels = Levels {
+    let levels = DefaultLevels {
         this_level: Some(&writer.defaults_tree),
         fallback_levels: Vec::new(),
     };
@@ -85,23 +85,23 @@ fn schema_of(shape: &Shape) -> Result<Value, String> {
 }
 
 /// A value in the embedded file, and the same setting on other levels.
-struct Levels<'n> {
+struct DefaultLevels<'n> {
     this_level: Option<&'n YamlNode>,
     fallback_levels: Vec<&'n YamlNode>,
 }
 
-impl<'n> Levels<'n> {
+impl<'n> DefaultLevels<'n> {
     fn nodes(&self) -> impl Iterator<Item = &'n YamlNode> {
         self.this_level.iter().chain(&self.fallback_levels).copied()
     }
 
-    fn child(&self, key: &str) -> Levels<'n> {
+    fn child(&self, key: &str) -> DefaultLevels<'n> {
         let other_levels = self
             .fallback_levels
             .iter()
             .filter_map(|level| level.get(key))
             .collect();
-        Levels {
+        DefaultLevels {
             this_level: self.this_level.and_then(|node| node.get(key)),
             fallback_levels: other_levels,
         }
@@ -116,7 +116,7 @@ struct SchemaWriter {
 }
 
 impl SchemaWriter {
-    fn schema(&self, shape: &Shape, path: &str, levels: &Levels<'_>) -> Value {
+    fn schema(&self, shape: &Shape, path: &str, levels: &DefaultLevels<'_>) -> Value {
         match shape {
             Shape::Any => json!({}),
             // A text setting also accepts values that YAML reads as numbers or booleans.
@@ -155,7 +155,7 @@ impl SchemaWriter {
         key: &str,
         shape: &Shape,
         parent_path: &str,
-        levels: &Levels<'_>,
+        levels: &DefaultLevels<'_>,
     ) -> Value {
         let mut child_levels = levels.child(key);
         if falls_back_to_general_sections(parent_path, key) {
@@ -200,7 +200,7 @@ impl SchemaWriter {
     }
 
     /// The comment above a key in the default values, where the key may be commented out.
-    fn comment_in_defaults(&self, key: &str, levels: &Levels<'_>) -> Option<&str> {
+    fn comment_in_defaults(&self, key: &str, levels: &DefaultLevels<'_>) -> Option<&str> {
         levels
             .nodes()
             .find_map(|level| self.comments.for_key(level, key))
@@ -210,7 +210,7 @@ impl SchemaWriter {
 
     /// The levels that describe the items of the list or map at `path`. An org has the settings of
     /// the whole file, and a node has the settings of its component.
-    fn item_levels(&self, path: &str) -> Levels<'_> {
+    fn item_levels(&self, path: &str) -> DefaultLevels<'_> {
         let fallback_levels = match path {
             "orgs" => vec![&self.defaults_tree],
             "orgs.nodes" => ["peer", "orderer", "defaults"]
@@ -220,7 +220,7 @@ impl SchemaWriter {
                 .collect(),
             _ => Vec::new(),
         };
-        Levels {
+        DefaultLevels {
             this_level: None,
             fallback_levels,
         }

@@ -1,14 +1,18 @@
 //! Reports files and folders that seem to be meant for fabkube, but have the wrong name or place.
 
 use super::{environments, find};
-use crate::diag::{Code, Problem, Problems, is_misspelling_of};
+use crate::diag::{Code, Problem, Problems, resembles};
 use crate::fs::Dir;
 use crate::project::{ENVIRONMENTS, Project};
 use std::path::{Path, PathBuf};
 
 /// Warns of each file or folder that seems to be meant for fabkube, but is not read because of its
 /// name or place. `crypto_config_files` lists the crypto-config files that are read.
-pub(super) fn warn(project: &Project, crypto_config_files: &[PathBuf], problems: &mut Problems) {
+pub(super) fn warn_about_unread_files(
+    project: &Project,
+    crypto_config_files: &[PathBuf],
+    problems: &mut Problems,
+) {
     let loaded_files = crypto_config_files
         .iter()
         .chain(&project.extra_values_files)
@@ -65,7 +69,7 @@ impl UnreadFileSearch<'_> {
         let project_dir = self.project.display_dir();
         for name in self.list_dir(&project_dir) {
             let has_similar_name =
-                is_misspelling_of(&name, ENVIRONMENTS) || name == "env" || name == "envs";
+                resembles(&name, ENVIRONMENTS) || name == "env" || name == "envs";
             if name == ENVIRONMENTS || !has_similar_name {
                 continue;
             }
@@ -167,13 +171,13 @@ fn intended_name(name: &str) -> Option<String> {
     let is_variant_or_copy = name.contains(|c: char| c.is_ascii_digit() || c == '~');
     let looks_like_yaml = extensions
         .split('.')
-        .all(|extension| is_misspelling_of(extension, "yaml"));
+        .all(|extension| resembles(extension, "yaml"));
     if is_variant_or_copy || !looks_like_yaml {
         return None;
     }
     ["crypto-config", "configtx", "network", "values"]
         .into_iter()
-        .find(|correct_stem| is_misspelling_of(stem, correct_stem))
+        .find(|correct_stem| resembles(stem, correct_stem))
         .map(|correct_stem| format!("{correct_stem}.yaml"))
 }
 

@@ -13,16 +13,16 @@ use std::time::SystemTime;
 type Stamp = Option<(SystemTime, u64)>;
 
 /// Detects changes to a project's files and chaincode folders, by comparing their modification
-/// times and sizes with those at the last [`Watch::record_baseline`].
+/// times and sizes with those at the last [`InputWatcher::record_baseline`].
 #[derive(Default)]
-pub struct Watch {
+pub struct InputWatcher {
     files: BTreeSet<PathBuf>,
     source_folders: Vec<SourceFolder>,
     templates: Option<UserPath>,
     stamps: BTreeMap<PathBuf, Stamp>,
 }
 
-impl Watch {
+impl InputWatcher {
     /// A watch that also covers the templates in `dir`, which need not exist yet.
     pub fn with_templates(dir: UserPath) -> Self {
         Self {
@@ -36,9 +36,10 @@ impl Watch {
     pub fn record_baseline(&mut self, project: &Project) {
         let ignored_problems = &mut Problems::new();
         let watched_files = &mut self.files;
-        watched_files.extend(find::crypto_config(project, ignored_problems).unwrap_or_default());
-        watched_files.extend(project.configtx_files());
-        if let Some(configtx) = find::configtx(project, ignored_problems) {
+        watched_files
+            .extend(find::crypto_config_files(project, ignored_problems).unwrap_or_default());
+        watched_files.extend(project.configtx_candidates());
+        if let Some(configtx) = find::configtx_in_subfolders(project, ignored_problems) {
             watched_files.insert(configtx);
         }
         watched_files.insert(project.network_file());

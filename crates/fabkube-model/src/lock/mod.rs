@@ -192,7 +192,7 @@ pub struct ExternalNodeLock {
     /// The `host:port` at which the node is really reached, if DNS cannot resolve the host in
     /// `address`.
     #[serde(rename = "at", skip_serializing_if = "Option::is_none")]
-    pub at: Option<String>,
+    pub real_address: Option<String>,
 }
 
 /// Allocated node ports, by the folder in `crypto-config` of the node (or of the org, for a
@@ -217,7 +217,7 @@ pub struct DeployedOrg {
     pub nodes: BTreeMap<String, String>,
     /// Whether the org's certificates carry roles (NodeOUs).
     #[serde(rename = "enableNodeOUs")]
-    pub node_ous: bool,
+    pub has_node_ous: bool,
     /// The common name of the org's CA; empty if it is `ca.<domain>`.
     #[serde(rename = "ca", skip_serializing_if = "String::is_empty")]
     pub custom_ca_name: String,
@@ -321,7 +321,7 @@ impl Lock {
     }
 
     /// The entry of an imported channel, unless another genesis block has taken its place.
-    pub fn imported_channel(&self, channel: &str) -> Option<&ImportedChannel> {
+    pub fn current_imported_channel(&self, channel: &str) -> Option<&ImportedChannel> {
         let imported_channel = self.imported_channels.get(channel)?;
         self.channels
             .get(channel)
@@ -400,7 +400,7 @@ impl Lock {
         let imported_channels = self
             .imported_channels
             .keys()
-            .filter_map(|name| Some((name.clone(), self.imported_channel(name)?.clone())))
+            .filter_map(|name| Some((name.clone(), self.current_imported_channel(name)?.clone())))
             .collect();
         Self {
             imported_channels,

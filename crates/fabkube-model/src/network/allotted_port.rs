@@ -55,9 +55,9 @@ impl Network {
 
     /// Whether the node port of an exposure was allocated in this run, and so was not in the lock
     /// file.
-    pub fn is_newly_allotted(&self, exposure: &Exposure, port: &ExposedPort) -> bool {
+    pub fn has_unsaved_node_port(&self, exposure: &Exposure, port: &ExposedPort) -> bool {
         self.new_port_allocations.iter().any(|allocation| {
-            allocation.service_name == exposure.name && allocation.listener == port.name
+            allocation.service_name == exposure.name && allocation.listener == port.listener
         })
     }
 

@@ -41,7 +41,7 @@ impl Consensus {
     pub fn has_consenter(&self, node: NodeId) -> bool {
         self.consenters()
             .into_iter()
-            .any(|consenter| consenter.certificate_node() == Some(node))
+            .any(|consenter| consenter.local_node_id() == Some(node))
     }
 
     /// The consenters, mutable.
@@ -145,7 +145,7 @@ pub struct Consenter {
 
 impl Consenter {
     /// The consenter's node; `None` if it does not belong to this network.
-    pub fn certificate_node(&self) -> Option<NodeId> {
+    pub fn local_node_id(&self) -> Option<NodeId> {
         match &self.server_tls_cert {
             CertificateSource::NodeTls(node) => Some(*node),
             CertificateSource::NodeSigning(_) | CertificateSource::File(_) => None,

@@ -28,7 +28,7 @@ pub struct EnvVar {
 impl EnvVar {
     /// A variable whose value reaches the program unchanged.
     pub fn plain(name: &str, value: impl Into<String>) -> Self {
-        Self::with_references(name, Self::escape(&value.into()))
+        Self::with_variable_references(name, Self::escape(&value.into()))
     }
 
     /// Escapes text for `env`, `command` and `args`, where Kubernetes replaces `$(NAME)` and `$$`
@@ -39,7 +39,7 @@ impl EnvVar {
 
     /// A variable whose value can refer to earlier ones: `$(NAME)`. Kubernetes stores no empty
     /// values.
-    pub fn with_references(name: &str, value: impl Into<String>) -> Self {
+    pub fn with_variable_references(name: &str, value: impl Into<String>) -> Self {
         Self {
             name: name.to_owned(),
             value: Some(value.into()).filter(|value| !value.is_empty()),

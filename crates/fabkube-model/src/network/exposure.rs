@@ -17,7 +17,7 @@ pub struct Exposure {
     pub selector: Labels,
     /// The kind of object that exposes it, with the settings of that kind.
     #[serde(rename = "by")]
-    pub by: ExposedBy,
+    pub exposed_by: ExposedBy,
     /// The external host; `None` if it is not declared.
     pub host: Option<String>,
     /// The gRPC port, and the port between orderers if it is separate. Never administration or
@@ -91,7 +91,7 @@ pub struct RouteParent {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ExposedPort {
     #[serde(rename = "name")]
-    pub name: Listener,
+    pub listener: Listener,
     /// The port of the Service in the cluster.
     pub service_port: u16,
     /// The port on the cluster's machines, if one is declared or allocated.
@@ -103,7 +103,7 @@ pub struct ExposedPort {
 impl Exposure {
     /// The external address of a listener, if it is declared.
     pub fn address(&self, listener: Listener) -> Option<HostPort> {
-        let port = self.ports.iter().find(|port| port.name == listener)?;
+        let port = self.ports.iter().find(|port| port.listener == listener)?;
         Some(HostPort::new(self.host.clone()?, port.port))
     }
 

@@ -76,7 +76,7 @@ pub(crate) use external_node::{ExternalService, Redirect};
 pub use external_secrets::ExternalSecrets;
 pub(crate) use fabric::features::Features;
 pub use fabric::node_ous::{MspVersion, NodeOus};
-pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, format_gate};
+pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, format_n_out_of};
 pub use fabric::units::parse_go_duration;
 pub use fabric::versions::FabricVersion;
 pub(crate) use fabric::versions::{DEFAULT_VERSION, WITH_BFT as BFT_VERSION};
@@ -261,7 +261,7 @@ impl Network {
     pub fn servers_with_builds(&self) -> impl Iterator<Item = &ChaincodeServer> {
         self.orgs
             .iter()
-            .flat_map(|org| &org.chaincodes)
+            .flat_map(|org| &org.chaincode_servers)
             .filter(|server| server.build.is_some())
     }
 
@@ -430,7 +430,7 @@ impl Network {
     }
 
     /// Whether any channel has an organization with this MSP ID.
-    pub fn has_member(&self, msp_id: &str) -> bool {
+    pub fn has_channel_member(&self, msp_id: &str) -> bool {
         self.channel_members().any(|member| member.msp_id == msp_id)
     }
 
@@ -465,7 +465,7 @@ impl Network {
 
     /// Copies of all channels, in which each local member without anchor peers has its first peer
     /// as one. Genesis blocks lack these anchor peers, because they equal those of configtxgen.
-    pub fn channels_with_anchor_peers(&self) -> Vec<Channel> {
+    pub fn channels_with_default_anchors_added(&self) -> Vec<Channel> {
         let mut channels = self.channels.clone();
         for channel in &mut channels {
             let orgs_with_joined_peers = &channel.members;
@@ -501,7 +501,7 @@ impl Network {
                 org.users.clear();
             }
             org.fabric_ca = None;
-            org.chaincodes.clear();
+            org.chaincode_servers.clear();
         }
         self
     }

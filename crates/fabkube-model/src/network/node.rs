@@ -56,7 +56,7 @@ pub struct Node {
     pub sans: Vec<String>,
     /// The host names of the org's shared Service (the gateway), which only clients dial.
     #[serde(rename = "client_names")]
-    pub client_names: Vec<String>,
+    pub shared_service_hosts: Vec<String>,
     pub secrets: NodeSecrets,
     /// Whether the private key of its identity is in an HSM, and not in a file.
     #[serde(rename = "hsm")]

@@ -87,7 +87,7 @@ impl Network {
             let deployed_org = DeployedOrg {
                 org_dir: lock::folder_key(&org.dir()),
                 name: org.short_name.clone(),
-                node_ous: org.node_ous.has_roles(org.kind),
+                has_node_ous: org.node_ous.has_roles(org.kind),
                 custom_ca_name,
                 bootstrap_peer: org
                     .bootstrap_node()

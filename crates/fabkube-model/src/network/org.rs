@@ -63,7 +63,7 @@ pub struct Org {
     pub exposure: Option<Exposure>,
     /// The servers of chaincodes that it runs for its peers.
     #[serde(rename = "chaincodes")]
-    pub chaincodes: Vec<ChaincodeServer>,
+    pub chaincode_servers: Vec<ChaincodeServer>,
     /// The Docker that its peers share, if they share one.
     pub docker: Option<DockerServer>,
     /// The server that runs its CAs, if the user wants one.
@@ -91,8 +91,8 @@ impl Org {
             .is_some_and(|monitor| monitor.tls.is_some());
         match self.admin_secrets {
             AdminSecrets::All => Vec::new(),
-            AdminSecrets::Jobs if is_scraped_by_tls => vec![&self.secrets.admin_msp],
-            AdminSecrets::Jobs => vec![&self.secrets.admin_msp, &self.secrets.admin_tls],
+            AdminSecrets::OnlyForJobs if is_scraped_by_tls => vec![&self.secrets.admin_msp],
+            AdminSecrets::OnlyForJobs => vec![&self.secrets.admin_msp, &self.secrets.admin_tls],
         }
     }
 
@@ -148,7 +148,7 @@ impl Org {
     /// The workloads of the org's nodes, Fabric CA, CLI pod, Docker and chaincode servers.
     pub fn workloads(&self) -> impl Iterator<Item = &Workload> {
         let nodes = self.nodes.iter().map(|node| &node.workload);
-        let servers = self.chaincodes.iter().map(|server| &server.workload);
+        let servers = self.chaincode_servers.iter().map(|server| &server.workload);
         nodes
             .chain(self.fabric_ca.iter().map(|ca| &ca.workload))
             .chain(self.cli.iter().map(|cli| &cli.workload))
@@ -185,7 +185,7 @@ pub struct OrgSecrets {
 pub enum AdminSecrets {
     /// Only Jobs and flows need the administrator's Secrets, so `apply` does not create them.
     #[serde(rename = "jobs")]
-    Jobs,
+    OnlyForJobs,
     /// Pods that `apply` deploys, such as the operator, also need the administrator's Secrets.
     All,
 }

@@ -94,7 +94,7 @@ pub struct AntiAffinity {
 pub enum AffinityNamespaces {
     /// Only the pod's own namespace.
     #[serde(rename = "namespace")]
-    Namespace,
+    SameAsPod,
     /// All namespaces. A list of them would grow with the network, and a selector needs labels that
     /// a Namespace may lack.
     Cluster,

@@ -63,7 +63,7 @@ pub fn raft_two_orgs_by_domain() -> Network {
 
 /// A fixture's network with only one channel, from `profile`, with hosts as written and the Fabric
 /// version that fits its files.
-pub fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network {
+pub fn network_with_channel(fixture: &str, channel: &str, profile: &str) -> Network {
     let choice = ChannelChoice {
         channel: channel.to_owned(),
         profile: Some(profile.to_owned()),

@@ -37,7 +37,7 @@ pub struct Store {
     /// The changes since [`Store::begin_staging`]. If it is `None`, each change goes to the disk at
     /// once.
     staged: Option<RwLock<Staged>>,
-    has_written: AtomicBool,
+    needs_scratch_cleanup: AtomicBool,
 }
 
 /// How long a run waits for another one to unlock the store: longer than generating keys takes.
@@ -45,7 +45,7 @@ const LOCK_TIMEOUT: Duration = Duration::from_secs(120);
 
 impl Drop for Store {
     fn drop(&mut self) {
-        if *self.has_written.get_mut() {
+        if *self.needs_scratch_cleanup.get_mut() {
             self.dir.remove_empty_scratch();
         }
     }
@@ -77,7 +77,7 @@ impl Store {
             dir,
             key_dir: None,
             staged: None,
-            has_written: AtomicBool::new(false),
+            needs_scratch_cleanup: AtomicBool::new(false),
         }
     }
 
@@ -198,7 +198,7 @@ impl Store {
         if self.is_staging() {
             return self.stage_file(file, if_exists);
         }
-        self.has_written.store(true, Ordering::Relaxed);
+        self.needs_scratch_cleanup.store(true, Ordering::Relaxed);
         self.dir.write_file(file, if_exists, Staging::ScratchDir)
     }
 
@@ -219,7 +219,7 @@ impl Store {
                 staged.add_folder(relative_path, files);
                 return Ok(Added::NewFolder);
             }
-            self.has_written.store(true, Ordering::Relaxed);
+            self.needs_scratch_cleanup.store(true, Ordering::Relaxed);
             let was_created = self.dir.write_new_dir(relative_path, files)?;
             if was_created {
                 return Ok(Added::NewFolder);
@@ -242,7 +242,7 @@ impl Store {
         let mut has_reported_wait = false;
 
         loop {
-            if let Some(dir_lock) = self.dir.lock_exclusive()? {
+            if let Some(dir_lock) = self.dir.try_lock_exclusive()? {
                 self.dir.clear_scratch()?;
                 return Ok(dir_lock);
             }

@@ -256,7 +256,7 @@ impl Store {
 
         if !changes.is_empty() {
             self.dir.remove_empty_scratch();
-            *self.has_written.get_mut() = false;
+            *self.needs_scratch_cleanup.get_mut() = false;
             self.sync_to_disk()?;
         }
         Ok(())

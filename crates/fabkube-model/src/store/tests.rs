@@ -18,7 +18,7 @@ fn an_existing_file_is_never_overwritten() {
 fn dir_lock_is_exclusive_and_leaves_no_files() {
     let dir = tempfile::tempdir().unwrap();
     let folder = dir.path().join("store");
-    let lock = || Dir::from_user_path(&plain_path(&folder))?.lock_exclusive();
+    let lock = || Dir::from_user_path(&plain_path(&folder))?.try_lock_exclusive();
     let first = lock().unwrap();
     assert!(first.is_some() && lock().unwrap().is_none());
     drop(first);

@@ -40,7 +40,7 @@ impl<'de, 'i, I: Iterator<Item = (usize, &'i YamlNode)>> SeqAccess<'de> for Item
 pub(super) struct Field<'f> {
     pub key: &'f YamlNode,
     /// The name of the struct field that the key matches; `None` for an entry of a map.
-    pub name: Option<&'static str>,
+    pub struct_field_name: Option<&'static str>,
     pub value: &'f YamlNode,
 }
 
@@ -64,7 +64,7 @@ impl<'de> MapAccess<'de> for FieldsAccess<'_> {
             return Ok(None);
         };
 
-        if let Some(struct_field_name) = field.name {
+        if let Some(struct_field_name) = field.struct_field_name {
             seed.deserialize(StrDeserializer::new(struct_field_name))
                 .map(Some)
         } else {
@@ -102,14 +102,14 @@ pub(super) struct SpannedAccess<'n> {
     /// How many parts have been read so far.
     pub parts_read: u8,
     /// The deserializer of the value whose place is read.
-    pub value: NodeDeserializer<'n>,
+    pub value_deserializer: NodeDeserializer<'n>,
 }
 
 impl<'de> SeqAccess<'de> for SpannedAccess<'_> {
     type Error = Failure;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        let NodeDeserializer { node, path, .. } = self.value;
+        let NodeDeserializer { node, path, .. } = self.value_deserializer;
         self.parts_read += 1;
 
         // A `Spanned` is read as five parts: file name, line, start column, end column and value.
@@ -119,7 +119,7 @@ impl<'de> SeqAccess<'de> for SpannedAccess<'_> {
             3 => seed.deserialize(UsizeDeserializer::new(node.place.columns().start)),
             4 => seed.deserialize(UsizeDeserializer::new(node.place.columns().end)),
             _ => seed
-                .deserialize(self.value)
+                .deserialize(self.value_deserializer)
                 .map_err(|failure| failure.at(node, path)),
         }
         .map(Some)

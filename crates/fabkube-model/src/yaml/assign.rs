@@ -195,9 +195,9 @@ impl Reader<'_> {
         let has_leading_zero = text.starts_with('0') && text != "0";
         let is_integer = !has_leading_zero && text.parse::<i64>().is_ok();
         if matches!(lowercase.as_str(), "true" | "false" | "null") {
-            YamlNode::plain(lowercase, place)
+            YamlNode::unquoted(lowercase, place)
         } else if is_integer {
-            YamlNode::plain(text, place)
+            YamlNode::unquoted(text, place)
         } else {
             YamlNode::string(text, place)
         }

@@ -24,7 +24,7 @@ pub struct VariantName<T> {
 
 impl<T: Variants> VariantName<T> {
     /// The variant; `None` if the name is empty or unknown.
-    pub fn get(&self) -> Option<T> {
+    pub fn variant(&self) -> Option<T> {
         self.variant
     }
 

@@ -91,7 +91,7 @@ impl NodeDeserializer<'_> {
     ) -> Result<V::Value> {
         let fields = entries.map(|(key, value)| Field {
             key,
-            name: None,
+            struct_field_name: None,
             value,
         });
         self.visit_fields(fields.collect(), visitor)
@@ -155,11 +155,15 @@ impl NodeDeserializer<'_> {
         let mut fields: Vec<Field<'m>> = Vec::new();
         for (key, value) in entries {
             let key_text = key.text().unwrap_or_default();
-            let is_taken = |name: &str| fields.iter().any(|field| field.name == Some(name));
+            let is_taken = |name: &str| {
+                fields
+                    .iter()
+                    .any(|field| field.struct_field_name == Some(name))
+            };
             match self.field_name(key_text, entries, field_names) {
                 Some(name) if !is_taken(name) => fields.push(Field {
                     key,
-                    name: Some(name),
+                    struct_field_name: Some(name),
                     value,
                 }),
                 _ => {
@@ -281,7 +285,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         if name == SPANNED_TYPE_NAME {
             visitor.visit_seq(SpannedAccess {
                 parts_read: 0,
-                value: self,
+                value_deserializer: self,
             })
         } else {
             visitor.visit_newtype_struct(self)

@@ -203,7 +203,7 @@ mod tests {
             PathStep::Index(1),
             PathStep::Key("c".into()),
         ];
-        node.set(&path, YamlNode::plain("7", place.clone()));
+        node.set(&path, YamlNode::unquoted("7", place.clone()));
         assert_eq!(
             node.get("a")
                 .and_then(|a| a.get("b"))
@@ -212,7 +212,7 @@ mod tests {
         );
         node.set(
             &[PathStep::Key("a".into()), PathStep::Key("b".into())],
-            YamlNode::plain("null", place),
+            YamlNode::unquoted("null", place),
         );
         assert!(
             node.get("a")

@@ -53,7 +53,7 @@ pub enum Style {
 impl YamlNode {
     /// A null node, like the value of an empty file or of a key without a value.
     pub fn null(place: Place) -> Self {
-        Self::plain("", place)
+        Self::unquoted("", place)
     }
 
     /// A mapping without entries.
@@ -63,7 +63,7 @@ impl YamlNode {
     }
 
     /// An unquoted scalar, whose type follows from its text.
-    pub fn plain(text: impl Into<String>, place: Place) -> Self {
+    pub fn unquoted(text: impl Into<String>, place: Place) -> Self {
         Self {
             content: YamlContent::Scalar(Scalar::untagged(text, Style::Plain)),
             place,

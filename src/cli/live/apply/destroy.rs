@@ -107,7 +107,7 @@ impl Args {
         let objects = count(teardown.objects.len(), "object");
         let volumes = count(teardown.claims.len(), "volume");
 
-        if teardown.is_empty(volume_fate) {
+        if teardown.has_nothing_to_delete(volume_fate) {
             report::line("nothing to delete");
             return Ok(());
         }

@@ -17,7 +17,7 @@ use crate::cli::{duration, report};
 use fabkube_generate::pipeline;
 use fabkube_live::deploy::{self, AppliedBy, DeployOptions, DeployTarget, Prepared};
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::input::watch::Watch;
+use fabkube_model::input::watch::InputWatcher;
 use fabkube_model::project::Project;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -97,7 +97,7 @@ impl PlanArgs {
     ) -> anyhow::Result<Prepared> {
         project_args.run_without_warnings(|problems| {
             let options = self.deploy_options(project_args.project(), problems)?;
-            let network = pipeline::network(&options.project, problems)?;
+            let network = pipeline::load_network(&options.project, problems)?;
             deploy::prepare_despite_faults(network, options, problems)
         })
     }
@@ -107,7 +107,7 @@ impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &project_args.project();
         let templates_dir = self.plan_args.templates.dir_or_default(project);
-        let mut input_watch = Watch::with_templates(templates_dir);
+        let mut input_watch = InputWatcher::with_templates(templates_dir);
         input_watch.record_baseline(project);
 
         live_args::block_on(self.apply(project, project_args))?;

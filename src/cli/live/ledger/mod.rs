@@ -4,7 +4,7 @@ pub(super) mod text;
 
 use super::live_args::CallerArgs;
 use crate::cli::formats::TextOrJson;
-use crate::cli::progress::TerminalBar;
+use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::ErrorWithAdvice;
 use crate::cli::terminal::one_line;
@@ -148,7 +148,7 @@ impl CommonArgs {
         self.caller_args
             .run_on_channel(project_args, async |caller| {
                 let transaction = open_ledger(caller)?
-                    .find_transaction(id, &TerminalBar::new())
+                    .find_transaction(id, &TerminalProgress::new())
                     .await
                     .map_err(with_remedy)?;
                 match self.output {
@@ -206,7 +206,7 @@ impl KeyArgs {
         KeySelection {
             chaincode: self.chaincode.clone(),
             collection: self.collection.clone(),
-            text: text.to_owned(),
+            key_text: text.to_owned(),
         }
     }
 
@@ -318,7 +318,7 @@ async fn read_index<T>(
         ))
     };
     let (value, oldest_block, warning) = open_ledger(caller)?
-        .with_index(&TerminalBar::new(), read_with_coverage)
+        .with_index(&TerminalProgress::new(), read_with_coverage)
         .await
         .map_err(with_remedy)?;
 

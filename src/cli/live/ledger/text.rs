@@ -43,7 +43,7 @@ pub(crate) fn blocks_row(summary: &Summary) -> String {
     align_block_columns([
         &summary.height.block.to_string(),
         &summary.time,
-        &summary.label(),
+        &summary.short_id(),
         &summary.sender.to_string(),
         &summary.chaincode,
         function,
@@ -110,7 +110,7 @@ pub(crate) fn history_table(changes: &[KeyChange]) -> String {
         table.add_row(&[
             transaction.height.block.to_string(),
             transaction.time.clone(),
-            transaction.label(),
+            transaction.short_id(),
             transaction.sender.to_string(),
             transaction.function.clone(),
             value_text,
@@ -160,7 +160,7 @@ pub(crate) fn format_transaction(transaction: &TransactionDetails, reporter: &Re
     let summary = &transaction.summary;
     // Config transactions have no ID.
     let name = match summary.id.as_str() {
-        "" => summary.label(),
+        "" => summary.short_id(),
         id => one_line(id),
     };
     let mut text = format!(

@@ -20,7 +20,7 @@ use fabkube_live::reconcile::status::{Health, RenderedFiles, Status};
 use fabkube_live::{cluster, deploy};
 use fabkube_model::clock;
 use fabkube_model::diag::Stop;
-use fabkube_model::input::watch::Watch;
+use fabkube_model::input::watch::InputWatcher;
 use progress::WaitProgress;
 use serde::Serialize;
 use std::time::Duration;
@@ -73,7 +73,7 @@ impl Args {
     }
 
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut file_watch = Watch::default();
+        let mut file_watch = InputWatcher::default();
         if self.watch {
             file_watch.record_baseline(&project_args.project());
         }
@@ -195,7 +195,7 @@ impl Monitor {
     async fn watch(
         mut self,
         mut status: Status,
-        mut file_watch: Watch,
+        mut file_watch: InputWatcher,
         project_args: &ProjectArgs,
     ) -> anyhow::Result<()> {
         let mut displayed_text = Text::default();

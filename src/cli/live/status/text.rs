@@ -4,7 +4,7 @@ use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use fabkube_live::reconcile::observed::Definition;
+use fabkube_live::reconcile::observed::ObservedDefinition;
 use fabkube_live::reconcile::status::{
     ChaincodeStatus, Finding, FindingSeverity, Health, LedgerStatus, NodeStatus, QuorumStatus,
     Status,
@@ -217,7 +217,7 @@ fn chaincode_table(status: &Status) -> Table {
             let no_servers = None;
             table.add_row(&chaincode_row(chaincode, committed, no_servers));
         }
-        let marked_pending = Definition {
+        let marked_pending = ObservedDefinition {
             version: format!("{} (pending)", pending.version),
             ..pending.clone()
         };
@@ -232,7 +232,7 @@ fn chaincode_table(status: &Status) -> Table {
 
 fn chaincode_row(
     chaincode: &ChaincodeStatus,
-    definition: Option<&Definition>,
+    definition: Option<&ObservedDefinition>,
     ready_servers: Option<String>,
 ) -> [String; 7] {
     let has_servers = ready_servers.is_some();

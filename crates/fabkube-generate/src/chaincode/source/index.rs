@@ -1,6 +1,6 @@
 //! Checks a CouchDB index. Peers only log that they could not create one, and queries stay slow.
 
-use super::File;
+use super::PathAndContent;
 use fabkube_model::diag::{Code, Place, Problems};
 use fabkube_model::input::sources::SourceFolder;
 use fabkube_model::network::Chaincode;
@@ -33,7 +33,7 @@ pub(super) fn check(file: &Path, content: &[u8], problems: &mut Problems) {
 pub(crate) fn check_index_locations(
     chaincode: &Chaincode,
     folder: &SourceFolder,
-    files: &[File],
+    files: &[PathAndContent],
     problems: &mut Problems,
 ) {
     let collection_names: Vec<&str> = chaincode

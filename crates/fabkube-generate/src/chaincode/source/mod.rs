@@ -12,7 +12,7 @@ use go_module::{find_module, module_named_after};
 use std::path::{Path, PathBuf};
 
 /// A file of a package: its path in the package, and its content.
-pub(super) type File = (String, Vec<u8>);
+pub(super) type PathAndContent = (String, Vec<u8>);
 
 const METADATA_DIR: &str = "META-INF";
 
@@ -22,7 +22,7 @@ pub(super) struct Source {
     /// The `path` in the package: the import path of a Go module. Empty for other languages:
     /// Fabric ignores it there, and the ID would depend on where the files are.
     pub import_path: String,
-    pub files: Vec<File>,
+    pub files: Vec<PathAndContent>,
 }
 
 /// Reads the files in a folder's `META-INF`, such as CouchDB indexes, and warns of invalid indexes.
@@ -30,7 +30,7 @@ pub(super) struct Source {
 pub(super) fn read_indexes(
     source_folder: &SourceFolder,
     problems: &mut Problems,
-) -> Result<Vec<File>, Stop> {
+) -> Result<Vec<PathAndContent>, Stop> {
     let opened_dir = &source_folder.open()?;
     let metadata_dir = Path::new(METADATA_DIR);
     if contains_project(opened_dir, source_folder)? {

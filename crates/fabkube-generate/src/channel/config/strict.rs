@@ -12,12 +12,12 @@ use std::collections::BTreeSet;
 
 /// Checks all messages in a block, or returns what is wrong with the first odd one.
 pub(super) fn check(block: &[u8]) -> Result<(), String> {
-    Position::default().check_message(block, Block::schema)
+    ConfigPosition::default().check_message(block, Block::schema)
 }
 
 /// Where a message is in its block.
 #[derive(Clone, Copy, Default)]
-struct Position<'a> {
+struct ConfigPosition<'a> {
     /// The path below `/Channel` of the group that contains the message.
     group_path: &'a [&'a str],
     /// The type of the configuration value that the message belongs to; `None` outside of values.
@@ -34,7 +34,7 @@ enum FieldSlot<'a> {
     Field { number: u32, key: &'a str },
 }
 
-impl Position<'_> {
+impl ConfigPosition<'_> {
     fn check_message(mut self, bytes: &[u8], schema: SchemaFn) -> Result<(), String> {
         if self.depth == MAX_DEPTH {
             return Err("its messages are nested too deeply".into());
@@ -99,7 +99,7 @@ impl Position<'_> {
                 if !is_known_group(&group_path) {
                     return Err(unknown_key_error("group"));
                 }
-                let subgroup_position = Position {
+                let subgroup_position = ConfigPosition {
                     group_path: &group_path,
                     value_schema: None,
                     depth: self.depth,

@@ -25,7 +25,7 @@ struct MspRoleSupport {
 
 /// Checks that the channel recognizes the administrators in the MSP of one of this network's orgs,
 /// as it is stored or will be generated.
-pub(super) fn check_org(
+pub(super) fn check_project_org_admins(
     channel: &Channel,
     member: &MemberOrg,
     org: &Org,
@@ -62,12 +62,12 @@ impl MspRoleSupport {
     fn read(org: &Org, key_store: &Store) -> Result<Self, Stop> {
         // `crypto` reports errors in the files themselves, and adds missing administrators.
         let folder = MspFolder::read_admin_files(key_store, &org.dir().join("msp"))?;
-        let is_not_generated = folder.config.is_none() && folder.admincerts.is_empty();
+        let is_not_generated = folder.config_yaml.is_none() && folder.admincerts.is_empty();
         if is_not_generated {
             return Ok(Self::for_new_msp(org));
         }
 
-        let node_ous = OuConfig::parse_or_default(folder.config.as_ref())
+        let node_ous = OuConfig::parse_or_default(folder.config_yaml.as_ref())
             .node_ous
             .filter(|node_ous| node_ous.enable == Some(true));
         Ok(MspRoleSupport {
@@ -90,7 +90,7 @@ fn msp_version(channel: &Channel) -> MspVersion {
 
 /// Checks that the channel recognizes the administrators of an MSP from outside the store. If the
 /// MSP could not be read, it is empty, and the error has been reported.
-pub(super) fn check_msp_config(
+pub(super) fn check_external_msp_admins(
     channel: &Channel,
     member: &MemberOrg,
     config: &MspConfig,

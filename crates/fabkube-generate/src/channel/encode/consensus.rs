@@ -103,9 +103,12 @@ fn certificate_pem(
             .certificate
             .pem
             .clone()),
-        CertificateSource::NodeSigning(node) => {
-            Ok(encoding.public_material.node(*node).certificate.pem.clone())
-        }
+        CertificateSource::NodeSigning(node) => Ok(encoding
+            .public_material
+            .node(*node)
+            .signing_cert
+            .pem
+            .clone()),
         CertificateSource::File(path) => {
             let Some(pem) = read_certificate_file(path, place, problems)? else {
                 // The error is in `problems`. A placeholder lets encoding find the other errors.

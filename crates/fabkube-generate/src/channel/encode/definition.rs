@@ -58,7 +58,7 @@ pub fn definition_digest(definition: &Definition) -> String {
 }
 
 /// The call of Fabric 1.4 that starts a chaincode in a channel, with the `arguments` of `Init`.
-pub fn instantiation(
+pub fn to_instantiation(
     definition: Definition,
     language: Option<Language>,
     arguments: Vec<Vec<u8>>,

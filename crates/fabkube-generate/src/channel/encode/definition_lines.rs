@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 /// The YAML lines for a chaincode's entry in network.yaml that lead to this definition in a
 /// channel. Other companies have chosen the values, so they are written as JSON.
-pub fn definition_lines(definition: &Definition, channel: &str) -> String {
+pub fn definition_yaml(definition: &Definition, channel: &str) -> String {
     let mut lines = vec![format!("version: {}", quoted(&definition.version))];
     let has_sequence = definition.sequence > 0;
     if has_sequence {

@@ -48,18 +48,18 @@ fn org_identities(org: &Org, encoding: Encoding<'_>) -> Vec<Identity> {
             Role::Peer => IdentityKind::Peer,
             Role::Orderer => IdentityKind::Orderer,
         };
-        identities.push(new_identity(kind, &material.certificate));
+        identities.push(new_identity(kind, &material.signing_cert));
     }
 
     let (admins, clients): (Vec<_>, Vec<_>) = org_material
         .users_with_certificates(org)
-        .filter(|(_, material)| !org_material.revocations.is_revoked(&material.certificate))
+        .filter(|(_, material)| !org_material.revocations.is_revoked(&material.signing_cert))
         .partition(|(user, _)| user.has_admin_rights());
     for (_, material) in admins {
-        identities.push(new_identity(IdentityKind::Admin, &material.certificate));
+        identities.push(new_identity(IdentityKind::Admin, &material.signing_cert));
     }
     for (_, material) in clients.into_iter().take(MAX_CLIENTS) {
-        identities.push(new_identity(IdentityKind::Client, &material.certificate));
+        identities.push(new_identity(IdentityKind::Client, &material.signing_cert));
     }
     identities
 }

@@ -201,7 +201,7 @@ impl MspEncoder<'_> {
     }
 
     fn read_ou_config(&self, problems: &mut Problems) -> OuConfig {
-        let config_file = self.files.config.as_ref();
+        let config_file = self.files.config_yaml.as_ref();
         match self.external_dir {
             Some(dir) => {
                 let path = dir.display_path(Path::new("config.yaml"));

@@ -96,13 +96,19 @@ fn check_member_msp(
 
     match &member.msp {
         MspSource::Org(id) => {
-            compatibility::check_org(channel, member, network.org(*id), store, &mut problems)?;
+            compatibility::check_project_org_admins(
+                channel,
+                member,
+                network.org(*id),
+                store,
+                &mut problems,
+            )?;
             warn_if_msp_dir_differs(member, network.org(*id), store, &mut problems)?;
         }
         MspSource::Folder(dir) => {
             let msp = external_msp_config(member, dir, &mut problems)?;
             if !problems.has_errors() {
-                compatibility::check_msp_config(channel, member, &msp, &mut problems);
+                compatibility::check_external_msp_admins(channel, member, &msp, &mut problems);
             }
         }
         MspSource::Idemix(dir) => {

@@ -80,7 +80,7 @@ impl MspContent {
         let bytes_if_string = |field: &Value| field.is_string().then(|| json_bytes(field));
         let ou_identifiers = json_array(&config["organizational_unit_identifiers"]);
 
-        let mut parts = revocations(config);
+        let mut parts = revocation_parts(config);
         parts.extend(certificates("root_certs").map(MspPart::RootCa));
         parts.extend(certificates("intermediate_certs").map(MspPart::IntermediateCa));
         parts.extend(certificates("tls_root_certs").map(MspPart::TlsRootCa));
@@ -93,7 +93,7 @@ impl MspContent {
                 .map(MspPart::Unit),
         );
 
-        if let Some(part) = node_ous(&config["fabric_node_ous"]) {
+        if let Some(part) = node_ous_part(&config["fabric_node_ous"]) {
             parts.insert(part);
         }
         if let Some(part) = custom_hashes(&config["crypto_config"]) {
@@ -189,7 +189,7 @@ fn root_ca_keys(config: &Value) -> BTreeSet<String> {
 }
 
 /// The certificates that an MSP has revoked, and its revocation lists that cannot be verified.
-fn revocations(config: &Value) -> BTreeSet<MspPart> {
+fn revocation_parts(config: &Value) -> BTreeSet<MspPart> {
     if json_array(&config["revocation_list"]).is_empty() {
         return BTreeSet::new();
     }
@@ -220,7 +220,7 @@ fn revocations(config: &Value) -> BTreeSet<MspPart> {
     parts
 }
 
-fn node_ous(value: &Value) -> Option<MspPart> {
+fn node_ous_part(value: &Value) -> Option<MspPart> {
     if !value.is_object() {
         return None;
     }

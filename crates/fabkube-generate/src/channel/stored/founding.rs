@@ -53,6 +53,6 @@ pub(crate) fn first_external_participant(channel: &Channel) -> Option<String> {
     let consenters = channel.config.consenters();
     let external_consenter = consenters
         .iter()
-        .find(|consenter| consenter.certificate_node().is_none())?;
+        .find(|consenter| consenter.local_node_id().is_none())?;
     Some(external_consenter.address.written.to_string())
 }

@@ -302,7 +302,7 @@ fn is_project_consenter(
         is_same_address(&entry.address.written) || is_same_address(entry.address.deployed())
     });
     match configtx_entry {
-        Some(entry) => entry.certificate_node().is_some(),
+        Some(entry) => entry.local_node_id().is_some(),
         // configtx.yaml no longer lists the consenter, so only its host can tell.
         None => network
             .nodes()

@@ -5,8 +5,8 @@ use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{all_orgs, msp_of, to_msp_value};
 use crate::channel::inspect::summary::ConsensusFact;
 use crate::channel::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
-use crate::channel::update::control::{ForeignRight, OwnOrg, foreign_rights};
-use crate::channel::update::normalize::normalize;
+use crate::channel::update::control::{ForeignRight, OwnOrg, find_foreign_rights};
+use crate::channel::update::normalize::drop_cosmetic_changes;
 use crate::channel::update::wanted::adopt_org_names;
 use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Place, Problem};
@@ -32,7 +32,7 @@ impl BlockContent {
         let earlier_config = last_block
             .filter(|block| block.number <= self.number)
             .map(|block| &block.group);
-        foreign_rights(&self.group, earlier_config, own_orgs)
+        find_foreign_rights(&self.group, earlier_config, own_orgs)
     }
 }
 
@@ -86,7 +86,7 @@ fn differences_in_rights(
     differences.retain(|change| matches!(change.kind, ChangeKind::ModPolicy { .. }));
 
     let no_renewed_msps = &[];
-    normalize(block_config, &mut desired_config, no_renewed_msps);
+    drop_cosmetic_changes(block_config, &mut desired_config, no_renewed_msps);
     adopt_consenter_addresses(block_config, &mut desired_config);
     adopt_revocations(block_config, &mut desired_config);
 

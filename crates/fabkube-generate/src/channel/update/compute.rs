@@ -64,7 +64,7 @@ impl RunningConfig {
             }
         };
 
-        normalize::normalize_values(&self.root_group, &mut root_group);
+        normalize::reuse_equivalent_values(&self.root_group, &mut root_group);
         Ok(TargetConfig {
             root_group,
             places: ChannelPlaces::single(&place),

@@ -500,7 +500,7 @@ fn ca_keys(msp: &MspFolder) -> BTreeSet<Vec<u8>> {
 
 /// The rights over our organizations in a configuration, without those that an older definition of
 /// our own explains. Such a right counts only if the organization was free of it in `earlier`.
-pub(in crate::channel) fn foreign_rights(
+pub(in crate::channel) fn find_foreign_rights(
     root: &ConfigGroup,
     earlier: Option<&ConfigGroup>,
     own_orgs: &[OwnOrg],

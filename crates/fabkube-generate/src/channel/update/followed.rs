@@ -1,7 +1,7 @@
 //! In a channel that belongs to other companies, the files define only our own members.
 
 use super::changes::{ChangeKind, ChangedElement, ConfigChange};
-use super::normalize::normalize;
+use super::normalize::drop_cosmetic_changes;
 use crate::channel::config::orgs::msp_id_of;
 use fabric_proto::configtx::ConfigGroup;
 
@@ -27,7 +27,7 @@ pub(super) fn with_own_members(
     mut wanted_config: ConfigGroup,
     own_msp_ids: &[String],
 ) -> ConfigGroup {
-    normalize(current, &mut wanted_config, own_msp_ids);
+    drop_cosmetic_changes(current, &mut wanted_config, own_msp_ids);
 
     let mut target = current.clone();
     for (name, wanted_org) in wanted_config.groups_at(&[APPLICATION]) {

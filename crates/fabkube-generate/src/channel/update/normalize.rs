@@ -20,7 +20,11 @@ use std::collections::BTreeSet;
 /// Adapts `target`, encoded from the files, to the running configuration `current`, so that only
 /// real changes remain. `renewed_msps` has the IDs of MSPs whose renewed certificates are part of
 /// it; other MSPs keep certificates with the same keys.
-pub(crate) fn normalize(current: &ConfigGroup, target: &mut ConfigGroup, renewed_msps: &[String]) {
+pub(crate) fn drop_cosmetic_changes(
+    current: &ConfigGroup,
+    target: &mut ConfigGroup,
+    renewed_msps: &[String],
+) {
     // The consortium has no effect after the channel's creation, so members should not need to sign
     // a change.
     if let Some(consortium) = current.values.get("Consortium") {
@@ -32,7 +36,7 @@ pub(crate) fn normalize(current: &ConfigGroup, target: &mut ConfigGroup, renewed
 
     normalize_consensus(current, target);
     normalize_elements(current, target, renewed_msps);
-    normalize_values(current, target);
+    reuse_equivalent_values(current, target);
 
     // This comes last, because it replaces the policy that the channel has.
     if let Some(orderer) = target.groups.get_mut("Orderer") {
@@ -42,11 +46,11 @@ pub(crate) fn normalize(current: &ConfigGroup, target: &mut ConfigGroup, renewed
 
 /// Gives each value in `target` its bytes from `current` if both have the same content, because
 /// tools write maps in any order.
-pub(super) fn normalize_values(current: &ConfigGroup, target: &mut ConfigGroup) {
-    normalize_values_at(&mut Vec::new(), current, target);
+pub(super) fn reuse_equivalent_values(current: &ConfigGroup, target: &mut ConfigGroup) {
+    reuse_equivalent_values_at(&mut Vec::new(), current, target);
 }
 
-fn normalize_values_at<'a>(
+fn reuse_equivalent_values_at<'a>(
     path: &mut Vec<&'a str>,
     current: &'a ConfigGroup,
     target: &mut ConfigGroup,
@@ -62,7 +66,7 @@ fn normalize_values_at<'a>(
     for (key, current_subgroup) in &current.groups {
         if let Some(target_subgroup) = target.groups.get_mut(key) {
             path.push(key);
-            normalize_values_at(path, current_subgroup, target_subgroup);
+            reuse_equivalent_values_at(path, current_subgroup, target_subgroup);
             path.pop();
         }
     }

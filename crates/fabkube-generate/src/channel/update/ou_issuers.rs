@@ -14,7 +14,7 @@ pub(super) type OuIssuers = BTreeMap<(Option<PrincipalRole>, String), BTreeSet<V
 pub(super) const ANY_CA: &[u8] = &[];
 
 pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
-    let config = OuConfig::parse_or_default(msp.config.as_ref());
+    let config = OuConfig::parse_or_default(msp.config_yaml.as_ref());
     let ous_with_role = config
         .role_ous()
         .into_iter()

@@ -3,7 +3,7 @@
 
 use super::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use super::checks::mentioned_msp_ids;
-use super::control::foreign_rights;
+use super::control::find_foreign_rights;
 use super::current::RunningConfig;
 use super::followed;
 use super::settings::{Setting, flatten_settings};
@@ -139,7 +139,7 @@ impl RunningConfig {
     ) -> Vec<String> {
         let own_orgs = wanted_config.own_orgs();
         let old_rights = self.foreign_rights(&own_orgs);
-        foreign_rights(updated_config, Some(&self.root_group), &own_orgs)
+        find_foreign_rights(updated_config, Some(&self.root_group), &own_orgs)
             .into_iter()
             .filter(|right| {
                 old_rights

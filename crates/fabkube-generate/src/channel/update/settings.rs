@@ -57,7 +57,7 @@ pub struct Comparison {
     pub approval_policies: BTreeMap<String, Rule>,
     /// The reasons why changing the channel to match the files needs consent, each by a key that
     /// stays the same across releases.
-    pub doubts: BTreeMap<String, String>,
+    pub breakage_risks: BTreeMap<String, String>,
 }
 
 /// Why the change of a setting needs consent. Names are those of organizations.
@@ -215,7 +215,7 @@ impl RunningConfig {
             state: consensus_state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.root_group),
             approval_policies: implicit_collection_policies(&self.root_group),
-            doubts: objections.doubts,
+            breakage_risks: objections.doubts,
         })
     }
 

@@ -108,7 +108,7 @@ pub(crate) fn wanted_configs(
 impl TargetConfig {
     /// Sets the identities and chaincodes with which this configuration is tried to those in
     /// `files`, or to none.
-    pub fn with_trial_inputs_of(self, files: Option<&WantedConfig>) -> Self {
+    pub fn with_identities_and_chaincodes_of(self, files: Option<&WantedConfig>) -> Self {
         let trial_inputs = files
             .map(WantedConfig::trial_inputs)
             .cloned()
@@ -343,7 +343,7 @@ impl WantedConfig {
                 &own_msp_ids,
                 &accepted_consenter_keys,
             );
-            normalize::normalize(&current.root_group, &mut group, &own_msp_ids);
+            normalize::drop_cosmetic_changes(&current.root_group, &mut group, &own_msp_ids);
         }
 
         Ok(TargetConfig {

@@ -108,7 +108,7 @@ pub struct MspFolder {
     pub tlsintermediatecerts: Vec<PemFile>,
     pub signcerts: Vec<PemFile>,
     /// The content of `config.yaml`, which defines the OUs; `None` if the file does not exist.
-    pub config: Option<Vec<u8>>,
+    pub config_yaml: Option<Vec<u8>>,
 }
 
 impl MspFolder {
@@ -226,7 +226,7 @@ impl MspFolder {
         }
 
         if has_entry("config.yaml") {
-            msp.config = store.read(&msp_dir.join("config.yaml"))?;
+            msp.config_yaml = store.read(&msp_dir.join("config.yaml"))?;
         }
         Ok(msp)
     }
@@ -237,7 +237,7 @@ impl MspFolder {
         let mut msp = Self::default();
         for (path, bytes) in files {
             if path == Path::new("msp/config.yaml") {
-                msp.config = Some(bytes.to_vec());
+                msp.config_yaml = Some(bytes.to_vec());
                 continue;
             }
 
@@ -275,7 +275,7 @@ impl MspFolder {
                 files.push((format!("{folder}/{}", file.name), file.bytes.as_slice()));
             }
         }
-        if let Some(config) = &self.config {
+        if let Some(config) = &self.config_yaml {
             files.push(("config.yaml".to_owned(), config.as_slice()));
         }
         files

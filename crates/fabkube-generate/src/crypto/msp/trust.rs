@@ -142,7 +142,7 @@ impl MspFolder {
     /// One fingerprint for the OUs of `config.yaml` with their roles and the keys of their CAs,
     /// whatever the files are called. `None` if there are no OUs.
     pub(crate) fn trusted_ou_config(&self) -> Option<TrustedItem> {
-        let config = OuConfig::parse_or_default(self.config.as_ref());
+        let config = OuConfig::parse_or_default(self.config_yaml.as_ref());
         let canonical_line = |purpose: &str, ou: &OuIdentifier| {
             let ca_fingerprint = self
                 .file_at(ou.ca_path())

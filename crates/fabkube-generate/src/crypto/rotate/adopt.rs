@@ -9,7 +9,7 @@ use crate::crypto::store::check::{OrgCheck, missing_required_sans};
 use crate::crypto::store::missing::MissingMaterial;
 use crate::crypto::store::own_ca::{CertificateOrder, KeysToCertify};
 use crate::crypto::store::reader::{IssuedCerts, StoredOrg};
-use crate::crypto::store::request::{KeyRequest, PrivateKeys};
+use crate::crypto::store::request::{KeyRequest, KeyRequirement};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::reissue::SanRetention;
@@ -110,12 +110,12 @@ impl Adoption<'_> {
             certificates.extend(self.issued_certs.for_key(recorded_key));
         }
 
-        let current_key = self.holder.stored_member.identity.fingerprint();
+        let current_key = self.holder.stored_member.identity.key_fingerprint();
         certificates.retain(|certificate| {
             let has_current_key = current_key.as_ref() == Some(&certificate.key_fingerprint);
             !has_current_key && self.stored_org.msp.has_issued(certificate, Usage::Identity)
         });
-        self.issued_certs.expand_to_same_keys(certificates)
+        self.issued_certs.with_all_for_same_keys(certificates)
     }
 
     /// The help that says which certificates to get from the CA for these usages, and what to do
@@ -186,7 +186,7 @@ impl Adoption<'_> {
             stored_member,
         } = self.holder;
         let request = KeyRequest {
-            private_keys: PrivateKeys::Required,
+            private_keys: KeyRequirement::Required,
             checks_hosts: false,
             ..*self.request
         };

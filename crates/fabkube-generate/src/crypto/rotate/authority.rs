@@ -182,7 +182,7 @@ pub(super) fn files_with_ca_certificates<'f>(
         let dir = layout::authority_dir(org, usage);
         let StoredCa {
             pair,
-            folder_certificates,
+            certificates_in_dir: folder_certificates,
         } = stored_org.stored_ca(usage);
         for file in folder_certificates {
             files.push((dir.join(&file.name), &file.bytes));

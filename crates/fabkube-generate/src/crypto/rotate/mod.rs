@@ -14,7 +14,7 @@ mod revoke;
 use super::msp::ou_config::OuConfig;
 use super::store::check::{lock_file, missing_required_sans, missing_sans};
 use super::store::layout;
-use super::store::missing::Obstacle;
+use super::store::missing::IssuingObstacle;
 use super::store::own_ca::{CertificateOrder, KeysToCertify};
 use super::store::reader::{self, PairState, StoredMember, StoredOrg};
 use super::store::request::KeyRequest;
@@ -262,7 +262,7 @@ impl<'a> Renewal<'a> {
     /// Reports why the CA that all of `tasks` share cannot issue their certificates.
     fn report_obstacle(
         &self,
-        obstacle: Obstacle,
+        obstacle: IssuingObstacle,
         tasks: &[RenewalTask<'a>],
         problems: &mut Problems,
     ) {
@@ -365,7 +365,7 @@ impl<'a> Renewal<'a> {
         self.selection.adds_missing_roles
             && org.node_ous != NodeOus::Off
             && !stored_org.msp.cacerts.is_empty()
-            && !OuConfig::parse_or_default(stored_org.msp.config.as_ref()).has_node_ous()
+            && !OuConfig::parse_or_default(stored_org.msp.config_yaml.as_ref()).has_node_ous()
     }
 
     fn is_selected(
@@ -453,7 +453,7 @@ fn has_verifiably_signed(ca: &Certificate, certificate: &Certificate) -> bool {
 fn is_revoked(org: &StoredOrg, member: &StoredMember) -> bool {
     member
         .identity
-        .fingerprint()
+        .key_fingerprint()
         .is_some_and(|key| org.revoked_certs.has_key(&key))
 }
 
@@ -497,7 +497,7 @@ fn open_issuer(
     stored_org: &StoredOrg,
     usage: Usage,
     renewed_cert: Option<&Certificate>,
-) -> Result<Issuer, Obstacle> {
+) -> Result<Issuer, IssuingObstacle> {
     match &stored_org.ca_pair(usage).state {
         PairState::WithKey(stored_cert, key) => {
             let certificate = renewed_cert.unwrap_or(stored_cert);
@@ -507,16 +507,16 @@ fn open_issuer(
                     "also renew the CA: {}",
                     command::fabkube(format!("crypto renew --ca {}", usage.ca_name(org)))
                 );
-                return Err(Obstacle::new(reason, help));
+                return Err(IssuingObstacle::new(reason, help));
             }
-            Issuer::open(certificate, key).map_err(Obstacle::needs_external_ca)
+            Issuer::open(certificate, key).map_err(IssuingObstacle::needs_external_ca)
         }
-        PairState::Missing => Err(Obstacle::new(
+        PairState::Missing => Err(IssuingObstacle::new(
             "the CA's certificate was not found",
             "restore the org's folders `ca`, `tlsca` and `msp` from git or from a backup",
         )),
-        PairState::CertificateOnly(_) | PairState::Broken => Err(Obstacle::needs_external_ca(
-            "the CA's private key was not found",
-        )),
+        PairState::CertificateOnly(_) | PairState::Broken => Err(
+            IssuingObstacle::needs_external_ca("the CA's private key was not found"),
+        ),
     }
 }

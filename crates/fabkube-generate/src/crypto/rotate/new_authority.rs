@@ -506,7 +506,8 @@ impl<'a> CaReplacement<'a> {
         let old_revocations = retired_ca.revocations();
         let mut certs_to_revoke = Vec::new();
         for (holder, new_cert) in new_identities {
-            let archived = retired::last_pair_issued_by(store, org, holder.member, retired_ca)?;
+            let archived =
+                retired::newest_archived_pair_issued_by(store, org, holder.member, retired_ca)?;
             let was_revoked = archived
                 .as_ref()
                 .and_then(|archived| archived.pair.certificate())

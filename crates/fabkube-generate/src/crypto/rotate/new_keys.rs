@@ -174,7 +174,7 @@ fn write_replacements(
         if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir()))
             && !org_lock.holders.is_empty()
         {
-            check_after_replacement(store, org, org_lock, replacements, problems)?;
+            report_remaining_manual_steps(store, org, org_lock, replacements, problems)?;
         }
     }
     Ok(replaced_keys)
@@ -182,7 +182,7 @@ fn write_replacements(
 
 /// Reports the old certificates of an org that its CA has yet to revoke, and a missing proof of the
 /// key for backups.
-fn check_after_replacement(
+fn report_remaining_manual_steps(
     store: &Store,
     org: &Org,
     org_lock: &OrgLock,
@@ -470,7 +470,7 @@ impl<'a> KeyReplacer<'a> {
             adoption.old_certificates()
         } else {
             self.issued_certs
-                .expand_to_same_keys(self.issued_certs.for_holder(name))
+                .with_all_for_same_keys(self.issued_certs.for_holder(name))
         };
         let is_recorded_in_lock = self.org_lock.holders.contains_key(name);
         if old_certs.is_empty() && !is_recorded_in_lock {

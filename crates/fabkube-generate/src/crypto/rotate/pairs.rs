@@ -54,7 +54,7 @@ impl Holder<'_> {
             let consenters = channel.config.consenters();
             let includes_node = consenters
                 .iter()
-                .any(|consenter| consenter.certificate_node() == Some(node.id));
+                .any(|consenter| consenter.local_node_id() == Some(node.id));
             includes_node && consenters.len() < MIN_CONSENTERS_FOR_KEY_CHANGE
         })?;
 
@@ -161,7 +161,7 @@ impl Holder<'_> {
                     };
                     let old_key = match pinned_keys.get_mut(&node.common_name) {
                         Some(pinned_key) => Some(std::mem::replace(pinned_key, new_key.clone())),
-                        None => self.stored_member.pair(usage).fingerprint(),
+                        None => self.stored_member.pair(usage).key_fingerprint(),
                     };
                     if let Some(old_key) = old_key
                         && old_key != *new_key
@@ -254,7 +254,7 @@ impl Holder<'_> {
                 Usage::Identity,
                 &archive_dir,
             )?;
-            if let Some(fingerprint) = pair.and_then(|pair| pair.fingerprint()) {
+            if let Some(fingerprint) = pair.and_then(|pair| pair.key_fingerprint()) {
                 archived_keys.push(fingerprint);
             }
         }

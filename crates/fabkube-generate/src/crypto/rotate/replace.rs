@@ -264,7 +264,7 @@ pub(super) fn enable_node_ous(
 fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     let old_msp = MspFolder::read_admin_files(store, &dir.join("msp"))?;
     let mut files: Vec<_> = with_paths_under("msp/admincerts", &old_msp.admincerts).collect();
-    if let Some(config) = &old_msp.config {
+    if let Some(config) = &old_msp.config_yaml {
         files.push((PathBuf::from("msp/config.yaml"), config));
     }
     let archive_dir = archive_files(store, dir, &files, issue::now().date())?;

@@ -6,7 +6,7 @@ use super::{has_verifiably_signed, open_issuer};
 use crate::crypto::msp::folder::PemFile;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::layout;
-use crate::crypto::store::missing::Obstacle;
+use crate::crypto::store::missing::IssuingObstacle;
 use crate::crypto::store::own_ca::{
     RevocationTarget, is_from_fabric_ca, key_recovery_help, revocation_steps,
 };
@@ -289,7 +289,7 @@ pub(super) fn require_issuer(
     let default_help =
         "run this command where the CA's key is, or is unsealed (`fabkube explain leak`)";
     let renewed_ca = None;
-    open_issuer(org, stored_org, usage, renewed_ca).map_err(|Obstacle { reason, help }| {
+    open_issuer(org, stored_org, usage, renewed_ca).map_err(|IssuingObstacle { reason, help }| {
         let message = format!("`{}` cannot sign: {reason}", usage.ca_name(org));
         let place = store.place(&stored_org.ca_pair(usage).path);
         Problem::new(Code::CaCannotIssue, message)
@@ -340,7 +340,7 @@ pub(crate) fn revoke(
                 problems.push(problem);
             }
             has_match = true;
-            let certificates = issued_certs.expand_to_same_keys(certificates);
+            let certificates = issued_certs.with_all_for_same_keys(certificates);
             let revocation = check_revocable(org, stored_org, &certificates)
                 .and_then(|()| Revocation::new(store, org, stored_org, holder_name, certificates));
             match revocation {
@@ -443,7 +443,7 @@ fn check_revocable(
 
     for (member, stored_member) in stored_org.members_of(org) {
         if member.is_node_or_admin()
-            && let Some(key) = stored_member.identity.fingerprint()
+            && let Some(key) = stored_member.identity.key_fingerprint()
             && certificates.iter().any(|cert| cert.key_fingerprint == key)
         {
             let name = member.common_name();

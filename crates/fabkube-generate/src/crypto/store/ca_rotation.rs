@@ -12,7 +12,7 @@
 use super::layout;
 use super::reader::retired::{self, RetiredCa};
 use super::reader::{StoredMember, StoredOrg};
-use super::request::{KeyRequest, PrivateKeys};
+use super::request::{KeyRequest, KeyRequirement};
 use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::key_fingerprint;
@@ -94,7 +94,7 @@ fn rewind_member(
     retired_ca: &RetiredCa,
 ) -> Result<(), Stop> {
     let KeyRequest { network, store, .. } = *request;
-    let archived = retired::last_pair_issued_by(store, org, member, retired_ca)?;
+    let archived = retired::newest_archived_pair_issued_by(store, org, member, retired_ca)?;
     // A member that is newer than the CA needs the old administrators too.
     let old_admincerts = match &archived {
         Some(archived) => &archived.msp.admincerts,
@@ -124,7 +124,7 @@ fn rewind_member(
         return Ok(());
     };
 
-    let needs_private_key = request.private_keys == PrivateKeys::Required
+    let needs_private_key = request.private_keys == KeyRequirement::Required
         && member.has_kubernetes_secret()
         && member.usages_with_key_file().contains(&retired_ca.usage);
     if needs_private_key && archived.pair.key().is_none() {
@@ -191,7 +191,7 @@ fn add_retired_ca(
             .collect();
         msp.admincerts.extend(old_admincerts);
 
-        if let Some(config) = &mut msp.config {
+        if let Some(config) = &mut msp.config_yaml {
             let retired_ca_path = format!("cacerts/former-{ca_file_name}");
             let ou_config = OuConfig::parse_or_default(Some(config));
             *config = ou_config.to_yaml_with_second_ca(&retired_ca_path);

@@ -38,7 +38,7 @@ pub struct CertificateEntry {
 pub enum EntryRole {
     Ca,
     /// A CA in the org's MSP with which fabkube does not issue, such as the root above that one.
-    OtherCa,
+    NonIssuingCa,
     Orderer,
     Peer,
     Admin,
@@ -53,7 +53,7 @@ impl EntryRole {
     /// The role's name for output, such as `peer` or `fabric-ca`. Roles with an OU have its name.
     pub fn as_str(self) -> &'static str {
         match self {
-            EntryRole::Ca | EntryRole::OtherCa => "ca",
+            EntryRole::Ca | EntryRole::NonIssuingCa => "ca",
             EntryRole::Orderer => "orderer",
             EntryRole::Peer => "peer",
             EntryRole::Admin => "admin",
@@ -106,7 +106,7 @@ pub(crate) fn org_entries(
 
         // The network also stops when a CA above the issuing one expires.
         let mut seen_keys = BTreeSet::new();
-        if let Some(issuing_ca_key) = pair.fingerprint() {
+        if let Some(issuing_ca_key) = pair.key_fingerprint() {
             seen_keys.insert(issuing_ca_key);
         }
         for (folder, files) in stored_org.msp.ca_folders(usage) {
@@ -120,7 +120,12 @@ pub(crate) fn org_entries(
                     let path = layout::org_msp_dir(org).join(folder).join(&file.name);
                     let keyless_pair =
                         StoredPair::new(path, PairState::CertificateOnly(ca_cert.clone()));
-                    entries.push(new_entry(EntryRole::OtherCa, usage, name, &keyless_pair));
+                    entries.push(new_entry(
+                        EntryRole::NonIssuingCa,
+                        usage,
+                        name,
+                        &keyless_pair,
+                    ));
                 }
             }
         }

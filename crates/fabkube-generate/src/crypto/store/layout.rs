@@ -54,7 +54,7 @@ pub(crate) const RENEWED_PREFIX: &str = "renewed";
 pub(crate) const REPLACED_PREFIX: &str = "replaced";
 
 /// Whether a path in the store is a folder `replaced-…`, or is inside one.
-pub(crate) fn is_replaced(path: &Path) -> bool {
+pub(crate) fn is_in_replaced_network(path: &Path) -> bool {
     path.to_str()
         .and_then(|path| path.strip_prefix(REPLACED_PREFIX))
         .is_some_and(|rest| rest.starts_with('-'))
@@ -66,7 +66,7 @@ pub(crate) fn replaced_network_dirs(store: &Store) -> Result<Vec<PathBuf>, fs::E
         .list(Path::new(""))?
         .into_iter()
         .map(PathBuf::from)
-        .filter(|dir| is_replaced(dir))
+        .filter(|dir| is_in_replaced_network(dir))
         .collect())
 }
 
@@ -154,7 +154,8 @@ pub(crate) fn is_archive_dir(name: &str) -> bool {
 
 /// Whether a folder with this name can have keys, although a clone works without it.
 pub(crate) fn is_key_folder(name: &str) -> bool {
-    let is_dated = (is_archive_dir(name) || is_replaced(Path::new(name))) && !name.contains('.');
+    let is_dated =
+        (is_archive_dir(name) || is_in_replaced_network(Path::new(name))) && !name.contains('.');
     is_dated || ["keystore", UNUSED_DIR].contains(&name)
 }
 

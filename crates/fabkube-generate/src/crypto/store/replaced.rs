@@ -129,7 +129,7 @@ impl NetworkArchive {
     }
 
     /// Records that the next network is completely saved, by removing this folder's marker file.
-    pub(crate) fn mark_replacement_finished(&self) -> Result<(), Stop> {
+    pub(crate) fn remove_unfinished_marker(&self) -> Result<(), Stop> {
         Ok(self.dir.remove(Path::new(UNFINISHED_MARKER))?)
     }
 

@@ -14,12 +14,12 @@ pub struct KeyRequest<'a> {
     pub store: &'a Store,
     pub lock: &'a Lock,
     /// The consenter keys that stored genesis blocks name, and that the store must therefore have.
-    pub consenter_keys: &'a [KeyInBlock],
+    pub consenter_keys_in_blocks: &'a [KeyInBlock],
     /// The orgs whose CAs are in stored genesis blocks, and must not be generated again.
     pub orgs_in_blocks: &'a [OrgInBlock],
     /// Whether missing files are errors, instead of being generated.
     pub is_frozen: bool,
-    pub private_keys: PrivateKeys,
+    pub private_keys: KeyRequirement,
     /// Whether certificates must contain the hosts by which their nodes are dialled.
     pub checks_hosts: bool,
 }
@@ -31,10 +31,10 @@ impl<'a> KeyRequest<'a> {
             network,
             store,
             lock,
-            consenter_keys: &[],
+            consenter_keys_in_blocks: &[],
             orgs_in_blocks: &[],
             is_frozen: true,
-            private_keys: PrivateKeys::Optional,
+            private_keys: KeyRequirement::Optional,
             checks_hosts: true,
         }
     }
@@ -52,7 +52,7 @@ impl<'a> KeyRequest<'a> {
 
 /// What a command needs of the private keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PrivateKeys {
+pub enum KeyRequirement {
     /// No private key is opened, because the files may not have been reviewed. New certificates of
     /// existing CAs then stay unsigned.
     Unopened,

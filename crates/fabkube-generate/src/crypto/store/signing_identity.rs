@@ -139,7 +139,7 @@ pub fn read_administrators(
     let mut identities = Vec::new();
     for org in &network.orgs {
         let Some(admin) = org.admin() else { continue };
-        let msp_dir = accepted_msp_dir(request, org, Member::User(admin))?;
+        let msp_dir = msp_dir_trusted_by_channels(request, org, Member::User(admin))?;
         let has_key = !list_files(store, &msp_dir.join("keystore"))?.is_empty();
         if has_key {
             identities.extend(SigningIdentity::read_from_dir(
@@ -154,7 +154,7 @@ pub fn read_administrators(
 }
 
 /// The member's MSP folder, or its archived one while the network may not trust a new CA yet.
-fn accepted_msp_dir(
+fn msp_dir_trusted_by_channels(
     request: &KeyRequest<'_>,
     org: &Org,
     member: Member<'_>,
@@ -167,7 +167,8 @@ fn accepted_msp_dir(
         && let Some(identity_ca) = still_trusted_cas
             .iter()
             .find(|ca| ca.usage == Usage::Identity)
-        && let Some(retired_pair) = retired::last_pair_issued_by(store, org, member, identity_ca)?
+        && let Some(retired_pair) =
+            retired::newest_archived_pair_issued_by(store, org, member, identity_ca)?
     {
         return Ok(retired_pair.dir.join("msp"));
     }
@@ -226,8 +227,8 @@ pub fn administrators_of_removed_orgs(request: &KeyRequest<'_>) -> Vec<SigningId
     let KeyRequest { network, store, .. } = *request;
     let mut identities = Vec::new();
     for (org_dir, OrgLock { msp_id, .. }) in &request.lock.orgs {
-        let is_still_declared =
-            network.has_member(msp_id) || network.orgs.iter().any(|org| org.msp_id == *msp_id);
+        let is_still_declared = network.has_channel_member(msp_id)
+            || network.orgs.iter().any(|org| org.msp_id == *msp_id);
         if !msp_id.is_empty() && !is_still_declared {
             let msp_dir = layout::admin_msp(Path::new(org_dir));
             identities.extend(read_identities_or_empty(store, &msp_dir, msp_id));

@@ -17,7 +17,7 @@ pub(crate) fn set_aside_unmatched_keys(store: &Store, pair: &StoredPair) -> Resu
     }
     pair.unmatched_key_paths
         .iter()
-        .try_for_each(|path| move_to_unused(store, path))
+        .try_for_each(|path| set_aside_existing_key(store, path))
 }
 
 /// Writes a key, and sets aside those that are in its way.
@@ -28,14 +28,14 @@ pub(crate) fn write_key(store: &Store, path: &Path, key: &[u8]) -> Result<(), St
 
     layout::gitignore_keys(store)?;
     check_gitignored(store, path)?;
-    move_to_unused(store, path)?;
+    set_aside_existing_key(store, path)?;
 
     // Applications take the first file in `keystore`, whatever its name.
     let dir = fs::parent(path);
     if dir.ends_with("keystore") {
         for file in read_secret_files(store, dir)? {
             if PrivateKey::parse(file.bytes.expose()).is_some() {
-                move_to_unused(store, &dir.join(file.name))?;
+                set_aside_existing_key(store, &dir.join(file.name))?;
             }
         }
     }
@@ -79,7 +79,7 @@ fn file_holds_key(store: &Store, path: &Path, key: &[u8]) -> Result<bool, Stop> 
         .is_some_and(|file| file.expose() == key))
 }
 
-fn move_to_unused(store: &Store, path: &Path) -> Result<(), Stop> {
+fn set_aside_existing_key(store: &Store, path: &Path) -> Result<(), Stop> {
     // This rejects links, which could lead to the key of another holder.
     store.dir().writable_path(path)?;
     let Some(key) = store.read_secret(path)? else {

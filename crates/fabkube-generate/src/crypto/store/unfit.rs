@@ -199,7 +199,7 @@ fn member_differs_from_config(org: &Org, member: Member<'_>, stored_member: &Sto
 /// Whether the org's MSP has other CAs, roles or administrators than new members would need.
 fn msp_differs_from_config(org: &Org, stored_org: &StoredOrg) -> bool {
     let msp = &stored_org.msp;
-    let ou_config = OuConfig::parse_or_default(msp.config.as_ref());
+    let ou_config = OuConfig::parse_or_default(msp.config_yaml.as_ref());
     let roles = ou_config.role_ous();
     let has_roles = !roles.is_empty();
     let needs_roles = org.node_ous.has_roles(org.kind);

@@ -6,7 +6,7 @@ use super::inventory::{CertificateEntry, EntryRole, org_entries};
 use super::layout;
 use super::missing::MissingMaterial;
 use super::reader::{self, StoredOrg};
-use super::request::{KeyRequest, PrivateKeys};
+use super::request::{KeyRequest, KeyRequirement};
 use crate::crypto::x509::profile::Member;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::Org;
@@ -106,7 +106,7 @@ fn find_incomplete_dirs(
 fn note_missing_keys(
     org: &Org,
     org_dir: &Path,
-    key_requirement: PrivateKeys,
+    key_requirement: KeyRequirement,
     entries: &[CertificateEntry],
     problems: &mut Problems,
 ) {
@@ -120,22 +120,22 @@ fn note_missing_keys(
         .any(|entry| entry.role == EntryRole::Ca);
 
     let message = match key_requirement {
-        PrivateKeys::Optional if keyless_count > 0 => format!(
+        KeyRequirement::Optional if keyless_count > 0 => format!(
             "{keyless_count} of {} certificates of `{}` have no private key here, and none was \
              required",
             entries.len(),
             org.domain
         ),
-        PrivateKeys::Required if lacks_ca_key => {
+        KeyRequirement::Required if lacks_ca_key => {
             format!(
                 "a CA of `{}` has no private key here, so it cannot issue new certificates",
                 org.domain
             )
         }
-        PrivateKeys::Optional
-        | PrivateKeys::Required
-        | PrivateKeys::AllOrNone
-        | PrivateKeys::Unopened => return,
+        KeyRequirement::Optional
+        | KeyRequirement::Required
+        | KeyRequirement::AllOrNone
+        | KeyRequirement::Unopened => return,
     };
     let help = "this is fine if the keys are kept in another place";
     problems.report_at(Code::OnlyCertificates, &Place::file(org_dir), message, help);

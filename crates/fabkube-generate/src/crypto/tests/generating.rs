@@ -25,9 +25,9 @@ fn without_node_ous_administrators_are_listed() {
     );
     assert_eq!(
         org.msp.admincerts[0].bytes,
-        org.users[1].as_ref().unwrap().certificate.pem
+        org.users[1].as_ref().unwrap().signing_cert.pem
     );
-    assert!(org.msp.config.is_none() && org.nodes[0].msp.config.is_none());
+    assert!(org.msp.config_yaml.is_none() && org.nodes[0].msp.config_yaml.is_none());
 }
 
 #[test]
@@ -96,12 +96,12 @@ fn certificate_without_the_key_of_its_ca_is_planned_and_not_signed() {
         .begin_staging();
     let request = KeyRequest {
         is_frozen: false,
-        private_keys: PrivateKeys::Unopened,
+        private_keys: KeyRequirement::Unopened,
         ..KeyRequest::new(&case.network, &store, &case.lock)
     };
     let material = provision(&request, &NoProgress, &mut Problems::new()).unwrap();
     let public = material.public().org(org.id);
-    let planned = &public.nodes[0].certificate;
+    let planned = &public.nodes[0].signing_cert;
     assert!(planned.signature().is_none() && planned.is_issued_by(&public.ca));
     assert!(!planned.is_issued_by(&public.tlsca));
     assert!(

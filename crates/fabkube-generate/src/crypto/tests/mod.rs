@@ -30,7 +30,7 @@ pub(crate) struct Case {
     pub lock: Lock,
     pub consenter_keys: Vec<KeyInBlock>,
 
-    pub keys: PrivateKeys,
+    pub keys: KeyRequirement,
 }
 
 impl Case {
@@ -42,7 +42,7 @@ impl Case {
             lock: Lock::default(),
             consenter_keys: vec![],
 
-            keys: PrivateKeys::Required,
+            keys: KeyRequirement::Required,
         }
     }
 
@@ -82,7 +82,7 @@ impl Case {
     pub(crate) fn run(&self) -> (Result<Material, Stop>, Problems) {
         let store = self.store();
         let request = KeyRequest {
-            consenter_keys: &self.consenter_keys,
+            consenter_keys_in_blocks: &self.consenter_keys,
             is_frozen: false,
             private_keys: self.keys,
             ..KeyRequest::new(&self.network, &store, &self.lock)

@@ -58,7 +58,7 @@ impl<'a> Member<'a> {
     pub(crate) fn all(org: &'a Org) -> impl Iterator<Item = Member<'a>> {
         let users = org.users.iter().map(Member::User);
         let servers = org
-            .chaincodes
+            .chaincode_servers
             .iter()
             .filter_map(|server| server.tls.as_ref())
             .map(Member::Chaincode);
@@ -161,7 +161,7 @@ impl<'a> Member<'a> {
     pub(crate) fn dialled_hosts(self) -> impl Iterator<Item = &'a str> {
         let (by_all, by_clients): (&[String], &[String]) = match self {
             Member::Node(node) if node.role == Role::Peer => {
-                (&node.dialled_hosts, &node.client_names)
+                (&node.dialled_hosts, &node.shared_service_hosts)
             }
             Member::Node(node) => (&node.dialled_hosts, &[]),
             Member::User(_) => (&[], &[]),

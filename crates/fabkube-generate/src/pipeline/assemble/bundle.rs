@@ -114,7 +114,7 @@ impl BundleContent {
             let admin_pem = public_material
                 .org(org.id)
                 .admin(org)
-                .map(|admin| &admin.certificate.pem);
+                .map(|admin| &admin.signing_cert.pem);
             let org_certificates = OrgCertificates {
                 tls_roots: String::from_utf8_lossy(&wallet.tls_roots).into(),
                 admin_digest: admin_pem.map(|pem| digest(pem)).unwrap_or_default(),
@@ -218,7 +218,7 @@ fn add_node_key_facts(generated: &Generated, facts: &mut PlanFacts) {
     for node in generated.network.nodes() {
         let workload_key = Key::from(&node.workload);
         let node_certs = generated.material.public().node(node.id);
-        let key_fingerprint = node_certs.certificate.key_fingerprint.clone();
+        let key_fingerprint = node_certs.signing_cert.key_fingerprint.clone();
         facts
             .signing_keys
             .insert(workload_key.clone(), key_fingerprint);
@@ -231,7 +231,7 @@ fn add_node_key_facts(generated: &Generated, facts: &mut PlanFacts) {
         let digests_by_secret = [
             (
                 node.secrets.msp.clone(),
-                digest(&node_certs.certificate.pem),
+                digest(&node_certs.signing_cert.pem),
             ),
             (
                 node.secrets.tls.clone(),
@@ -264,7 +264,7 @@ fn add_revocation_facts(generated: &Generated, desired: &Desired, facts: &mut Pl
 
         let is_admin_revoked = org_certs
             .admin(org)
-            .is_some_and(|admin| org_certs.revocations.is_revoked(&admin.certificate));
+            .is_some_and(|admin| org_certs.revocations.is_revoked(&admin.signing_cert));
         if is_admin_revoked {
             facts.locked_out_orgs.insert(desired_org.name.clone());
         }
@@ -302,7 +302,7 @@ fn encode_configs(
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, WantedConfig>, Stop> {
     let running_config = None;
-    let channels = network.channels_with_anchor_peers();
+    let channels = network.channels_with_default_anchors_added();
     let local_channels = channel::local_parts(channels, running_config, problems)?;
     let encoding = Encoding::new(network, material.public(), AddressForm::Deployed);
     let mut configs = channel::wanted_configs(encoding, local_channels, problems)?;

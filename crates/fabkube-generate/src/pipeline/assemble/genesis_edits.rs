@@ -26,7 +26,7 @@ const MAX_LISTED_PARTS: usize = 2;
 
 /// The edits of each channel that has any, by channel name, as the lock file records them. `lock`
 /// is the lock file before this run.
-pub(crate) fn find(
+pub(crate) fn find_by_channel(
     channels: &[PreparedChannel<'_>],
     lock: &Lock,
 ) -> BTreeMap<String, ChannelEdits> {

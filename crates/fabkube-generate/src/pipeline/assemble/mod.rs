@@ -150,7 +150,7 @@ pub fn build_despite_faults(
         let job_renderer = jobs::JobRenderer {
             generated: &generated,
             renderer: &renderer,
-            objects: &objects,
+            network_objects: &objects,
             templates,
             channels: &channels,
         };
@@ -160,7 +160,7 @@ pub fn build_despite_faults(
     renderer.finish(&mut objects, problems);
     problems.stop_on_errors()?;
 
-    let edits = genesis_edits::find(&channels, &generated.stores.old_lock);
+    let edits = genesis_edits::find_by_channel(&channels, &generated.stores.old_lock);
     generated.stores.new_lock.edits_since_genesis = edits;
     removals::record_parts(&generated.network, &mut generated.stores.new_lock);
     Ok(Build {

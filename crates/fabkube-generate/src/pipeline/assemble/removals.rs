@@ -35,7 +35,7 @@ pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
         for install in &chaincode.installs {
             let org = network.org(install.org);
             let has_server = org
-                .chaincodes
+                .chaincode_servers
                 .iter()
                 .any(|server| server.chaincode == chaincode.name);
             if !has_server {

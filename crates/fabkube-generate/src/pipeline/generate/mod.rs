@@ -225,7 +225,7 @@ fn provision_material(
         network,
         store: &stores.keys,
         lock: &lock,
-        consenter_keys: &stored_channels.consenter_keys,
+        consenter_keys_in_blocks: &stored_channels.consenter_keys,
         orgs_in_blocks: &stored_channels.orgs_in_blocks,
         is_frozen: options.mode == BuildMode::Frozen,
         private_keys: options.private_keys,

@@ -53,7 +53,7 @@ pub(crate) fn check_orderers_have_not_moved(
          `{new_namespace}`"
     );
     let is_shared_or_imported = first_external_participant(channel).is_some()
-        || lock.imported_channel(&channel.name).is_some();
+        || lock.current_imported_channel(&channel.name).is_some();
     // Another company may have chosen this namespace, so no help may use or delete it.
     let help = if is_shared_or_imported {
         help_start_again_or(

@@ -2,7 +2,7 @@
 
 use super::namespace;
 use crate::channel;
-use crate::crypto::{self, PrivateKeys};
+use crate::crypto::{self, KeyRequirement};
 use crate::pipeline::load::environments::check_isolation;
 use crate::pipeline::{BuildOptions, Stores};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
@@ -36,7 +36,7 @@ pub(crate) fn prepare(
     }
     crypto::hide_unfit(&crypto::KeyRequest {
         // The result must not depend on the form of the output.
-        private_keys: PrivateKeys::Required,
+        private_keys: KeyRequirement::Required,
         ..crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
     })?;
 

@@ -73,7 +73,12 @@ pub struct RenderedObjects {
 impl RenderedObjects {
     /// Records the objects of an environment. Reports a problem for each template with an object
     /// that another environment has rendered.
-    pub fn add(&mut self, environment: &str, manifests: &[Manifest], problems: &mut Problems) {
+    pub fn add_and_check_conflicts(
+        &mut self,
+        environment: &str,
+        manifests: &[Manifest],
+        problems: &mut Problems,
+    ) {
         let mut reported_templates = BTreeSet::new();
         for manifest in manifests {
             let Manifest {
@@ -153,7 +158,7 @@ impl Footprint {
             }
         }
 
-        let mut key_fingerprints = Dir::from_user_path(&project.crypto_store())
+        let mut key_fingerprints = Dir::from_user_path(&project.crypto_dir())
             .map(|dir| crypto::public_keys(&dir, &org_dirs))
             .unwrap_or_default();
         for org in lock.orgs.values() {
@@ -171,7 +176,7 @@ impl Footprint {
             key_fingerprints,
             namespaces,
             secret_namespaces,
-            addresses: network.map(external_addresses).unwrap_or_default(),
+            addresses: network.map(global_addresses).unwrap_or_default(),
             backup_location: network.and_then(|network| backup_location(project, network)),
         }
     }
@@ -312,14 +317,14 @@ impl Footprint {
 }
 
 /// The addresses of a network's exposed nodes and external databases.
-fn external_addresses(network: &Network) -> BTreeSet<HostPort> {
+fn global_addresses(network: &Network) -> BTreeSet<HostPort> {
     let mut global_addresses = BTreeSet::new();
     for exposure in network.exposures() {
         global_addresses.extend(
             exposure
                 .ports
                 .iter()
-                .filter_map(|port| exposure.address(port.name)),
+                .filter_map(|port| exposure.address(port.listener)),
         );
     }
     for node in network.nodes() {

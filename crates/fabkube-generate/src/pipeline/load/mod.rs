@@ -19,14 +19,14 @@ use fabkube_model::store::Store;
 
 /// Reads a project, and resolves the whole network that it describes. Fails if the files have
 /// errors.
-pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
+pub fn load_network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
     network_for(project, Stage::Deployment, problems)
 }
 
 impl BuildOptions<'_> {
     /// Reads the project and resolves its whole network, with the lock policy of these options.
     pub fn network(&self, problems: &mut Problems) -> Result<Network, Stop> {
-        read(
+        network_with_lock_policy(
             self.project,
             Stage::Deployment,
             self.lock_policy(),
@@ -42,12 +42,12 @@ pub(crate) fn network_for(
     stage: Stage,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    read(project, stage, LockPolicy::Use, problems)
+    network_with_lock_policy(project, stage, LockPolicy::Use, problems)
 }
 
 /// Reads a project with a policy for its lock file, and resolves its network up to `stage`. Checks
 /// it against the other environments, and keeps only the channel of `--channel`, if there is one.
-pub(crate) fn read(
+pub(crate) fn network_with_lock_policy(
     project: &Project,
     stage: Stage,
     policy: LockPolicy,
@@ -67,7 +67,7 @@ pub(crate) fn read(
         Err(stop) => return Err(stop),
     };
 
-    Dir::from_user_path(&project.crypto_store())?.check_keys_are_not_linked()?;
+    Dir::from_user_path(&project.crypto_dir())?.check_keys_are_not_linked()?;
     let mut network = resolve(project, &inputs, &mut lock, stage, problems)?;
     let has_new_revisions = revise_chaincode_servers(project, &network, stage, &mut lock)?;
     if has_new_revisions {
@@ -104,7 +104,7 @@ pub(crate) fn resolve(
     let first_attempt =
         fabkube_model::network::resolve(inputs, lock, stage, &mut first_attempt_problems);
 
-    let key_store = Store::open(&project.crypto_store())?;
+    let key_store = Store::open(&project.crypto_dir())?;
     if let Ok(network) = &first_attempt
         && network.addressing == Addressing::Service
         && crypto::lacks_service_sans(network, &key_store)?
@@ -133,7 +133,7 @@ fn revise_chaincode_servers(
 
     // Later stages report the same problems, if they matter for the command.
     let ignored_problems = &mut Problems::new();
-    let store = Store::open(&project.crypto_store())?;
+    let store = Store::open(&project.crypto_dir())?;
     let package_ids = crypto::stored_tls_chains(network, &store)
         .and_then(|chains| chaincode::compute_package_ids(network, &chains, ignored_problems));
     let has_new_revisions = match package_ids {

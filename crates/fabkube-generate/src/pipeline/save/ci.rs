@@ -23,7 +23,7 @@ pub enum KeyLifetime {
     /// git ignores the project's lock file.
     Disposable,
     /// The new keys would end with the CI job by mistake, so they must not be saved or deployed.
-    Lost,
+    LostWithCiJob,
 }
 
 impl KeyLifetime {
@@ -49,7 +49,7 @@ impl KeyLifetime {
         if git_ignores_lock || options.lock_policy() == LockPolicy::Replace {
             Self::Disposable
         } else {
-            Self::Lost
+            Self::LostWithCiJob
         }
     }
 
@@ -62,7 +62,7 @@ impl KeyLifetime {
                 Code::KeysEndWithJob,
                 "the new keys end with this CI job, so deploy them only to a cluster that it discards",
             )),
-            Self::Lost => {
+            Self::LostWithCiJob => {
                 let message =
                     "this CI job would generate new CAs, and lose their keys when it ends";
                 let help = advice!(
@@ -77,7 +77,7 @@ impl KeyLifetime {
     }
 }
 
-/// The note of a command that leaves [`KeyLifetime::Lost`] keys unsaved.
+/// The note of a command that leaves [`KeyLifetime::LostWithCiJob`] keys unsaved.
 pub(crate) fn unsaved_keys_note() -> Problem {
     let message = "this CI job has no committed keys, so the output uses temporary ones, and \
                    nothing was saved";

@@ -25,7 +25,7 @@ pub fn commit_advice(
     problems: &mut Problems,
 ) -> Result<Option<Advice>, Stop> {
     let project_dir = input_files::open_project_dir(project)?;
-    let key_store = Store::open_for_private_keys(&project.crypto_store())?;
+    let key_store = Store::open_for_private_keys(&project.crypto_dir())?;
     let mut key_problems = Problems::new();
     let committable_files = key_store.dir().committable_files_after_init(&project_dir);
     crypto::warn_of_keys_among(committable_files, &key_store, &mut key_problems);
@@ -118,7 +118,7 @@ fn ignored_files(
         .any(|file| file.ends_with("fabkube.lock"));
     // If no generated file is committed, as in a sample, each clone generates its own network.
     let clones_generate_own_network = is_lock_ignored
-        && is_outside_git(&project.crypto_store())
+        && is_outside_git(&project.crypto_dir())
         && is_outside_git(&project.artifacts_store());
 
     let mut ignored_paths =
@@ -155,7 +155,7 @@ fn user_files(project: &Project, network: &Network, templates: &Templates) -> BT
 
 /// The lock file, the genesis blocks, and the folders of certificates, also of other companies.
 fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
-    let keys_dir = project.crypto_store().to_path_buf();
+    let keys_dir = project.crypto_dir().to_path_buf();
     let blocks_dir = project.artifacts_store().to_path_buf();
     let mut paths = BTreeSet::from([project.lock_file().to_path_buf()]);
     paths.extend(

@@ -11,7 +11,7 @@ pub(super) mod ignored;
 pub(super) mod input_files;
 pub(crate) mod lock_file;
 
-use crate::crypto::{self, NetworkArchive, PrivateKeys};
+use crate::crypto::{self, KeyRequirement, NetworkArchive};
 use crate::pipeline::{BuildMode, BuildOptions, KeyLifetime};
 use fabkube_model::diag::{Code, NoProgress, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, DirLock, UserPath};
@@ -81,11 +81,11 @@ impl Stores {
     pub(crate) fn open(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Self, Stop> {
         let BuildOptions { project, mode, .. } = options;
         let blocks = Store::open(&project.artifacts_store())?;
-        let reads_private_keys = options.private_keys != PrivateKeys::Unopened;
+        let reads_private_keys = options.private_keys != KeyRequirement::Unopened;
         let keys = if reads_private_keys {
-            crypto::open_key_store(&project.crypto_store())?
+            crypto::open_key_store(&project.crypto_dir())?
         } else {
-            Store::open(&project.crypto_store())?
+            Store::open(&project.crypto_dir())?
         };
         let write_guard = match mode {
             BuildMode::Generate(_) => Some(keys.lock_exclusive(options.progress)?),
@@ -154,7 +154,7 @@ impl Stores {
         problems.stop_on_errors()
     }
 
-    /// Drops unsaved [`KeyLifetime::Lost`] keys, and reports that. If they were saved, a later step
+    /// Drops unsaved [`KeyLifetime::LostWithCiJob`] keys, and reports that. If they were saved, a later step
     /// of the CI job would take them for committed ones.
     pub fn discard(self, problems: &mut Problems) {
         problems.push(ci::unsaved_keys_note());
@@ -197,7 +197,7 @@ impl Stores {
             self.new_lock.save(&self.lock_file)?;
         }
         if let Some(replaced_network) = &replaced_network {
-            replaced_network.mark_replacement_finished()?;
+            replaced_network.remove_unfinished_marker()?;
         }
 
         if !self.additions.keys.is_empty() {

@@ -80,10 +80,12 @@ impl ScopeBuilder<'_> {
             bundle_parts.push(json!({"name": name, "text": text}));
             self.supplied().add_public_entry("files.json", text);
         }
-        self.supplied().redundant_values.add_digest(bundle_checksum);
+        self.supplied()
+            .omitted_when_redacted
+            .add_digest(bundle_checksum);
         for rule in agent.grants.iter().flat_map(|grant| &grant.rules) {
             self.supplied()
-                .redundant_values
+                .omitted_when_redacted
                 .add_list(rule.names_for_nodes());
         }
 
@@ -129,13 +131,13 @@ impl ScopeBuilder<'_> {
             })
             .collect();
 
-        let mut redundant_values = agent_scope.supplied.redundant_values.clone();
+        let mut redundant_values = agent_scope.supplied.omitted_when_redacted.clone();
         let name_digest = agent.workload.name.rsplit('-').next().unwrap_or_default();
         redundant_values.add_digest(name_digest);
         redundant_values.add_digest(&scripts.checksum);
         redundant_values.add_list(&file_sources);
         redundant_values.add_list(&certificate_sources);
-        self.supplied().redundant_values = redundant_values;
+        self.supplied().omitted_when_redacted = redundant_values;
 
         let mut variables: Vec<_> = agent_scope.variables.clone().into_iter().collect();
         variables.extend([

@@ -27,10 +27,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub enum Masking {
     /// For rendering: keys and passwords are replaced by placeholders with digests of their public
     /// parts. Public values are real.
-    Digests,
+    ForRendering,
     /// For display: keys, certificates and checksums are replaced by names such as `<secret>` and
     /// `<base64>`.
-    TypeNames,
+    ForDisplay,
 }
 
 /// The ConfigMaps that describe channels and chaincodes.
@@ -308,10 +308,11 @@ impl<'a> ScopeBuilder<'a> {
         }
         if org.connection_profile.is_some() {
             let (json, yaml) = match self.masking {
-                Masking::TypeNames => ("<json>".to_owned(), "<yaml>".to_owned()),
-                Masking::Digests => {
-                    let profile = ConnectionProfile::new(self.network, org, self.material.public())
-                        .with_imported_orderers(self.network, &artifacts.imported_orderers());
+                Masking::ForDisplay => ("<json>".to_owned(), "<yaml>".to_owned()),
+                Masking::ForRendering => {
+                    let profile =
+                        ConnectionProfile::in_cluster(self.network, org, self.material.public())
+                            .with_imported_orderers(self.network, &artifacts.imported_orderers());
                     (profile.to_json(), profile.to_yaml())
                 }
             };
@@ -348,7 +349,7 @@ impl<'a> ScopeBuilder<'a> {
             "address": self.encode_public_text("address", &address),
             "msp-id": self.encode_public_text("msp-id", &org.msp_id),
             "ca.crt": self.encode_public_file(&public_material.org(org.id).tls_roots()),
-            "cert.pem": self.encode_public_file(&user_certs.certificate.pem),
+            "cert.pem": self.encode_public_file(&user_certs.signing_cert.pem),
             "key.pem": self.secret_placeholder(&keys.identity),
         });
         if self.network.has_mutual_tls {
@@ -367,8 +368,8 @@ impl<'a> ScopeBuilder<'a> {
         let mut entries = Vec::new();
         for org_certificate in org_certs.certificates(org) {
             let not_after = match self.masking {
-                Masking::TypeNames => json!("<seconds>"),
-                Masking::Digests => {
+                Masking::ForDisplay => json!("<seconds>"),
+                Masking::ForRendering => {
                     json!(org_certificate.certificate.not_after.unix_timestamp())
                 }
             };
@@ -403,7 +404,8 @@ impl<'a> ScopeBuilder<'a> {
         let has_admin_endpoint = node.role == Role::Orderer && features.has_channel_participation;
         if has_admin_endpoint {
             let admin_tls_certs = self.material.public().org(org.id).admin_tls_pem_bundle(org);
-            identity.checksum = self.checksum([identity.checksum.as_bytes(), &admin_tls_certs]);
+            identity.restart_checksum =
+                self.checksum([identity.restart_checksum.as_bytes(), &admin_tls_certs]);
             identity.tls.data.insert(
                 "admins.crt".to_owned(),
                 self.encode_public_file(&admin_tls_certs),
@@ -426,13 +428,13 @@ impl<'a> ScopeBuilder<'a> {
         let keys = self.material.node_keys(peer.id);
         // A peer without a stored identity key still has a TLS key.
         let (certificate, key) = match &keys.identity {
-            Some(key) => (&peer_certs.certificate, key),
+            Some(key) => (&peer_certs.signing_cert, key),
             None => (&peer_certs.tls.certificate, &keys.tls),
         };
         let password = crypto::derive_password(certificate, key, &format!("couchdb {}", peer.name));
 
-        identity.checksum = self.checksum([
-            identity.checksum.as_bytes(),
+        identity.restart_checksum = self.checksum([
+            identity.restart_checksum.as_bytes(),
             user.as_bytes(),
             password.digest().as_bytes(),
         ]);
@@ -498,8 +500,8 @@ impl<'a> ScopeBuilder<'a> {
             // Peers read overrides only when they start. An outdated one for a current address
             // would cut them off, but a running peer no longer dials the former addresses.
             if is_current_address {
-                identity.checksum = self.checksum([
-                    identity.checksum.as_bytes(),
+                identity.restart_checksum = self.checksum([
+                    identity.restart_checksum.as_bytes(),
                     redirect.to.as_bytes(),
                     tls_roots,
                 ]);

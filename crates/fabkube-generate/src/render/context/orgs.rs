@@ -186,7 +186,7 @@ impl ScopeBuilder<'_> {
             .zip(self.material.chaincode_keys(org.id));
 
         let mut scopes = Vec::new();
-        for server in &org.chaincodes {
+        for server in &org.chaincode_servers {
             let mut variables = vec![
                 ("org", self.org_variable(org)),
                 ("chaincode", variable(server)),

@@ -42,7 +42,7 @@ pub(super) struct Identity {
     /// A checksum that changes with the content of either Secret. It is computed only from public
     /// parts.
     #[serde(rename = "checksum")]
-    pub checksum: String,
+    pub restart_checksum: String,
 }
 
 /// The files of a TLS Secret.
@@ -133,18 +133,18 @@ impl ScopeBuilder<'_> {
         Identity {
             msp,
             tls,
-            checksum: self.checksum(checksum_inputs),
+            restart_checksum: self.checksum(checksum_inputs),
         }
     }
 
     /// The SHA-256 of `parts` as hex, which is also recorded as a value that redacted manifests
-    /// leave out. With [`Masking::TypeNames`], the text `<checksum>`.
+    /// leave out. With [`Masking::ForDisplay`], the text `<checksum>`.
     pub(super) fn checksum<T: AsRef<[u8]>>(&self, parts: impl IntoIterator<Item = T>) -> String {
         match self.masking {
-            Masking::TypeNames => "<checksum>".to_owned(),
-            Masking::Digests => {
+            Masking::ForDisplay => "<checksum>".to_owned(),
+            Masking::ForRendering => {
                 let digest = checksum(parts);
-                self.supplied().redundant_values.add_digest(&digest);
+                self.supplied().omitted_when_redacted.add_digest(&digest);
                 digest
             }
         }
@@ -169,7 +169,7 @@ impl ScopeBuilder<'_> {
             }
         }
 
-        if let Some(config) = &msp.config {
+        if let Some(config) = &msp.config_yaml {
             let name = "config.yaml".to_owned();
             volume.add(name.clone(), name, self.encode_public_file(config));
         }
@@ -193,8 +193,8 @@ impl ScopeBuilder<'_> {
     /// redacted manifests may show it.
     pub(super) fn encode_public_file(&self, bytes: &[u8]) -> String {
         match self.masking {
-            Masking::TypeNames => "<base64>".to_owned(),
-            Masking::Digests => self.supplied().add_file(bytes),
+            Masking::ForDisplay => "<base64>".to_owned(),
+            Masking::ForRendering => self.supplied().add_file(bytes),
         }
     }
 
@@ -210,8 +210,8 @@ impl ScopeBuilder<'_> {
     /// value.
     pub(super) fn secret_placeholder(&self, secret: &Secret) -> String {
         match self.masking {
-            Masking::TypeNames => "<secret>".to_owned(),
-            Masking::Digests => self.supplied().add_secret(secret),
+            Masking::ForDisplay => "<secret>".to_owned(),
+            Masking::ForRendering => self.supplied().add_secret(secret),
         }
     }
 }

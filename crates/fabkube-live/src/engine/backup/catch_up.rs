@@ -4,7 +4,7 @@
 //! each one. `templates/peer/_start.sh` shortens that wait until the peer has caught up. It needs
 //! only a folder on the volume, so the usual wait also returns if fabkube is killed.
 
-use super::{Error, Salvage, VolumeRun};
+use super::{Error, RestorablePart, VolumeRun};
 use crate::cluster::{Backoff, Script};
 use crate::reconcile::{Observed, backup};
 use fabkube_generate::desired::{DesiredNode, Key};
@@ -23,7 +23,7 @@ const REQUEST_CATCH_UP_SCRIPT: &str = r#"cd /volume; rm -rf restored; mkdir rest
     for channel; do rm -f "restored/$channel"; done; sync"#;
 
 /// A script that fails while the peer with the data folder `$1` has its short wait.
-const HAS_USUAL_WAIT_SCRIPT: &str = r#"[ ! -e "$1/short-wait" ]"#;
+const IS_OUT_OF_CATCH_UP_MODE_SCRIPT: &str = r#"[ ! -e "$1/short-wait" ]"#;
 
 impl VolumeRun<'_> {
     /// Makes a peer catch up at its next start, and ignores other workloads. `pod` has its volume
@@ -39,13 +39,16 @@ impl VolumeRun<'_> {
 
     /// Waits as long as the restored peers advance, and says whether they have caught up. A stall
     /// is only a warning, because the data is restored, and `apply` may have the cure.
-    pub(crate) async fn wait_for_catch_up(&self, restored_part: &Salvage<'_>) -> Result<(), Error> {
+    pub(crate) async fn wait_for_catch_up(
+        &self,
+        restored_part: &RestorablePart<'_>,
+    ) -> Result<(), Error> {
         // Emptied peers have no channels before `apply`.
         let mut pending_peers: Vec<_> = restored_part
             .targets
             .iter()
-            .filter(|target| restored_part.index.has_volumes_of(target.stateful_set))
-            .filter_map(|target| self.desired_peer(&target.stateful_set.key))
+            .filter(|target| restored_part.index.has_volumes_of(target.workload))
+            .filter_map(|target| self.desired_peer(&target.workload.key))
             .collect();
         if pending_peers.is_empty() {
             return Ok(());
@@ -57,9 +60,7 @@ impl VolumeRun<'_> {
         let mut max_heights = BTreeMap::new();
         loop {
             // This comes before the observation, which must not see a peer that is yet to restart.
-            let restarted_peers = self
-                .peers_with_usual_private_data_wait(&pending_peers)
-                .await;
+            let restarted_peers = self.peers_out_of_catch_up_mode(&pending_peers).await;
             let observed = self.observe_network().await?;
             pending_peers.retain(|peer| {
                 let is_done = restarted_peers.contains(&peer.key)
@@ -104,13 +105,13 @@ impl VolumeRun<'_> {
 
     /// The peers that are known to have their usual wait for private data. Readiness would not
     /// show that, because a peer may lack a chaincode until `apply`.
-    async fn peers_with_usual_private_data_wait(&self, peers: &[&DesiredNode]) -> Vec<Key> {
+    async fn peers_out_of_catch_up_mode(&self, peers: &[&DesiredNode]) -> Vec<Key> {
         let mut peer_keys = Vec::new();
         for peer in peers {
             let script = Script {
                 pod: &peer.pod(),
                 container: Role::Peer.as_str(),
-                text: HAS_USUAL_WAIT_SCRIPT,
+                text: IS_OUT_OF_CATCH_UP_MODE_SCRIPT,
                 arguments: &[Paths::STANDARD.peer_data],
             };
             if self.live.cluster.exec(script).await.is_ok() {

@@ -70,7 +70,7 @@ impl NodeCopy<'_> {
     }
 
     /// Whether the copy has just caught up with its node.
-    pub(super) fn is_recent(&self) -> bool {
+    pub(super) fn has_recently_caught_up(&self) -> bool {
         self.caught_up_at
             .is_some_and(|time| time.elapsed() < RECENT_COPY_AGE)
     }
@@ -109,7 +109,7 @@ impl<'a> VolumeRun<'a> {
         pool: &Pool<'_>,
     ) -> Result<(), Error> {
         let workload = node_copy.workload;
-        while !node_copy.is_recent() {
+        while !node_copy.has_recently_caught_up() {
             let stateful_set = self.live.cluster.stateful_set(&workload.key).await?;
             let mut pass_bytes = 0_u64;
             for ordinal in 0..workload.stateful_pods {

@@ -71,7 +71,7 @@ impl<'a> VolumeRun<'a> {
             .await;
 
         if let Err(error) = &result {
-            self.restart_after_failure().await;
+            self.restart_if_left_stopped().await;
             self.report_what_was_saved(name, error).await;
         }
         result
@@ -147,7 +147,9 @@ impl<'a> VolumeRun<'a> {
     async fn undo_earlier_stops(&self) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let no_missing_workloads = BTreeSet::new();
-        let claims = self.check_deployment(&no_missing_workloads).await?;
+        let claims = self
+            .check_deployed_and_list_claims(&no_missing_workloads)
+            .await?;
         cluster
             .delete_helper_pods(&self.live.desired.name, &claims, self.timeout)
             .await?;
@@ -211,7 +213,7 @@ impl<'a> VolumeRun<'a> {
             // node can fail meanwhile, so the next iteration chooses again.
             let outdated_workload = workloads.iter().copied().find(|workload| {
                 !refreshed_workloads.contains(&workload.key)
-                    && !draft.copies.get_or_begin(workload).is_recent()
+                    && !draft.copies.get_or_begin(workload).has_recently_caught_up()
             });
             let copy_result = if let Some(workload) = outdated_workload {
                 refreshed_workloads.insert(workload.key.clone());
@@ -263,7 +265,7 @@ impl<'a> VolumeRun<'a> {
         let target_heights = backup::channel_heights(stops.baseline());
         let started_at = Instant::now();
         let (choice, _) = self
-            .observe_until(|observed| {
+            .observe_until_ok(|observed| {
                 // The backup has already waited for a dead orderer.
                 let is_hopeless =
                     stops.has_dead_orderer() && started_at.elapsed() > RETRY_TIME_LIMIT;
@@ -282,12 +284,12 @@ impl<'a> VolumeRun<'a> {
     async fn wait_for_nodes(&self, stops: &mut Stops<'a>) -> Result<(), Error> {
         let started_at = Instant::now();
         let result = self
-            .observe_until(
-                |observed| match stops.reason_to_wait(observed, started_at.elapsed()) {
+            .observe_until_ok(|observed| {
+                match stops.reason_to_wait(observed, started_at.elapsed()) {
                     Some(reason) => Err(reason),
                     None => Ok(()),
-                },
-            )
+                }
+            })
             .await;
         let observed = match result {
             Ok(((), observed)) => observed,
@@ -310,7 +312,7 @@ impl<'a> VolumeRun<'a> {
         draft: &mut Draft<'a>,
     ) -> Result<(), Error> {
         for workload in workloads {
-            if draft.stops.is_last_working_peer(workload) {
+            if draft.stops.has_only_dead_substitutes(workload) {
                 self.progress.note(&format!(
                     "warning: {} is the last working peer of its organization, whose transactions \
                      fail while it is stopped",

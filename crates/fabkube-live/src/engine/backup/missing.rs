@@ -14,7 +14,7 @@ pub(crate) struct MissingStatefulSets<'a> {
     /// The namespace and name of each missing StatefulSet.
     pub keys: BTreeSet<&'a Key>,
     /// The manifests that deploy the missing StatefulSets; `None` if another tool deploys them.
-    pub manifests: Option<&'a Manifests>,
+    pub manifests_to_deploy: Option<&'a Manifests>,
 }
 
 impl MissingStatefulSets<'_> {
@@ -52,7 +52,7 @@ impl VolumeRun<'_> {
         }
 
         let cluster = &self.live.cluster;
-        if let Some(manifests) = missing.manifests {
+        if let Some(manifests) = missing.manifests_to_deploy {
             for object in &manifests.keys() {
                 if object.kind == "Namespace" && cluster.lacks_namespace(&object.key.name).await? {
                     cluster.apply(manifests, object).await?;
@@ -86,14 +86,14 @@ impl VolumeRun<'_> {
             return Ok(());
         }
 
-        if let Some(manifests) = missing.manifests {
+        if let Some(manifests) = missing.manifests_to_deploy {
             self.progress.note("deploying the nodes");
             self.live.cluster.create_missing(manifests).await?;
         } else {
             self.progress
                 .note("waiting for the nodes: apply the manifests and their Secrets now");
         }
-        self.observe_until(|observed| missing.check_started(observed))
+        self.observe_until_ok(|observed| missing.check_started(observed))
             .await
             .map(drop)
     }

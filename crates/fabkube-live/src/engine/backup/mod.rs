@@ -37,7 +37,7 @@ pub(crate) use pool::pool_folder;
 pub(crate) use repair::RepairOutcome;
 pub(crate) use restore::Restoration;
 pub(crate) use retention::unfreed_parts_warning;
-pub(crate) use salvage::Salvage;
+pub(crate) use salvage::RestorablePart;
 pub use salvage::UnusableCopies;
 pub use store::BackupStore;
 
@@ -217,7 +217,9 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<T, Error> {
         let live = self.live;
         let namespaces = live.scope().managed_namespaces();
-        let claims = self.check_deployment(missing_workloads).await?;
+        let claims = self
+            .check_deployed_and_list_claims(missing_workloads)
+            .await?;
 
         let on_wait = |holder: &str| self.report_lease_holder(holder);
         let clean_up_and_work = async {
@@ -256,7 +258,7 @@ impl<'a> VolumeRun<'a> {
 
     /// Returns the volume claims of all StatefulSets except `missing_workloads`. Fails if any
     /// other StatefulSet is not deployed, or if the cluster has another network.
-    async fn check_deployment(
+    async fn check_deployed_and_list_claims(
         &self,
         missing_workloads: &BTreeSet<&Key>,
     ) -> Result<BTreeSet<Key>, Error> {
@@ -285,7 +287,7 @@ impl<'a> VolumeRun<'a> {
         workloads: &[&'a DesiredWorkload],
     ) -> Result<Vec<StatefulSet>, Error> {
         let cluster = &self.live.cluster;
-        self.announce_stops(workloads).await?;
+        self.write_stop_markers(workloads).await?;
 
         let mut stateful_sets = Vec::new();
         for workload in workloads {
@@ -305,7 +307,7 @@ impl<'a> VolumeRun<'a> {
 
     /// Records the coming stops in the cluster, so that the next holder of the Lease starts these
     /// StatefulSets if this run dies.
-    async fn announce_stops(&self, workloads: &[&DesiredWorkload]) -> Result<(), Error> {
+    async fn write_stop_markers(&self, workloads: &[&DesiredWorkload]) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let mut revisions_by_namespace = BTreeMap::<_, BTreeMap<_, _>>::new();
         for workload in workloads {
@@ -364,7 +366,7 @@ impl<'a> VolumeRun<'a> {
 
     /// Starts the stopped nodes after a failure, or tells the user how to. It takes the Leases
     /// again, because they may have been lost, and a restore may have begun since.
-    async fn restart_after_failure(&self) {
+    async fn restart_if_left_stopped(&self) {
         if self.stopped_workloads.borrow().is_empty() {
             return;
         }
@@ -480,7 +482,7 @@ impl<'a> VolumeRun<'a> {
 
     /// Observes the network until `check` returns `Ok`, and returns that value with the
     /// observation. An `Err` of `check` is the reason to keep waiting, which a timeout reports.
-    async fn observe_until<T>(
+    async fn observe_until_ok<T>(
         &self,
         check: impl Fn(&Observed) -> Result<T, String>,
     ) -> Result<(T, Observed), Error> {

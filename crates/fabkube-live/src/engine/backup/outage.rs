@@ -25,7 +25,8 @@ impl<'a> VolumeRun<'a> {
         let namespaces = self.live.scope().managed_namespaces();
         // The Leases of another network, or of a missing namespace, must not be touched.
         let no_missing_workloads = BTreeSet::new();
-        self.check_deployment(&no_missing_workloads).await?;
+        self.check_deployed_and_list_claims(&no_missing_workloads)
+            .await?;
 
         let mut draft = None;
         let mut result = self.take_leases_and_save(input, name, &mut draft).await;

@@ -39,7 +39,7 @@ fn damage_flag_path(pool: KeyedHash, id: KeyedHash) -> String {
 struct PoolFiles {
     /// The size in bytes of each part's file, by the part's ID.
     part_sizes: BTreeMap<KeyedHash, u64>,
-    flagged_parts: BTreeSet<KeyedHash>,
+    damaged_parts: BTreeSet<KeyedHash>,
 }
 
 /// A pool that is open for writing one backup. The caller must hold the network's Leases, because
@@ -65,7 +65,7 @@ impl<'a> Pool<'a> {
     /// those whose size shows them to be damaged.
     pub(super) async fn open(store: &'a BackupStore, origin: Origin) -> Result<Self, Error> {
         let mut files = store.pool_files(origin.pool).await?;
-        let wrong_size_parts = store.resized_parts(origin.pool, &files).await?;
+        let wrong_size_parts = store.parts_with_wrong_size(origin.pool, &files).await?;
         // Parts that are forgotten here are written again when a backup needs them.
         files.part_sizes.retain(|id, size| {
             parts::is_possible_file_size(*size) && !wrong_size_parts.contains(id)
@@ -91,7 +91,7 @@ impl<'a> Pool<'a> {
     pub(super) fn has_parts(&self, ids: &[KeyedHash]) -> bool {
         let files = self.files.borrow();
         ids.iter()
-            .all(|id| files.part_sizes.contains_key(id) && !files.flagged_parts.contains(id))
+            .all(|id| files.part_sizes.contains_key(id) && !files.damaged_parts.contains(id))
     }
 
     /// How many bytes [`Self::add`] has written to the store.
@@ -117,7 +117,7 @@ impl<'a> Pool<'a> {
         self.bytes_written.set(self.bytes_written() + size);
         self.files.borrow_mut().part_sizes.insert(id, size);
 
-        let was_flagged_as_damaged = self.files.borrow_mut().flagged_parts.remove(&id);
+        let was_flagged_as_damaged = self.files.borrow_mut().damaged_parts.remove(&id);
         if was_flagged_as_damaged {
             // If the flag stays, the next backup only writes the part once more.
             let _ = self
@@ -191,7 +191,7 @@ impl BackupStore {
                     files.part_sizes.insert(id, size);
                 }
                 (Ok(id), DAMAGE_FLAG_EXTENSION) => {
-                    files.flagged_parts.insert(id);
+                    files.damaged_parts.insert(id);
                 }
                 _ => {}
             }
@@ -200,7 +200,7 @@ impl BackupStore {
     }
 
     /// The parts whose files have none of the sizes that backups have recorded for them.
-    async fn resized_parts(
+    async fn parts_with_wrong_size(
         &self,
         pool: KeyedHash,
         files: &PoolFiles,
@@ -279,7 +279,7 @@ impl BackupStore {
 
         let key = self.required_key()?;
         let may_use_pool =
-            index_file.pool == Some(own_origin.pool) || index_file.names_as_recipient(key);
+            index_file.pool == Some(own_origin.pool) || index_file.is_encrypted_for(key);
         let predates_pools = index_file.has_tar_format();
         if !may_use_pool || predates_pools {
             return Ok(BTreeSet::new());
@@ -309,7 +309,7 @@ impl BackupStore {
                 .part_sizes
                 .retain(|id, _| !needed_parts.contains(id));
             unused_files
-                .flagged_parts
+                .damaged_parts
                 .retain(|id| !needed_parts.contains(id));
         }
 
@@ -321,7 +321,7 @@ impl BackupStore {
             .collect();
         self.delete_files(&part_paths).await?;
         let flag_paths: Vec<_> = unused_files
-            .flagged_parts
+            .damaged_parts
             .iter()
             .map(|id| damage_flag_path(pool, *id))
             .collect();

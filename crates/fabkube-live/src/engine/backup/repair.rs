@@ -161,7 +161,7 @@ impl VolumeRun<'_> {
         let result = self
             .run_until(stop_signal, self.with_leases(Box::pin(work)))
             .await;
-        self.restart_after_failure().await;
+        self.restart_if_left_stopped().await;
         result
     }
 

@@ -3,7 +3,7 @@
 use super::retries::Retries;
 use super::salvage::refuse_risks;
 use super::unpack::{Archive, UNPACK_SCRIPT};
-use super::{Error, MissingStatefulSets, Salvage, UnusableCopies, VolumeRun, helper_script};
+use super::{Error, MissingStatefulSets, RestorablePart, UnusableCopies, VolumeRun, helper_script};
 use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
 use crate::engine::{Journal, observe};
 use crate::reconcile::Observed;
@@ -57,7 +57,7 @@ impl<'a> VolumeRun<'a> {
         restoration: &Restoration<'_, 't>,
         journal: &Journal,
         stop_signal: impl Future,
-    ) -> Result<Salvage<'t>, Error> {
+    ) -> Result<RestorablePart<'t>, Error> {
         self.create_namespaces(&restoration.missing).await?;
         let work = self.with_leases_allowing_missing(
             &restoration.missing.keys,
@@ -83,7 +83,7 @@ impl<'a> VolumeRun<'a> {
         }
 
         // Peers that start empty are not ready before they join their channels.
-        self.observe_until(|observed| check_running(&restored_part.targets, observed))
+        self.observe_until_ok(|observed| check_running(&restored_part.targets, observed))
             .await?;
         Ok(restored_part)
     }
@@ -93,7 +93,7 @@ impl<'a> VolumeRun<'a> {
         &self,
         restoration: &Restoration<'_, 't>,
         journal: &Journal,
-    ) -> Result<Salvage<'t>, Error> {
+    ) -> Result<RestorablePart<'t>, Error> {
         let Restoration { index, targets, .. } = *restoration;
         let observed = self.observe_objects().await?;
         backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
@@ -104,16 +104,16 @@ impl<'a> VolumeRun<'a> {
         };
         let verification = self
             .store
-            .salvage(index, targets, restoration.unusable_copies, self.progress)
+            .find_restorable_part(index, targets, restoration.unusable_copies, self.progress)
             .await;
         let restorable_part = refuse_risks(unaccepted_risks, verification)?;
 
         let marker = RestoreMarker {
             backup: index.name.clone(),
-            sets: restorable_part
+            stateful_sets: restorable_part
                 .targets
                 .iter()
-                .map(|target| target.stateful_set.key.clone())
+                .map(|target| target.workload.key.clone())
                 .collect(),
         };
         self.check_covers_unfinished_restore(&marker).await?;
@@ -121,7 +121,7 @@ impl<'a> VolumeRun<'a> {
         for target in &restorable_part.targets {
             journal.add(
                 &format!("restore `{}`", index.name),
-                &target.stateful_set.key.name,
+                &target.workload.key.name,
             );
         }
         journal.begin(self.live).await;
@@ -162,10 +162,7 @@ impl<'a> VolumeRun<'a> {
         manifests: &Manifests,
         targets: &[RestoreTarget<'_>],
     ) -> Result<(), Error> {
-        let workloads: Vec<_> = targets
-            .iter()
-            .map(|target| &target.stateful_set.key)
-            .collect();
+        let workloads: Vec<_> = targets.iter().map(|target| &target.workload.key).collect();
         let secrets = self
             .live
             .cluster
@@ -216,7 +213,8 @@ impl<'a> VolumeRun<'a> {
         };
 
         let omits_a_workload = desired.workloads.iter().any(|workload| {
-            earlier_marker.sets.contains(&workload.key) && !marker.sets.contains(&workload.key)
+            earlier_marker.stateful_sets.contains(&workload.key)
+                && !marker.stateful_sets.contains(&workload.key)
         });
         if omits_a_workload {
             return Err(cluster::Error::UnfinishedRestore(earlier_marker.backup));
@@ -227,10 +225,10 @@ impl<'a> VolumeRun<'a> {
     async fn replace_data(
         &self,
         restoration: &Restoration<'_, 'a>,
-        restorable_part: &Salvage<'a>,
+        restorable_part: &RestorablePart<'a>,
         marker: &RestoreMarker,
     ) -> Result<(), Error> {
-        let Salvage { index, targets } = restorable_part;
+        let RestorablePart { index, targets } = restorable_part;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = self.live.scope().managed_namespaces();
@@ -246,7 +244,7 @@ impl<'a> VolumeRun<'a> {
 
         // All stop first, so that none receives newer data from another.
         self.progress.note("stopping the nodes");
-        let workloads: Vec<_> = targets.iter().map(|target| target.stateful_set).collect();
+        let workloads: Vec<_> = targets.iter().map(|target| target.workload).collect();
         let stateful_sets = self.stop_workloads(&workloads).await?;
         for (target, stateful_set) in targets.iter().zip(&stateful_sets) {
             self.replace_volumes(index, target, stateful_set).await?;
@@ -306,8 +304,8 @@ impl<'a> VolumeRun<'a> {
         target: &RestoreTarget<'a>,
         stateful_set: &StatefulSet,
     ) -> Result<(), Error> {
-        for ordinal in 0..target.stateful_set.stateful_pods {
-            let owner = target.stateful_set.backup_owner(ordinal);
+        for ordinal in 0..target.workload.stateful_pods {
+            let owner = target.workload.backup_owner(ordinal);
             for volume_name in stateful_set.data_volumes() {
                 let saved_volume = index
                     .volumes
@@ -366,7 +364,7 @@ impl<'a> VolumeRun<'a> {
     async fn create_claims(&self, targets: &[RestoreTarget<'a>]) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         for target in targets {
-            let stateful_set = cluster.stateful_set(&target.stateful_set.key).await?;
+            let stateful_set = cluster.stateful_set(&target.workload.key).await?;
             let backoff = Backoff::new(self.timeout);
             loop {
                 let no_volumes_to_resize = &[];
@@ -374,7 +372,7 @@ impl<'a> VolumeRun<'a> {
                     .claims(&stateful_set.key.namespace, no_volumes_to_resize)
                     .await?;
                 let has_all_claims = stateful_set
-                    .claims(target.stateful_set.stateful_pods)
+                    .claims(target.workload.stateful_pods)
                     .all(|claim| existing_claims.contains_key(&claim));
                 if has_all_claims {
                     break;
@@ -382,7 +380,7 @@ impl<'a> VolumeRun<'a> {
 
                 // Kubernetes creates the claims along with the pods.
                 cluster
-                    .scale(&stateful_set.key, target.stateful_set.stateful_pods)
+                    .scale(&stateful_set.key, target.workload.stateful_pods)
                     .await?;
                 if !backoff.wait_for_retry().await {
                     return Err(Error::Failed(format!(
@@ -465,7 +463,7 @@ fn refusal_to_failure(error: Error) -> Error {
 /// Fails with the first target whose pod does not run.
 fn check_running(targets: &[RestoreTarget<'_>], observed: &Observed) -> Result<(), String> {
     for target in targets {
-        let key = &target.stateful_set.key;
+        let key = &target.workload.key;
         let is_running = observed
             .workloads
             .get(key)

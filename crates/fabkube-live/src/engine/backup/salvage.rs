@@ -24,14 +24,14 @@ pub enum UnusableCopies {
 
 /// The part of a backup that can be restored.
 #[derive(Debug)]
-pub(crate) struct Salvage<'a> {
+pub(crate) struct RestorablePart<'a> {
     /// The backup's index, without the volumes of nodes whose copy is unusable.
     pub index: BackupIndex,
     /// The StatefulSets whose volumes are replaced. Those that `index` lacks are emptied.
     pub targets: Vec<RestoreTarget<'a>>,
 }
 
-impl Salvage<'_> {
+impl RestorablePart<'_> {
     fn discard_copy_of(&mut self, node: &LostNode<'_>) {
         // A peer's blocks and its CouchDB only work together, so it gets neither.
         self.index
@@ -40,7 +40,7 @@ impl Salvage<'_> {
         // A Fabric CA cannot fetch its data again, so it is not emptied.
         if node.is_fabric_ca() {
             self.targets
-                .retain(|target| target.stateful_set.key != node.workload.key);
+                .retain(|target| target.workload.key != node.workload.key);
         }
     }
 }
@@ -73,13 +73,13 @@ impl LostNode<'_> {
 impl BackupStore {
     /// Verifies the saved volumes of the `targets`, and no others. Fails if the store does, if the
     /// ordering service cannot be restored, or if `unusable_copies` refuses the loss of a node.
-    pub(super) async fn salvage<'a>(
+    pub(super) async fn find_restorable_part<'a>(
         &self,
         index: &BackupIndex,
         targets: &[RestoreTarget<'a>],
         unusable_copies: UnusableCopies,
         progress: ProgressRef<'_>,
-    ) -> Result<Salvage<'a>, Error> {
+    ) -> Result<RestorablePart<'a>, Error> {
         progress.begin(
             &format!("verifying `{}`", index.name),
             saved_bytes(index, targets),
@@ -88,7 +88,7 @@ impl BackupStore {
         let mut verifier = VolumeVerifier::new(self, progress);
         let mut lost_nodes = Vec::new();
         for target in targets {
-            let workload = target.stateful_set;
+            let workload = target.workload;
             let Some(reason) = unusable_reason(&mut verifier, index, workload).await? else {
                 continue;
             };
@@ -112,7 +112,7 @@ impl BackupStore {
             refuse_risks(risks, orderer_check)?;
         }
 
-        let mut restorable_part = Salvage {
+        let mut restorable_part = RestorablePart {
             index: index.clone(),
             targets: targets.to_vec(),
         };
@@ -133,7 +133,7 @@ impl BackupStore {
         let older_names = self.older_backup_names(index).await?;
         let orderer = targets
             .iter()
-            .map(|target| target.stateful_set)
+            .map(|target| target.workload)
             .find(|workload| workload.is_orderer());
 
         let mut help = "to accept that, add `--allow-destructive`".to_owned();
@@ -237,7 +237,7 @@ fn saved_bytes(index: &BackupIndex, targets: &[RestoreTarget<'_>]) -> u64 {
         .filter(|volume| {
             targets
                 .iter()
-                .any(|target| volume.belongs_to(target.stateful_set))
+                .any(|target| volume.belongs_to(target.workload))
         })
         .map(SavedVolume::size)
         .fold(0, u64::saturating_add)
@@ -264,7 +264,7 @@ fn check_orderer_came_back(
 ) -> Result<(), Problem> {
     let has_failed_to_restart = targets
         .iter()
-        .map(|target| target.stateful_set)
+        .map(|target| target.workload)
         .filter(|workload| is_ordering_service(workload))
         .any(|workload| index.has_flaw(workload, FlawKind::NotBack));
     if !has_failed_to_restart {

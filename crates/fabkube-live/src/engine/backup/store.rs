@@ -27,7 +27,7 @@ use std::time::Duration;
 pub struct BackupStore {
     backend: StoreBackend,
     /// The store's folder, if it is on this machine.
-    dir: Option<fs::Dir>,
+    local_dir: Option<fs::Dir>,
     /// The key that encrypts and authenticates backups, which the caller sets after opening the
     /// store. `None` if the project has none yet.
     pub key: Option<BackupKey>,
@@ -70,7 +70,7 @@ struct StoreCredentials(BTreeMap<String, Vec<u8>>);
 impl StoreCredentials {
     /// Reads the credentials from the Secret `secret_name`. `None` if the settings name no Secret,
     /// or if the environment has this `env_variable`.
-    async fn read(
+    async fn read_unless_in_environment(
         cluster: &Result<Cluster, crate::cluster::Error>,
         namespace: &str,
         secret_name: Option<&str>,
@@ -135,7 +135,7 @@ impl BackupStore {
     fn new(backend: StoreBackend) -> Self {
         Self {
             backend,
-            dir: None,
+            local_dir: None,
             key: None,
         }
     }
@@ -166,16 +166,24 @@ impl BackupStore {
                 secret,
             } => {
                 let env_variable = "AWS_ACCESS_KEY_ID";
-                let credentials =
-                    StoreCredentials::read(cluster, namespace, secret.as_deref(), env_variable)
-                        .await?;
+                let credentials = StoreCredentials::read_unless_in_environment(
+                    cluster,
+                    namespace,
+                    secret.as_deref(),
+                    env_variable,
+                )
+                .await?;
                 Self::open_s3(&BucketUrl::new(url), region, credentials)
             }
             backup::BackupLocation::Azure { url, secret } => {
                 let env_variable = "AZURE_STORAGE_SAS_KEY";
-                let credentials =
-                    StoreCredentials::read(cluster, namespace, secret.as_deref(), env_variable)
-                        .await?;
+                let credentials = StoreCredentials::read_unless_in_environment(
+                    cluster,
+                    namespace,
+                    secret.as_deref(),
+                    env_variable,
+                )
+                .await?;
                 Self::open_azure(&BucketUrl::new(url), credentials)
             }
         }
@@ -252,7 +260,7 @@ impl BackupStore {
             .with_automatic_cleanup(true)
             .with_fsync(true);
         Ok(Self {
-            dir: Some(dir),
+            local_dir: Some(dir),
             ..Self::new(StoreBackend::Objects(Box::new(store)))
         })
     }
@@ -403,7 +411,7 @@ impl BackupStore {
         }
 
         // object_store neither lists nor deletes these files.
-        if let Some(local_dir) = &self.dir {
+        if let Some(local_dir) = &self.local_dir {
             let folder = std::path::Path::new(folder);
             for name in local_dir.list(folder).map_err(store_error)? {
                 if is_temporary(&name) {

@@ -134,7 +134,7 @@ impl VolumeCopy {
 
     /// Returns the volume's token, and gives it a random one if it has none. The token's file is
     /// left out of the backup, so a restore ends the series of backups, as emptying the volume does.
-    async fn take_series_token(
+    async fn take_or_create_series_token(
         &mut self,
         shell: &mut Shell<impl Connection>,
     ) -> Result<String, Error> {
@@ -188,7 +188,7 @@ impl VolumeCopy {
             }
         }
 
-        let token = self.take_series_token(shell).await?;
+        let token = self.take_or_create_series_token(shell).await?;
         pool.record_volume(&self.claim, &token);
 
         let file_list: String = self.entries().map(Entry::to_line).collect();

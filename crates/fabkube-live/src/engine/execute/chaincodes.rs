@@ -16,7 +16,7 @@ use std::time::Duration;
 
 /// The time limit for calls in which a peer may build a chaincode with Docker. Peers have the same
 /// limit.
-const BUILD_DEADLINE: Duration = Duration::from_secs(300);
+const CHAINCODE_BUILD_DEADLINE: Duration = Duration::from_secs(300);
 
 /// The time limit for calls that build no chaincode, and for a commit.
 const CALL_DEADLINE: Duration = Duration::from_secs(20);
@@ -30,7 +30,7 @@ impl Executor<'_> {
             .packages
             .get(package_id)
             .ok_or_else(|| Error::Outdated(format!("unknown package `{package_id}`")))?;
-        let peer = self.peer_client(node, BUILD_DEADLINE)?;
+        let peer = self.peer_client(node, CHAINCODE_BUILD_DEADLINE)?;
         if self.live.desired.version.features().has_v2_lifecycle {
             ok_if_exists(node, peer.install(package.clone()).await)?;
         } else {
@@ -74,7 +74,7 @@ impl Executor<'_> {
             LifecycleCall::Instantiate
             | LifecycleCall::Upgrade
             | LifecycleCall::Init
-            | LifecycleCall::Reinit => BUILD_DEADLINE,
+            | LifecycleCall::Reinit => CHAINCODE_BUILD_DEADLINE,
         };
 
         let uses_gateway = matches!(
@@ -206,7 +206,7 @@ fn lifecycle_invocation(
             Invocation::commit(channel, definition)
         }
         LifecycleCall::Instantiate => {
-            let instantiation = fabkube_generate::channel::instantiation(
+            let instantiation = fabkube_generate::channel::to_instantiation(
                 definition.clone(),
                 chaincode.language,
                 arguments,
@@ -214,7 +214,7 @@ fn lifecycle_invocation(
             Invocation::instantiate(channel, &instantiation)
         }
         LifecycleCall::Upgrade => {
-            let instantiation = fabkube_generate::channel::instantiation(
+            let instantiation = fabkube_generate::channel::to_instantiation(
                 definition.clone(),
                 chaincode.language,
                 arguments,

@@ -14,7 +14,7 @@ use tokio::time::sleep;
 
 /// How long an orderer's pod gets to delete the consensus log of a channel that it has left. It
 /// looks for logs without a ledger once a second; a join before that would use the old log.
-const TIME_TO_DELETE_LOG: Duration = Duration::from_secs(3);
+const CONSENSUS_LOG_DELETION_TIME: Duration = Duration::from_secs(3);
 
 impl Executor<'_> {
     /// Joins a peer or an orderer to a channel, with the block or snapshot of `join_source`.
@@ -79,7 +79,7 @@ impl Executor<'_> {
             }
             sleep(POLL_PERIOD).await;
         }
-        sleep(TIME_TO_DELETE_LOG).await;
+        sleep(CONSENSUS_LOG_DELETION_TIME).await;
         Ok(())
     }
 

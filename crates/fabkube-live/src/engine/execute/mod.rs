@@ -7,7 +7,7 @@ mod proposals;
 mod snapshots;
 mod updates;
 
-pub(crate) use proposals::Proposals;
+pub(crate) use proposals::ProposalHandler;
 
 use super::ledger::at_node;
 use super::{Deployment, Live};
@@ -115,13 +115,13 @@ impl Executor<'_> {
             | Action::CreateChannel { .. }
             | Action::Update { .. }
             | Action::Install { .. }
-            | Action::Chaincode { .. } => self.live.nodes.execute(self, step).await?,
+            | Action::Chaincode { .. } => self.live.node_backend.execute(self, step).await?,
         }
         Ok(())
     }
 
     /// Carries out a step that calls peers or orderers. Fails for any other step.
-    pub(super) async fn call_nodes(&self, step: &Step) -> Result<(), Error> {
+    pub(super) async fn run_fabric_action(&self, step: &Step) -> Result<(), Error> {
         match &step.action {
             Action::Join {
                 node,

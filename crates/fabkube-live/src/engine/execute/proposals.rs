@@ -16,11 +16,11 @@ const LEASE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Reviews, signs and submits proposals: channel updates that need the signatures of other
 /// companies, and travel as files.
-pub(crate) struct Proposals<'a> {
+pub(crate) struct ProposalHandler<'a> {
     executor: Executor<'a>,
 }
 
-impl<'a> Proposals<'a> {
+impl<'a> ProposalHandler<'a> {
     /// Prepares the work on proposals. `observed` shows which nodes serve each channel.
     pub(crate) fn new(
         live: &'a Rc<Live>,

@@ -4,7 +4,8 @@ use super::node::{Client, NodeProbe};
 use crate::cluster::run_concurrently;
 use crate::engine::Live;
 use crate::reconcile::observed::{
-    ComparedConfig, Definition, Fact, ObservedChaincode, ObservedChannel, OrgApprovals,
+    ComparedConfig, ObservedChaincode, ObservedChannel, ObservedDefinition, OrgApprovals,
+    QueryResult,
 };
 use fabkube_generate::channel::{ForeignRight, Membership, RunningConfig, WantedConfig};
 use fabkube_generate::desired::{self, PlanFacts};
@@ -84,7 +85,7 @@ pub(super) async fn observe(
 async fn unlisted_chaincodes(
     members_highest_first: &[&NodeProbe<'_>],
     desired: &desired::DesiredChannel,
-) -> Fact<BTreeMap<String, Approvals>> {
+) -> QueryResult<BTreeMap<String, Approvals>> {
     let mut unlisted = BTreeMap::new();
     // Plans do not need these chaincodes, so they ask no peer.
     let highest_peer = members_highest_first
@@ -116,7 +117,7 @@ async fn observe_chaincodes(
     members_highest_first: &[&NodeProbe<'_>],
     desired: &desired::DesiredChannel,
     channel_height: u64,
-) -> BTreeMap<String, Fact<ObservedChaincode>> {
+) -> BTreeMap<String, QueryResult<ObservedChaincode>> {
     let channel = &desired.name;
     let peers: Vec<_> = members_highest_first
         .iter()
@@ -186,7 +187,7 @@ fn foreign_rights(
 
 /// The channel's configuration, from the first of the `members` that may read it. `None` if no
 /// member can be asked as an administrator.
-async fn fetch_config(members: &[&NodeProbe<'_>], channel: &str) -> Option<Fact<Config>> {
+async fn fetch_config(members: &[&NodeProbe<'_>], channel: &str) -> Option<QueryResult<Config>> {
     let mut last_answer = None;
     for probe in members {
         let can_fetch_blocks = matches!(probe.client, Ok(Client::Peer(_) | Client::Orderer { .. }));
@@ -212,7 +213,7 @@ async fn instantiated_definition(
     peer: &PeerClient,
     channel: &str,
     desired: &desired::DesiredChaincode,
-) -> Fact<Option<Definition>> {
+) -> QueryResult<Option<ObservedDefinition>> {
     let desired_definition = &desired.definition;
     let mut instantiated = match peer.instantiated_definition(channel, &desired.name).await {
         Err(Error::NotFound(_)) => return Ok(None),
@@ -227,7 +228,10 @@ async fn instantiated_definition(
     if desired_definition.validation_parameter == default_policy {
         instantiated.validation_parameter = default_policy;
     }
-    Ok(Some(Definition::new(instantiated, Approvals::new())))
+    Ok(Some(ObservedDefinition::new(
+        instantiated,
+        Approvals::new(),
+    )))
 }
 
 /// Observes a chaincode in a channel: its committed definition, the orgs' approvals, and whether it
@@ -235,7 +239,7 @@ async fn instantiated_definition(
 async fn observe_chaincode(
     queried: &QueriedPeers<'_>,
     desired: &desired::DesiredChaincode,
-) -> Fact<ObservedChaincode> {
+) -> QueryResult<ObservedChaincode> {
     let channel = queried.channel;
     let peer = queried.highest_peer;
     let mut observed = ObservedChaincode::default();
@@ -248,7 +252,10 @@ async fn observe_chaincode(
     match peer.committed_definition(channel, &desired.name).await {
         Ok(committed) => {
             next_sequence = committed.definition.sequence.saturating_add(1);
-            observed.committed = Some(Definition::new(committed.definition, committed.approvals));
+            observed.committed = Some(ObservedDefinition::new(
+                committed.definition,
+                committed.approvals,
+            ));
         }
         Err(Error::NotFound(_)) => {}
         Err(error) => return Err(error),
@@ -313,7 +320,7 @@ async fn fetch_current_approvals(
     queried: &QueriedPeers<'_>,
     chaincode: &str,
     sequence: i64,
-) -> Fact<BTreeMap<String, OrgApprovals>> {
+) -> QueryResult<BTreeMap<String, OrgApprovals>> {
     let requests = queried.peers_by_org.iter().map(|(org, peers)| async move {
         let mut approvals = OrgApprovals::default();
         match fetch_approved_definition(peers, queried.channel, chaincode, sequence).await {
@@ -357,7 +364,7 @@ async fn add_pending_approvals(
     if let Ok(approvals) = readiness
         && approvals.values().any(|has_approved| *has_approved)
     {
-        observed.pending = Some(Definition::new(next_definition, approvals));
+        observed.pending = Some(ObservedDefinition::new(next_definition, approvals));
     }
 }
 
@@ -367,7 +374,7 @@ async fn fetch_approved_definition(
     channel: &str,
     name: &str,
     sequence: i64,
-) -> Fact<Option<lifecycle::Definition>> {
+) -> QueryResult<Option<lifecycle::Definition>> {
     let mut answer = Ok(None);
     for peer in peers {
         answer = match peer.approved_definition(channel, name, sequence).await {

@@ -89,7 +89,8 @@ impl Live {
             .cluster
             .object_states(&desired.name, &namespaces, &deployment.manifests)
             .await?;
-        objects.retain(|object, state| !is_for_jobs(desired, &self.project, object, state));
+        objects
+            .retain(|object, state| !is_extra_kept_for_jobs(desired, &self.project, object, state));
         Ok(objects)
     }
 
@@ -148,7 +149,7 @@ impl Live {
             };
             // An agent must also know what its partners have recorded.
             let must_be_readable = managed_namespaces.contains(namespace) || scope.is_agent();
-            let answer = match tokio::try_join!(claims, self.cluster.read_notes(namespace)) {
+            let answer = match tokio::try_join!(claims, self.cluster.read_bookkeeping(namespace)) {
                 Err(cluster::Error::Forbidden(_)) if !must_be_readable => Ok(Default::default()),
                 answer => answer,
             };
@@ -162,7 +163,9 @@ impl Live {
             let bookkeeping = bookkeeping.without_abandoned_networks(desired, &claims);
             inventory.claims.extend(claims);
             if bookkeeping.networks.contains(&desired.name) {
-                inventory.namespaces_with_notes.insert(namespace.to_owned());
+                inventory
+                    .namespaces_with_bookkeeping
+                    .insert(namespace.to_owned());
             }
 
             let digests_name_prefix = format!("{}-record-", desired.name);
@@ -229,7 +232,7 @@ impl Live {
 }
 
 /// Whether an object without a manifest is one that `render` or `flow` prints for Jobs.
-fn is_for_jobs(
+fn is_extra_kept_for_jobs(
     desired: &Desired,
     project: &ProjectFacts,
     object: &ObjectKey,

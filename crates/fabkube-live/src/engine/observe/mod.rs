@@ -34,7 +34,9 @@ impl Live {
         configs: &BTreeMap<String, WantedConfig>,
     ) -> Result<Observed, cluster::Error> {
         let mut observed = observe_cluster(self).await?;
-        self.nodes.observe(self, configs, &mut observed).await;
+        self.node_backend
+            .observe(self, configs, &mut observed)
+            .await;
         Ok(observed)
     }
 }
@@ -79,10 +81,10 @@ pub(super) async fn ask_nodes(
     run_concurrently(probes.iter_mut().map(|probe| async move {
         probe.wait_for_catch_up(heights, deadline).await;
         probe
-            .find_failed_dial(heights, cluster_state.pod(probe.node))
+            .observe_failed_dial(heights, cluster_state.pod(probe.node))
             .await;
-        probe.find_unloaded_channels().await;
-        probe.find_external_orderer_problems().await;
+        probe.observe_unloaded_channels().await;
+        probe.observe_external_orderer_problems().await;
         probe.fetch_genesis_hashes().await;
         probe.query_chaincodes().await;
     }))
@@ -189,7 +191,7 @@ pub(super) async fn observe_cluster(live: &Live) -> Result<Observed, cluster::Er
     if let Some(input) = &live.plan_input
         && !scope.applies_manifests()
     {
-        find_outdated_secrets(live, &input.facts, &mut observed).await?;
+        observe_outdated_secrets(live, &input.facts, &mut observed).await?;
     }
     Ok(observed)
 }
@@ -226,7 +228,7 @@ async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(),
 
 /// Fills in [`Observed::nodes_with_outdated_secrets`] and [`Observed::stale_node_secrets`]. A node
 /// reads its Secrets only when it starts, so they only matter for nodes that are about to restart.
-async fn find_outdated_secrets(
+async fn observe_outdated_secrets(
     live: &Live,
     facts: &PlanFacts,
     observed: &mut Observed,

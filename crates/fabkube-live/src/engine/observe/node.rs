@@ -4,7 +4,9 @@ use super::operations::query_operations;
 use super::packages::{installed_packages, query_runnable};
 use crate::cluster::run_concurrently;
 use crate::engine::{Live, Session};
-use crate::reconcile::observed::{Fact, ObservedLedger, ObservedNode, ObservedPod, PodState};
+use crate::reconcile::observed::{
+    ObservedLedger, ObservedNode, ObservedPod, PodState, QueryResult,
+};
 use crate::reconcile::retry;
 use fabkube_generate::crypto::key_fingerprint;
 use fabkube_generate::desired;
@@ -24,14 +26,14 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// A node's ledgers by channel name, each as observed or with the error of asking for it.
-type Ledgers = BTreeMap<String, Fact<ObservedLedger>>;
+type Ledgers = BTreeMap<String, QueryResult<ObservedLedger>>;
 
 /// A running node, with its open connections and its answers so far.
 pub(super) struct NodeProbe<'a> {
     pub live: &'a Live,
     pub node: &'a desired::DesiredNode,
     /// The client that asks the node, or why none could be created.
-    pub client: Fact<Client>,
+    pub client: QueryResult<Client>,
     /// The node's answers so far.
     pub observed: ObservedNode,
 }
@@ -258,7 +260,7 @@ impl<'a> NodeProbe<'a> {
 
     /// Searches a peer's log for channels whose ledgers it has failed to load. A peer does not list
     /// these, so only its log distinguishes them from channels that it has not joined.
-    pub(super) async fn find_unloaded_channels(&mut self) {
+    pub(super) async fn observe_unloaded_channels(&mut self) {
         let node = self.node;
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &self.observed.ledgers) else {
             return;
@@ -285,7 +287,7 @@ impl<'a> NodeProbe<'a> {
 
     /// Searches the node's log for a failed connection to an orderer, if the node is not ready,
     /// knows no leader, or lags behind `channel_heights`.
-    pub(super) async fn find_failed_dial(
+    pub(super) async fn observe_failed_dial(
         &mut self,
         channel_heights: &BTreeMap<String, u64>,
         observed_pod: Option<&ObservedPod>,
@@ -308,7 +310,7 @@ impl<'a> NodeProbe<'a> {
 
     /// Searches a peer's log for trouble in channels that have consenters of other companies, and
     /// notes it in the observed ledgers. Only the log shows such trouble.
-    pub(super) async fn find_external_orderer_problems(&mut self) {
+    pub(super) async fn observe_external_orderer_problems(&mut self) {
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &mut self.observed.ledgers) else {
             return;
         };
@@ -416,7 +418,7 @@ impl<'a> NodeProbe<'a> {
 }
 
 impl Client {
-    fn new(live: &Live, node: &desired::DesiredNode) -> Fact<Self> {
+    fn new(live: &Live, node: &desired::DesiredNode) -> QueryResult<Self> {
         Ok(match (live.admin(&node.org), node.role) {
             (Ok(_), Role::Peer) => Self::Peer(live.peer_as_admin(node)?),
             (Ok(admin), Role::Orderer) => {
@@ -444,7 +446,7 @@ impl Client {
 
     /// Asks the node for its channels and their heights. An orderer that cannot list its channels
     /// is asked for each channel in `desired_channels`.
-    async fn query_ledgers(&mut self, desired_channels: &[String]) -> Fact<Ledgers> {
+    async fn query_ledgers(&mut self, desired_channels: &[String]) -> QueryResult<Ledgers> {
         let mut ledgers = Ledgers::new();
         match self {
             Self::Peer(peer) => {

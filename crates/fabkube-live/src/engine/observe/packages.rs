@@ -1,12 +1,15 @@
 //! Asks a peer which chaincode packages it has, and whether it can run them.
 
-use crate::reconcile::observed::{Fact, PackageUse, Packages, Runnable};
+use crate::reconcile::observed::{PackageUse, Packages, QueryResult, Runnable};
 use fabkube_generate::desired::{self, Desired};
 use fabric_client::Error;
 use fabric_client::peer::PeerClient;
 
 /// The packages that are installed on `peer`, each with the chaincodes that use it.
-pub(super) async fn installed_packages(peer: &PeerClient, desired: &Desired) -> Fact<Packages> {
+pub(super) async fn installed_packages(
+    peer: &PeerClient,
+    desired: &Desired,
+) -> QueryResult<Packages> {
     if !desired.version.features().has_v2_lifecycle {
         let legacy_packages = peer.installed_legacy_packages().await?;
         return Ok(legacy_packages
@@ -38,10 +41,10 @@ pub(super) async fn installed_packages(peer: &PeerClient, desired: &Desired) -> 
 /// Whether a peer has the package of a chaincode, and discovery finds enough endorsers for it.
 pub(super) async fn query_runnable(
     peer: &PeerClient,
-    packages: &Fact<Packages>,
+    packages: &QueryResult<Packages>,
     channel: &str,
     chaincode: &desired::DesiredChaincode,
-) -> Fact<Runnable> {
+) -> QueryResult<Runnable> {
     let packages = packages.as_ref().map_err(Error::clone)?;
     let name = &chaincode.name;
     let version = &chaincode.definition.version;

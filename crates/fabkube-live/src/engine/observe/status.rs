@@ -161,7 +161,7 @@ impl Live {
                 cluster.lease_holder(namespace),
                 cluster.history(network, namespace),
                 cluster.workloads_by_pod(network, namespace),
-                cluster.read_notes(namespace),
+                cluster.read_bookkeeping(namespace),
                 cluster.current_job(network, namespace),
                 cluster.claims(namespace, no_volumes_to_resize),
             );
@@ -196,7 +196,9 @@ impl Live {
             if let Some(entry) = last_operator_run {
                 activity.last_operator_runs.insert(namespace, entry);
             }
-            activity.pods.extend(default_if_unreadable(pods)?);
+            activity
+                .workload_by_pod
+                .extend(default_if_unreadable(pods)?);
 
             let claims = default_if_unreadable(claims)?;
             let bookkeeping = default_if_unreadable(bookkeeping)?

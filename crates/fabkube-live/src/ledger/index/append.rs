@@ -77,7 +77,12 @@ impl<'a> Inserts<'a> {
     fn add_block(&mut self, block: &Block) -> Result<(), Error> {
         let number = to_sql_integer(block.number());
         let hashes = block.hashes();
-        let values = params![number, block.hash(), hashes.codes, hashes.commit_hash];
+        let values = params![
+            number,
+            block.hash(),
+            hashes.validation_codes,
+            hashes.commit_hash
+        ];
         self.insert_block.execute(values)?;
 
         for transaction in block.transactions() {

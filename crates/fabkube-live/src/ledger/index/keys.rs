@@ -164,7 +164,7 @@ impl LedgerIndex {
         let mut collections = self.selected_collections(selection)?;
         let cursor = after.map(LedgerKey::to_state_key).unwrap_or_default();
         collections.retain(|collection| *collection >= cursor.collection);
-        let definition = self.definition(chaincode, self.next_height())?;
+        let definition = self.chaincode_definition_before(chaincode, self.next_height())?;
 
         // With `max`, SQLite takes the other columns from the row that has the maximum.
         let mut statement = self.database.prepare(
@@ -228,7 +228,7 @@ impl LedgerIndex {
 
         let public_state = String::new();
         let mut collections = vec![public_state];
-        let selects_all_keys = selection.text.is_empty();
+        let selects_all_keys = selection.key_text.is_empty();
         if selects_all_keys {
             collections.extend(self.collections(&selection.chaincode)?);
         }
@@ -317,11 +317,11 @@ impl LedgerIndex {
 
     /// The definition that a chaincode has now.
     pub fn current_definition(&self, chaincode: &str) -> Result<StoredDefinition, Error> {
-        self.definition(chaincode, self.next_height())
+        self.chaincode_definition_before(chaincode, self.next_height())
     }
 
     /// The definition that a chaincode had just before the transaction at `before`.
-    pub(in crate::ledger) fn definition(
+    pub(in crate::ledger) fn chaincode_definition_before(
         &self,
         chaincode: &str,
         before: Height,
@@ -350,7 +350,7 @@ impl LedgerIndex {
 
         let is_private = !key.collection.is_empty();
         if is_private {
-            let definition = self.definition(&key.chaincode, before)?;
+            let definition = self.chaincode_definition_before(&key.chaincode, before)?;
             let age_in_blocks = before.block.saturating_sub(last_write.height.block);
             if has_expired(&definition, &key.collection, age_in_blocks) {
                 return Ok(None);

@@ -8,7 +8,7 @@ mod keys;
 
 pub use keys::{KeyChange, StateEntry};
 
-use super::activity::{BlockCount, ChannelActivity, Count, TransactionGroup};
+use super::activity::{BlockActivity, ChannelActivity, Count, TransactionGroup};
 use super::source::Error;
 use super::summary::{LedgerIdentity, Summary, format_rfc3339, sender_signature_verdict};
 use fabkube_model::words::list_at_most;
@@ -129,7 +129,12 @@ impl LedgerIndex {
         let query = "SELECT 1 FROM blocks WHERE number = ?1 AND hash = ?2 AND codes = ?3
                      AND (commit_hash = ?4 OR commit_hash = x'' OR ?4 = x'')";
         let number = to_sql_integer(block.number());
-        let values = params![number, block.hash(), hashes.codes, hashes.commit_hash];
+        let values = params![
+            number,
+            block.hash(),
+            hashes.validation_codes,
+            hashes.commit_hash
+        ];
         Ok(self.database.prepare(query)?.exists(values)?)
     }
 
@@ -212,7 +217,7 @@ impl LedgerIndex {
     }
 
     /// At most `limit` blocks before block `before`, the newest first.
-    pub fn newest_blocks(&self, before: u64, limit: u64) -> Result<Vec<BlockCount>, Error> {
+    pub fn newest_blocks(&self, before: u64, limit: u64) -> Result<Vec<BlockActivity>, Error> {
         let end = before.min(self.height);
         let start = end.saturating_sub(limit);
         let mut statement = self.database.prepare(
@@ -225,7 +230,7 @@ impl LedgerIndex {
         let rows = statement.query_map([to_sql_integer(start), to_sql_integer(end)], |row| {
             // SQLite has only signed integers.
             let block_number: i64 = row.get("block")?;
-            Ok(BlockCount {
+            Ok(BlockActivity {
                 number: block_number.unsigned_abs(),
                 time: format_rfc3339(row.get("last_time")?),
                 count: Count {

@@ -208,7 +208,7 @@ impl IndexFile {
     }
 
     /// Whether the file claims to be written with `key`, which is not authenticated.
-    pub(crate) fn names_as_recipient(&self, key: &BackupKey) -> bool {
+    pub(crate) fn is_encrypted_for(&self, key: &BackupKey) -> bool {
         key.recipient() == self.recipient
     }
 
@@ -225,7 +225,7 @@ impl IndexFile {
             )));
         }
 
-        let Some(key) = key.filter(|key| self.names_as_recipient(key)) else {
+        let Some(key) = key.filter(|key| self.is_encrypted_for(key)) else {
             let problem =
                 BackupIndex::unusable_problem(name, "is not encrypted for the key of this project");
             return Err(problem.help(

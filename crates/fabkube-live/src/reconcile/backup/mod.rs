@@ -122,7 +122,7 @@ pub(crate) fn raft_consenters_by_channel(
 /// A StatefulSet whose volumes a restore replaces.
 #[derive(Clone, Debug)]
 pub struct RestoreTarget<'a> {
-    pub stateful_set: &'a DesiredWorkload,
+    pub workload: &'a DesiredWorkload,
     /// The names of the channels whose consensus logs this orderer must not get from the backup.
     /// Empty for other StatefulSets.
     pub channels_without_logs: Vec<&'a str>,
@@ -219,7 +219,7 @@ pub fn restore_targets<'a>(
     let targets: Vec<_> = stateful_sets
         .into_iter()
         .map(|stateful_set| RestoreTarget {
-            stateful_set,
+            workload: stateful_set,
             channels_without_logs: channels_without_raft_log(index, stateful_set).collect(),
         })
         .collect();
@@ -295,10 +295,7 @@ pub(crate) fn check_unrestored_nodes(
     observed: &Observed,
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
-    let restored_nodes: BTreeSet<_> = targets
-        .iter()
-        .map(|target| &target.stateful_set.key)
-        .collect();
+    let restored_nodes: BTreeSet<_> = targets.iter().map(|target| &target.workload.key).collect();
     let unrestored_nodes: Vec<_> = observed
         .removed_nodes(desired)
         .filter(|key| !restored_nodes.contains(key))
@@ -340,7 +337,7 @@ pub(crate) fn check_orderers_have_blocks(
 
     let lost_channel = targets
         .iter()
-        .filter_map(|target| desired.node(&target.stateful_set.key))
+        .filter_map(|target| desired.node(&target.workload.key))
         .flat_map(|peer| &peer.channels)
         .filter_map(|name| desired.channel(name))
         .filter(|channel| !channel.has_other_consenters)
@@ -391,7 +388,7 @@ pub(crate) fn check_external_couchdbs(
 ) -> Result<(), Problem> {
     let affected_peers: Vec<_> = targets
         .iter()
-        .filter_map(|target| desired.node(&target.stateful_set.key))
+        .filter_map(|target| desired.node(&target.workload.key))
         .filter(|node| node.couchdb == Some(CouchDbLocation::External))
         .collect();
     let was_saved_here = !index.claim_uids.is_disjoint(deployed_claim_uids);
@@ -412,9 +409,7 @@ pub(crate) fn check_external_couchdbs(
 
 /// Whether a restore replaces the ledgers of orderers.
 pub(crate) fn restores_orderers(targets: &[RestoreTarget<'_>]) -> bool {
-    targets
-        .iter()
-        .any(|target| target.stateful_set.is_orderer())
+    targets.iter().any(|target| target.workload.is_orderer())
 }
 
 /// Whether a restored peer has the newest blocks of the channels that it has joined. If the
@@ -430,8 +425,8 @@ pub(crate) fn has_caught_up(
     let has_orderer_answered = |channel: &str| {
         targets
             .iter()
-            .filter(|target| target.stateful_set.is_orderer())
-            .filter_map(|target| observed.nodes.get(&target.stateful_set.key))
+            .filter(|target| target.workload.is_orderer())
+            .filter_map(|target| observed.nodes.get(&target.workload.key))
             .filter_map(|orderer| orderer.ledgers.as_ref().ok()?.get(channel))
             .any(Result::is_ok)
     };

@@ -33,7 +33,7 @@ pub struct SeriesFinder {
 
 impl SeriesFinder {
     /// The number of the series of the backup with these volumes, where 0 is the newest series.
-    pub fn assign(&mut self, volumes: &VolumeIds) -> usize {
+    pub fn assign_series_number(&mut self, volumes: &VolumeIds) -> usize {
         for (number, series) in self.series.iter_mut().enumerate() {
             let shares_a_claim = volumes.keys().any(|claim| series.contains_key(claim));
             let has_other_volume = volumes
@@ -70,7 +70,7 @@ pub(crate) struct Expiry {
 impl Expiry {
     /// Judges the next backup. A whole one expires only whole ones, and a marked one marked ones.
     pub(crate) fn judge(&mut self, backup: &Summary, keep_count: usize) -> Verdict {
-        let is_in_newest_series = self.series_finder.assign(&backup.volumes) == 0;
+        let is_in_newest_series = self.series_finder.assign_series_number(&backup.volumes) == 0;
         if !is_in_newest_series {
             return Verdict::OtherSeries;
         }

@@ -306,7 +306,7 @@ impl<'a> Stops<'a> {
     }
 
     /// Whether a peer's org has other peers in one of its channels, and all of these are dead.
-    pub(crate) fn is_last_working_peer(&self, workload: &DesiredWorkload) -> bool {
+    pub(crate) fn has_only_dead_substitutes(&self, workload: &DesiredWorkload) -> bool {
         let org_peers: Vec<_> = self
             .scope
             .managed_nodes()

@@ -221,7 +221,7 @@ fn a_later_orderer_gets_no_raft_log() {
         .filter(|target| !target.channels_without_logs.is_empty());
     assert_eq!(
         without
-            .map(|target| &target.stateful_set.key.name)
+            .map(|target| &target.workload.key.name)
             .collect::<Vec<_>>(),
         ["o2"]
     );

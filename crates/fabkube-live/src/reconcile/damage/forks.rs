@@ -18,7 +18,7 @@ struct ForkSearch<'a> {
     trusted_ledgers: Vec<NodeLedger<'a>>,
     damage: Vec<Damage>,
     /// The block from which commit hashes differ without a sign of damage, if there is one.
-    first_differing_commit_hash: Option<u64>,
+    commit_hash_fork_block: Option<u64>,
 }
 
 /// The forks among the ledgers of a channel. Empty if all observed ledgers agree.
@@ -40,7 +40,7 @@ pub(crate) fn first_block_with_differing_hash(
     observed: &Observed,
     channel: &DesiredChannel,
 ) -> Option<u64> {
-    compare_ledgers(desired, observed, channel).first_differing_commit_hash
+    compare_ledgers(desired, observed, channel).commit_hash_fork_block
 }
 
 fn compare_ledgers<'a>(
@@ -60,7 +60,7 @@ fn compare_ledgers<'a>(
         channel: &channel.name,
         trusted_ledgers,
         damage: Vec::new(),
-        first_differing_commit_hash: None,
+        commit_hash_fork_block: None,
     };
 
     // Clients have been told what the peers have, so peers count more than orderers.
@@ -119,12 +119,12 @@ impl<'a> ForkSearch<'a> {
     fn compare_validation_codes(&mut self, block: u64) {
         let (majority, minority) = self.best_group_and_rest(
             block,
-            |hashes| &hashes.codes,
+            |hashes| &hashes.validation_codes,
             |codes, group| (group.len(), count_valid(codes)),
         );
         let (group_with_most_valid, _) = self.best_group_and_rest(
             block,
-            |hashes| &hashes.codes,
+            |hashes| &hashes.validation_codes,
             |codes, group| (count_valid(codes), group.len()),
         );
 
@@ -143,7 +143,7 @@ impl<'a> ForkSearch<'a> {
     fn compare_commit_hashes(&mut self, block: u64) {
         let (_, minority) =
             self.best_group_and_rest(block, |hashes| &hashes.commit_hash, |_, group| group.len());
-        if minority.is_empty() || self.first_differing_commit_hash.is_some() {
+        if minority.is_empty() || self.commit_hash_fork_block.is_some() {
             return;
         }
 
@@ -155,7 +155,7 @@ impl<'a> ForkSearch<'a> {
                 .filter(|(_, ledger)| ledger.block_hashes.contains_key(&block))
                 .all(|(_, ledger)| ledger.block_hashes.contains_key(&(block - 1)));
         if is_first_difference {
-            self.first_differing_commit_hash = Some(block);
+            self.commit_hash_fork_block = Some(block);
         } else {
             let channel = self.channel.to_owned();
             self.blame(&minority, &NodeFault::ForkedState { channel, block });

@@ -10,7 +10,7 @@ pub(crate) use cure::{Cure, QuorumRecovery, next_cures};
 pub(crate) use forks::first_block_with_differing_hash;
 
 use super::Observed;
-use super::observed::{Fact, ObservedLedger, PodState};
+use super::observed::{ObservedLedger, PodState, QueryResult};
 use super::quorum::Quorum;
 use crate::reconcile::RunScope;
 use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
@@ -131,7 +131,7 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
 }
 
 fn find_database_error(
-    ledgers: &BTreeMap<String, Fact<ObservedLedger>>,
+    ledgers: &BTreeMap<String, QueryResult<ObservedLedger>>,
 ) -> Option<&fabric_client::Error> {
     let ledger_errors = ledgers.values().filter_map(|ledger| ledger.as_ref().err());
     let chaincode_errors = ledgers
@@ -149,7 +149,7 @@ fn diagnose_stale_state(
     desired: &Desired,
     observed: &Observed,
     node: &DesiredNode,
-    ledgers: &BTreeMap<String, Fact<ObservedLedger>>,
+    ledgers: &BTreeMap<String, QueryResult<ObservedLedger>>,
 ) -> Option<Damage> {
     let lost_channel = node
         .channels

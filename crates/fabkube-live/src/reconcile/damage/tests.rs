@@ -24,7 +24,7 @@ fn agreeing() -> Case {
         };
         let hashes = BlockHashes {
             header: vec![1],
-            codes: verdict.clone(),
+            validation_codes: verdict.clone(),
             commit_hash: verdict,
         };
         case.ledger(node).block_hashes = [(1, hashes.clone()), (2, hashes)].into();
@@ -92,7 +92,7 @@ fn a_missing_hash_is_not_a_fork() {
 #[test]
 fn the_minority_of_peers_has_forked_and_is_emptied() {
     let mut case = agreeing();
-    case.block("a0", 2).codes = vec![MVCC_READ_CONFLICT];
+    case.block("a0", 2).validation_codes = vec![MVCC_READ_CONFLICT];
     assert_eq!(case.labels(&[]), ["empty: a0"]);
 }
 
@@ -100,7 +100,7 @@ fn the_minority_of_peers_has_forked_and_is_emptied() {
 fn a_majority_that_sees_conflicts_is_not_trusted() {
     let mut case = agreeing();
     for peer in ["a1", "b0", "b1"] {
-        case.block(peer, 2).codes = vec![MVCC_READ_CONFLICT];
+        case.block(peer, 2).validation_codes = vec![MVCC_READ_CONFLICT];
     }
     let damage = diagnose(case.input.scope(), &case.observed);
     assert!(damage.len() == 4 && !damage.iter().any(Damage::is_certain));
@@ -141,7 +141,7 @@ fn a_peer_with_an_older_volume_does_not_join_with_its_newer_couchdb() {
 fn in_a_tie_the_peers_that_see_conflicts_have_forked() {
     let mut case = agreeing();
     for peer in ["b0", "b1"] {
-        case.block(peer, 2).codes = vec![MVCC_READ_CONFLICT];
+        case.block(peer, 2).validation_codes = vec![MVCC_READ_CONFLICT];
     }
     assert_eq!(case.damaged(), ["b0", "b1"]);
 }

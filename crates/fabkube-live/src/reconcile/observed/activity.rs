@@ -19,7 +19,7 @@ pub struct ClusterActivity {
     pub last_operator_runs: BTreeMap<String, history::HistoryEntry>,
     /// The pods with the network's labels, each with the name of its workload, or `None` if it
     /// belongs to no workload.
-    pub pods: BTreeMap<Key, Option<String>>,
+    pub workload_by_pod: BTreeMap<Key, Option<String>>,
     /// The Job of the manifests that were applied last, by namespace.
     pub jobs: BTreeMap<String, ObservedJob>,
     /// The state of the scheduled backups; `None` if the files have no schedule.
@@ -46,7 +46,7 @@ pub struct ObservedCronJob {
     pub schedule: String,
     pub is_suspended: bool,
     /// When a Job has last succeeded, or else when the CronJob was created.
-    pub unsuccessful_since: OffsetDateTime,
+    pub no_success_since: OffsetDateTime,
     /// When the newest Job was created; `None` if no Job exists.
     pub last_run: Option<OffsetDateTime>,
     /// The Jobs that have failed since the last success, and all unfinished ones, the newest first.

@@ -1,7 +1,7 @@
 //! The definitions of a chaincode that a channel has committed, or that orgs have approved.
 
-use super::Fact;
-use fabkube_generate::channel::definition_lines;
+use super::QueryResult;
+use fabkube_generate::channel::definition_yaml;
 use fabkube_generate::desired;
 use fabric_client::peer::Approvals;
 use fabric_proto::rpc::lifecycle;
@@ -24,15 +24,15 @@ pub struct OrgApprovals {
 #[derive(Clone, Debug, Default)]
 pub struct ObservedChaincode {
     /// The definition that the channel uses. `None` if none has been committed.
-    pub committed: Option<Definition>,
+    pub committed: Option<ObservedDefinition>,
     /// The definition for the next sequence, if the files want another definition than the
     /// committed one, and one of the project's orgs has approved it.
-    pub pending: Option<Definition>,
+    pub pending: Option<ObservedDefinition>,
     /// The approvals of each org, by MSP ID. Only orgs with a peer that has all blocks are listed.
     pub approvals_by_org: BTreeMap<String, OrgApprovals>,
     /// Whether `Init` has been called for the committed definition. `None` if the definition does
     /// not require `Init`, or if the observation is not for a plan.
-    pub is_initialized: Option<Fact<bool>>,
+    pub is_initialized: Option<QueryResult<bool>>,
     /// Whether the chaincode was instantiated in Fabric 1.4, so that its first definition finds
     /// existing data. It is queried only if the files require `Init`.
     pub is_instantiated: bool,
@@ -85,7 +85,7 @@ pub fn collections_by_name(
 
 /// A chaincode definition that peers have reported, with its approvals.
 #[derive(Clone, Debug, Default, serde::Serialize)]
-pub struct Definition {
+pub struct ObservedDefinition {
     pub version: String,
     /// The sequence number of the definition. `None` in Fabric 1.4, which has no sequences.
     pub sequence: Option<u64>,
@@ -96,7 +96,7 @@ pub struct Definition {
     pub content: lifecycle::Definition,
 }
 
-impl Definition {
+impl ObservedDefinition {
     /// Combines a peer's answers about a definition and its approvals.
     pub fn new(content: lifecycle::Definition, approvals: Approvals) -> Self {
         Self {
@@ -143,7 +143,7 @@ impl Definition {
     pub fn how_to_accept(&self, channel: &str) -> String {
         format!(
             "to accept the committed definition, write these keys in the chaincode's entry:\n{}",
-            definition_lines(&self.content, channel)
+            definition_yaml(&self.content, channel)
         )
     }
 

@@ -5,7 +5,7 @@ mod chaincode;
 mod secrets;
 
 pub use activity::{ClusterActivity, JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
-pub use chaincode::{Definition, ObservedChaincode, OrgApprovals, collections_by_name};
+pub use chaincode::{ObservedChaincode, ObservedDefinition, OrgApprovals, collections_by_name};
 pub use secrets::{Controller, StaleSecret};
 
 use super::record::{PublishedSignature, Record};
@@ -19,7 +19,7 @@ use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A fact, or why it is unknown.
-pub type Fact<T> = Result<T, fabric_client::Error>;
+pub type QueryResult<T> = Result<T, fabric_client::Error>;
 
 /// The running network.
 #[derive(Clone, Debug, Default)]
@@ -67,7 +67,7 @@ pub struct Inventory {
     /// The records of networks with other names in the same namespaces.
     pub foreign_records: Vec<Record>,
     /// The namespaces in which the network has records or other bookkeeping.
-    pub namespaces_with_notes: BTreeSet<String>,
+    pub namespaces_with_bookkeeping: BTreeSet<String>,
     /// The signatures of config updates that agents have published. Anyone can publish one, so see
     /// `PublishedSignature::is_genuine`.
     pub signatures: Vec<PublishedSignature>,
@@ -158,7 +158,7 @@ pub struct ObjectChange {
     pub last_writer: Option<String>,
     /// The names of a StatefulSet's claim templates, if these templates differ. They are
     /// immutable.
-    pub changed_claim_templates: Option<Vec<String>>,
+    pub outdated_claim_templates: Option<Vec<String>>,
 }
 
 /// A volume claim.
@@ -174,7 +174,7 @@ pub struct Claim {
     /// workload. Otherwise empty.
     pub network: String,
     /// The annotation that says which network the ledgers belong to. `None` if it is not set.
-    pub mark: Option<desired::Mark>,
+    pub mark: Option<desired::VolumeMark>,
     /// Why a dry run could not enlarge the claim to the desired size. `None` if none has failed.
     pub resize_error: Option<String>,
 }
@@ -199,7 +199,7 @@ impl Observed {
     pub fn ledgers(
         &self,
         node: &desired::DesiredNode,
-    ) -> Option<&BTreeMap<String, Fact<ObservedLedger>>> {
+    ) -> Option<&BTreeMap<String, QueryResult<ObservedLedger>>> {
         self.nodes.get(&node.key)?.ledgers.as_ref().ok()
     }
 
@@ -409,10 +409,10 @@ pub struct ObservedNode {
     /// The version of Fabric that the node reports. `None` if it is unknown.
     pub version: Option<String>,
     /// The node's ledger of each channel that it has joined, by channel name.
-    pub ledgers: Fact<BTreeMap<String, Fact<ObservedLedger>>>,
+    pub ledgers: QueryResult<BTreeMap<String, QueryResult<ObservedLedger>>>,
     /// The chaincode packages that are installed on a peer. `None` for orderers, and if no
     /// administrator could ask.
-    pub packages: Option<Fact<Packages>>,
+    pub packages: Option<QueryResult<Packages>>,
     /// Why no administrator could ask the node; `ledgers` then comes from its metrics. `None` if an
     /// administrator could.
     pub credentials_error: Option<String>,
@@ -432,7 +432,7 @@ pub struct ObservedNode {
 
 impl ObservedNode {
     /// A node that has only been asked for its ledgers.
-    pub fn new(ledgers: Fact<BTreeMap<String, Fact<ObservedLedger>>>) -> Self {
+    pub fn new(ledgers: QueryResult<BTreeMap<String, QueryResult<ObservedLedger>>>) -> Self {
         Self {
             version: None,
             ledgers,
@@ -516,7 +516,7 @@ pub struct ObservedLedger {
     /// orderers.
     pub has_joined_since_start: bool,
     /// Whether this peer can serve each chaincode that the files give it, by chaincode name.
-    pub chaincodes: BTreeMap<String, Fact<Runnable>>,
+    pub chaincodes: BTreeMap<String, QueryResult<Runnable>>,
 }
 
 /// Whether a peer can serve the clients of a chaincode.
@@ -536,7 +536,7 @@ pub struct ObservedChannel {
     /// seconds to reach it.
     pub height: u64,
     /// The members and consenters in the running configuration. `None` if no node could be asked.
-    pub config: Option<Fact<Membership>>,
+    pub config: Option<QueryResult<Membership>>,
     /// The running configuration compared with the files, or the problems that prevent an update to
     /// the files. `None` if it was not read, or if the observation is not for a plan.
     pub comparison: Option<Result<ComparedConfig, Vec<Problem>>>,
@@ -545,7 +545,7 @@ pub struct ObservedChannel {
     pub foreign_rights: Vec<ForeignRight>,
     /// The definitions of each chaincode in the files, by chaincode name. A chaincode has no entry
     /// if no peer could be asked.
-    pub chaincodes: BTreeMap<String, Fact<ObservedChaincode>>,
+    pub chaincodes: BTreeMap<String, QueryResult<ObservedChaincode>>,
     /// The approvals of the committed chaincodes that the files lack, by chaincode name. Only the
     /// status asks for them.
     pub unlisted_chaincodes: BTreeMap<String, fabric_client::peer::Approvals>,

@@ -109,14 +109,14 @@ impl Planner<'_> {
 
         plan.steps.retain(|step| {
             let unblocks_applied_workload = step
-                .unblocked_workload
+                .dependent_workload
                 .as_ref()
                 .is_some_and(|workload| !awaited_workloads.contains(&workload));
             let is_restart = step.action.kind() == ActionKind::Restart;
             step.action.is_repair() && !is_restart && unblocks_applied_workload
         });
 
-        plan.add(Step::waiting(
+        plan.add(Step::wait_only(
             first_awaited,
             "its manifest has not been applied yet",
         ));
@@ -134,7 +134,7 @@ impl Planner<'_> {
     /// Why an agent may not take a step. `allow_list` is the list for `operator.allow`.
     fn agent_objection(&self, step: &Step, allow_list: &str) -> Option<Problem> {
         let label = step.label();
-        if step.action.kind() == ActionKind::Snapshot {
+        if step.action.kind() == ActionKind::SnapshotJoin {
             let problem = Problem::new(Code::NoConsent, format!("{label}: this copies a snapshot"));
             return Some(problem.help(advice!("run {}", command::apply())));
         }

@@ -89,7 +89,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The hazard of replacing each foreign approval of a managed org, by MSP ID.
-    pub(super) fn foreign_approvals(
+    pub(super) fn foreign_approval_hazards(
         &self,
         rollout: &Rollout<'_, 'a>,
         draft: &Draft<'a>,
@@ -221,7 +221,7 @@ impl<'a> Planner<'a> {
         let awaits_package = self
             .managed_msp_ids(rollout)
             .into_iter()
-            .any(|msp_id| self.awaits_package(rollout, msp_id));
+            .any(|msp_id| self.awaits_package_or_server(rollout, msp_id));
         are_peers_synced && are_consenters_ordering && !awaits_package
     }
 

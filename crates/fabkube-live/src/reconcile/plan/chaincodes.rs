@@ -58,7 +58,7 @@ impl<'a> Planner<'a> {
                     {
                         let reason =
                             format!("cannot read its definition in `{}`: {error}", view.name());
-                        draft.plan.add(Step::waiting(&chaincode.name, reason));
+                        draft.plan.add(Step::wait_only(&chaincode.name, reason));
                     }
                     continue;
                 }
@@ -99,7 +99,7 @@ impl<'a> Planner<'a> {
         let may_need_init = matches!(rollout.observed.is_initialized, Some(Ok(false) | Err(_)));
         let is_desired_committed = committed.is_some_and(|committed| committed.matches(chaincode));
         let is_in_effect = is_desired_committed && !self.has_lost_approval(rollout);
-        let foreign_approvals = self.foreign_approvals(rollout, draft);
+        let foreign_approvals = self.foreign_approval_hazards(rollout, draft);
         let mut steps = match chaincode.lifecycle {
             Lifecycle::Instantiation if is_desired_committed => Vec::new(),
             Lifecycle::Instantiation => self.instantiation_step(rollout).into_iter().collect(),
@@ -289,7 +289,7 @@ impl<'a> Planner<'a> {
             // Peers cannot tell until their org has approved a package that they have.
             Some(Err(error)) if !is_approving => {
                 let reason = format!("cannot find out whether it is initialized: {error}");
-                steps.push(Step::waiting(&chaincode.name, reason));
+                steps.push(Step::wait_only(&chaincode.name, reason));
             }
             Some(Ok(false)) => {
                 let mut step = self.init_step(rollout);
@@ -344,7 +344,7 @@ impl<'a> Planner<'a> {
         step.signers = vec![org.to_owned()];
         let are_approvals_unknown = !rollout.observed.approvals_by_org.contains_key(org);
         step.deferred_if(are_approvals_unknown)
-            .deferred_if(self.awaits_package(rollout, org))
+            .deferred_if(self.awaits_package_or_server(rollout, org))
     }
 
     fn instantiation_step(&self, rollout: &Rollout<'_, 'a>) -> Option<Step> {
@@ -372,7 +372,7 @@ impl<'a> Planner<'a> {
         let step = rollout.lifecycle_step(call, chaincode.definition.clone(), endorser.as_slice());
         let awaits_package = managed_orgs
             .iter()
-            .any(|org| self.awaits_package(rollout, org));
+            .any(|org| self.awaits_package_or_server(rollout, org));
         Some(step.deferred_if(awaits_package))
     }
 
@@ -396,12 +396,12 @@ impl<'a> Planner<'a> {
                 Some(Runnable::Yes) => continue,
                 Some(Runnable::NoEndorsers) => Step {
                     awaited_orgs: other_orgs.clone(),
-                    ..Step::waiting(
+                    ..Step::wait_only(
                         &peer.key,
                         format!("has not found enough endorsers of `{name}` in `{channel}`"),
                     )
                 },
-                _ => Step::waiting(&peer.key, format!("cannot run `{name}` in `{channel}` yet")),
+                _ => Step::wait_only(&peer.key, format!("cannot run `{name}` in `{channel}` yet")),
             };
             draft.plan.add(step);
         }

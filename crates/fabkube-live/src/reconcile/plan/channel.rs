@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct ChannelsPlan<'a> {
     pub plan: Plan,
     /// The peers whose gateways know removed orderers, each with whether it can restart now.
-    pub stale_gateways: BTreeMap<&'a Key, bool>,
+    pub gateway_restarts: BTreeMap<&'a Key, bool>,
     /// The orderers that have to restart for a new consensus type.
     pub migrating_orderers: Vec<&'a DesiredNode>,
     /// Whether the files lack a revocation that a record has.
@@ -85,9 +85,9 @@ impl<'a> Planner<'a> {
             is_system_channel_changing |= is_system_channel && draft.awaits_config_update;
             has_ready_snapshot |= plan
                 .ready_steps()
-                .any(|step| step.action.kind() == ActionKind::Snapshot);
-            for (peer, can_restart) in &draft.stale_gateways {
-                *combined.stale_gateways.entry(peer).or_default() |= can_restart;
+                .any(|step| step.action.kind() == ActionKind::SnapshotJoin);
+            for (peer, can_restart) in &draft.gateway_restarts {
+                *combined.gateway_restarts.entry(peer).or_default() |= can_restart;
             }
             combined
                 .migrating_orderers
@@ -240,7 +240,7 @@ impl<'a> Planner<'a> {
             else {
                 continue;
             };
-            let wait = |reason: String| Step::waiting(&node.key, reason);
+            let wait = |reason: String| Step::wait_only(&node.key, reason);
             let wait_for_external_orgs = |reason: String| Step {
                 awaited_orgs: external_msp_ids.iter().cloned().collect(),
                 ..wait(reason)
@@ -309,7 +309,7 @@ impl<'a> Planner<'a> {
             return;
         };
 
-        let mut step = Step::waiting(&view.name(), reason);
+        let mut step = Step::wait_only(&view.name(), reason);
         let has_unmanaged_consenters =
             self.managed_among(&quorum.own_consenters).count() < quorum.size;
         // Fetching blocks takes time, but needs nothing from other companies.

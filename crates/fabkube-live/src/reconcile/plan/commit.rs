@@ -64,7 +64,7 @@ impl<'a> Planner<'a> {
         let awaits_managed_org = self
             .managed_msp_ids(rollout)
             .into_iter()
-            .any(|org| !ready_orgs.contains(org) || self.awaits_package(rollout, org));
+            .any(|org| !ready_orgs.contains(org) || self.awaits_package_or_server(rollout, org));
         step.deferred_if(awaits_unready_peers || awaits_managed_org)
     }
 

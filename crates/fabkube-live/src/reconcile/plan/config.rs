@@ -88,7 +88,7 @@ impl<'a> Planner<'a> {
 
         // Updates wait for a new BFT consenter, which would not notice that it lacks one block.
         let is_joining = |node: &DesiredNode| {
-            !view.has_old_key(node) && self.observed.is_passive(node, view.name())
+            !view.lists_old_key_of(node) && self.observed.is_passive(node, view.name())
         };
         let has_joining_consenter = !view.is_migrating()
             && view
@@ -150,7 +150,7 @@ impl<'a> Planner<'a> {
     fn replaces_unmanaged_key(&self, view: &ChannelView<'a>, difference: &Difference<'a>) -> bool {
         view.orderers.iter().any(|node| {
             is_consenter_entry_for(difference.key, node)
-                && view.has_old_key(node)
+                && view.lists_old_key_of(node)
                 && !self.scope.manages(&node.org)
         })
     }
@@ -457,7 +457,7 @@ fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> 
     }
 
     comparison
-        .doubts
+        .breakage_risks
         .iter()
         .map(|(reason_id, reason)| {
             let harm = Harm::MayBreakChannel {

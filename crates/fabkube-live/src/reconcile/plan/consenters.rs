@@ -289,7 +289,7 @@ impl<'a> Planner<'a> {
                     .deferred_if(must_stay)
                     .with_wait(self.consenter_removal_wait(difference, node, view));
             } else if let Some(node) = node
-                && view.has_old_key(node)
+                && view.lists_old_key_of(node)
             {
                 step.title = format!("replace the key of consenter {name}");
                 step.interrupts = change.is_leader;

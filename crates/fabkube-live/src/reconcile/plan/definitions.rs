@@ -4,7 +4,7 @@ use super::difference::overwrite_harm;
 use super::draft::Draft;
 use super::view::ChannelView;
 use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::observed::{self, Definition, collections_by_name};
+use crate::reconcile::observed::{self, ObservedDefinition, collections_by_name};
 use crate::reconcile::record::DifferenceOrigin;
 use fabkube_generate::channel::{definition_digest, msp_ids};
 use fabkube_generate::desired::DesiredChaincode;
@@ -32,7 +32,7 @@ pub(super) struct Replacement {
 pub(super) fn check_definition(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
-    committed: Option<&Definition>,
+    committed: Option<&ObservedDefinition>,
     draft: &mut Draft<'_>,
 ) -> Option<Replacement> {
     let name = &chaincode.name;
@@ -119,7 +119,7 @@ pub(super) fn check_definition(
     })
 }
 
-fn sequence_after(committed: &Definition) -> u64 {
+fn sequence_after(committed: &ObservedDefinition) -> u64 {
     committed.sequence.unwrap_or(0).saturating_add(1)
 }
 
@@ -127,7 +127,7 @@ fn sequence_after(committed: &Definition) -> u64 {
 fn actual_origin(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
-    committed: &Definition,
+    committed: &ObservedDefinition,
     recorded_origin: DifferenceOrigin,
 ) -> DifferenceOrigin {
     let desired_sequence = chaincode.definition.sequence.unsigned_abs();
@@ -149,7 +149,7 @@ fn actual_origin(
 fn drift_problem(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
-    committed: &Definition,
+    committed: &ObservedDefinition,
     changed_field: &str,
 ) -> Problem {
     let name = &chaincode.name;
@@ -168,7 +168,7 @@ fn drift_problem(
         .help(help)
 }
 
-fn downgrade_harm(chaincode: &DesiredChaincode, committed: &Definition) -> Option<Harm> {
+fn downgrade_harm(chaincode: &DesiredChaincode, committed: &ObservedDefinition) -> Option<Harm> {
     // Old files may be a mistake, so they need consent where they change more than the code.
     let changes_more_than_code = requires_init(chaincode)
         || collections_by_name(&chaincode.definition) != collections_by_name(&committed.content);
@@ -184,7 +184,7 @@ fn downgrade_harm(chaincode: &DesiredChaincode, committed: &Definition) -> Optio
 fn rolls_back(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
-    committed: &Definition,
+    committed: &ObservedDefinition,
     past_versions: &BTreeSet<String>,
 ) -> bool {
     let version = &chaincode.definition.version;
@@ -245,7 +245,7 @@ pub(super) fn missing_upgrade_arguments_problem(
 fn sequence_or_version_problem(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
-    committed: &Definition,
+    committed: &ObservedDefinition,
     changed_field: &str,
 ) -> Option<Problem> {
     let subject = format!("`{}` in `{}`", chaincode.name, view.name());
@@ -286,7 +286,7 @@ fn sequence_or_version_problem(
 /// validateCollConfigsAgainstCommittedDef), and returns the harm of new members.
 fn check_collections(
     chaincode: &DesiredChaincode,
-    committed: &Definition,
+    committed: &ObservedDefinition,
     draft: &mut Draft<'_>,
 ) -> Vec<Harm> {
     let desired_collections = collections_by_name(&chaincode.definition);

@@ -114,7 +114,10 @@ impl<'a> Planner<'a> {
 fn changes_network(step: &Step) -> bool {
     matches!(
         step.action.kind(),
-        ActionKind::Update | ActionKind::Definition | ActionKind::Restart | ActionKind::Departure
+        ActionKind::ConfigUpdate
+            | ActionKind::LifecycleCall
+            | ActionKind::Restart
+            | ActionKind::Leave
     )
 }
 

@@ -19,7 +19,7 @@ pub struct Plan {
     pub obstacles: Vec<Problem>,
     /// The rights that others have over our organizations. They delay nothing, so even an empty
     /// plan can have them.
-    pub foreign_rights: Vec<Problem>,
+    pub foreign_rights_problems: Vec<Problem>,
     /// The forks and other damage that were found. Each is also listed in `obstacles`.
     pub damage: Vec<Damage>,
     /// The channels whose configuration or chaincodes could not be read, so that steps are missing.
@@ -41,7 +41,7 @@ impl Plan {
         self.refusals
             .iter()
             .chain(&self.obstacles)
-            .chain(&self.foreign_rights)
+            .chain(&self.foreign_rights_problems)
     }
 
     /// The steps that can run now.
@@ -105,7 +105,7 @@ impl Plan {
     /// Adds a step that a node needs before it works.
     pub(super) fn add_for_node(&mut self, node: &DesiredNode, step: Step) {
         self.add(Step {
-            unblocked_workload: Some(node.key.clone()),
+            dependent_workload: Some(node.key.clone()),
             ..step
         });
     }
@@ -122,7 +122,7 @@ pub(super) struct Draft<'a> {
     /// Whether peers still send transactions to orderers that the configuration no longer lists.
     pub has_stale_gateways: bool,
     /// The peers that must restart to forget removed orderers, each with whether it can do so now.
-    pub stale_gateways: BTreeMap<&'a Key, bool>,
+    pub gateway_restarts: BTreeMap<&'a Key, bool>,
     /// The orderers that have to restart for a new consensus type.
     pub migrating_orderers: Vec<&'a DesiredNode>,
 }

@@ -72,7 +72,7 @@ impl<'a> Planner<'a> {
                 draft.has_stale_gateways |= is_stale;
                 // The pod must be in the record, and the peer must restart with the new config.
                 let can_restart = is_recorded_as_stale && self.synced_ledger(peer, view).is_some();
-                draft.stale_gateways.insert(&peer.key, can_restart);
+                draft.gateway_restarts.insert(&peer.key, can_restart);
             }
         }
     }

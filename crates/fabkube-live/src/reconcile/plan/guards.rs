@@ -45,7 +45,7 @@ pub fn other_network_problem(desired: &Desired, observed: &Observed) -> Option<P
         }
         VolumeOwner::OtherGenesisBlocks(volume) => {
             let problem = Problem::new(Code::OtherNetwork, volume.message());
-            return Some(problem.help(volume.other_blocks_help(desired)));
+            return Some(problem.help(volume.other_genesis_blocks_help(desired)));
         }
         VolumeOwner::ThisNetwork => None,
         VolumeOwner::Unknown => foreign_ca_evidence(desired, observed),

@@ -158,7 +158,7 @@ impl<'a> Planner<'a> {
         let is_solo_or_kafka = quorum.is_none();
         if quorum.is_some_and(|quorum| remaining_consenters < quorum) {
             Some("the orderers")
-        } else if self.has_retired_ca(comparison) {
+        } else if self.trusts_retired_ca_without_successor(comparison) {
             Some("a CA")
         } else if is_solo_or_kafka && comparison.consensus_change().is_some() {
             Some("the Solo or Kafka ordering service")
@@ -168,7 +168,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a configuration has a CA that its org no longer uses, and lacks the new one.
-    fn has_retired_ca(&self, comparison: &Comparison) -> bool {
+    fn trusts_retired_ca_without_successor(&self, comparison: &Comparison) -> bool {
         let orgs = &self.desired.orgs;
         comparison.running.iter().any(|(key, running_setting)| {
             let Some(running_msp) = running_setting.msp() else {
@@ -218,7 +218,7 @@ impl<'a> Planner<'a> {
                         let reason = format!("has not received `{name}` from the other orderers");
                         draft
                             .plan
-                            .add_for_node(node, Step::waiting(&node.key, reason));
+                            .add_for_node(node, Step::wait_only(&node.key, reason));
                     }
                 }
                 LedgerPresence::Absent | LedgerPresence::NewNode => {

@@ -31,7 +31,7 @@ fn channels_ordered_by<'v, 'a>(
 impl ChannelView<'_> {
     /// Whether this channel still has a replaced key of a consenter. If the configuration is
     /// unknown, the record decides.
-    pub(super) fn has_old_key(&self, node: &DesiredNode) -> bool {
+    pub(super) fn lists_old_key_of(&self, node: &DesiredNode) -> bool {
         match (self.comparison, self.stored_record) {
             (Some(comparison), _) => node
                 .tls_key_fingerprint
@@ -119,7 +119,9 @@ impl<'a> Planner<'a> {
         let (orderers_with_old_key, rotated_orderers): (Vec<_>, Vec<_>) = self
             .managed_nodes()
             .filter(|node| node.role == Role::Orderer)
-            .partition(|node| channels_ordered_by(node, views).any(|view| view.has_old_key(node)));
+            .partition(|node| {
+                channels_ordered_by(node, views).any(|view| view.lists_old_key_of(node))
+            });
         let next_consenter = orderers_with_old_key
             .iter()
             .copied()
@@ -140,7 +142,7 @@ impl<'a> Planner<'a> {
 
         let may_restart = |node: &DesiredNode| {
             channels_ordered_by(node, views)
-                .all(|view| !view.has_old_key(node) || self.restarts_before_update(view))
+                .all(|view| !view.lists_old_key_of(node) || self.restarts_before_update(view))
         };
         let mut held_back_nodes = orderers_with_old_key;
         if let Some(node) = rotating_consenter
@@ -162,7 +164,7 @@ impl<'a> Planner<'a> {
     /// The sort key for the consenters whose keys are replaced. The lowest is next.
     fn rotation_order(&self, node: &DesiredNode, views: &[ChannelView<'a>]) -> impl Ord + use<> {
         let channels_with_new_key = channels_ordered_by(node, views)
-            .filter(|view| !view.has_old_key(node))
+            .filter(|view| !view.lists_old_key_of(node))
             .count();
         // A rotation that has begun goes on. Otherwise, a consenter with a new Secret comes first,
         // then one that is down anyway, then one that channels are waiting for, and a leader last.
@@ -180,7 +182,7 @@ impl<'a> Planner<'a> {
         self.has_up_to_date_pod(node)
             || channels_ordered_by(node, views).any(|view| {
                 let is_consenter = view.comparison.is_some() && view.has_consenter(node);
-                (is_consenter && !view.has_old_key(node)) || self.is_evicted(node, view)
+                (is_consenter && !view.lists_old_key_of(node)) || self.is_evicted(node, view)
             })
     }
 
@@ -216,13 +218,13 @@ impl<'a> Planner<'a> {
         lacks_revocation
             || self
                 .managed_among(&view.orderers)
-                .any(|node| view.has_old_key(node))
+                .any(|node| view.lists_old_key_of(node))
     }
 
     /// Whether a consenter has no vote left to lose, usually because it already runs with its new
     /// key.
     fn is_evicted(&self, node: &DesiredNode, view: &ChannelView<'a>) -> bool {
-        view.has_old_key(node) && self.observed.is_passive(node, view.name())
+        view.lists_old_key_of(node) && self.observed.is_passive(node, view.name())
     }
 
     /// Whether a consenter restarts with its new key before the channel gets that key. After the
@@ -280,7 +282,7 @@ impl<'a> Planner<'a> {
             return true;
         }
         let runs_with_old_key = self.observed.has_outdated_key(node);
-        let is_old_key_accepted = views.iter().any(|view| view.has_old_key(node));
+        let is_old_key_accepted = views.iter().any(|view| view.lists_old_key_of(node));
         if !runs_with_old_key || is_old_key_accepted {
             return false;
         }
@@ -303,7 +305,7 @@ impl<'a> Planner<'a> {
             && recorded_digest.map_or(self.facts.has_revoked_key(node), |digest| {
                 *digest != key_digest(node, self.facts)
             });
-        runs_with_old_key || view.has_old_key(node)
+        runs_with_old_key || view.lists_old_key_of(node)
     }
 
     /// Notes the keys in use, and the revocations and former CAs in the files.

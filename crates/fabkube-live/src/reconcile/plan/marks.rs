@@ -99,7 +99,7 @@ impl Planner<'_> {
             plan.steps.clear();
         }
         for node in pending_nodes {
-            plan.add(Step::waiting(
+            plan.add(Step::wait_only(
                 &node.key,
                 "its volume may have another network (FK0920), so it must first show its genesis \
                  block",

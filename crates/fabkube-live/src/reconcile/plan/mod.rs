@@ -71,7 +71,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     let departures = planner.plan_departures(&views);
     let restart_reasons = RestartReasons {
         migrating_orderers: channels.migrating_orderers,
-        stale_gateways: channels.stale_gateways,
+        gateway_restarts: channels.gateway_restarts,
         channels_to_leave: departures.channels_to_leave,
         awaits_objects: objects.are_changing || channels.undoes_revocations,
     };
@@ -104,7 +104,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
 
     for view in &views {
         let problems = control::foreign_right_problems(&input.desired, observed, view.name());
-        plan.foreign_rights.extend(problems);
+        plan.foreign_rights_problems.extend(problems);
 
         if view.is_new && view.is_ordered_by_project() {
             plan.new_channels.insert(view.name().to_owned());

@@ -89,7 +89,7 @@ impl<'a> Planner<'a> {
                 }
                 Some(step) if has_pods(object) && self.awaits_secret(&object.key) => {
                     plan.add(Step {
-                        unblocked_workload: Some(object.key.clone()),
+                        dependent_workload: Some(object.key.clone()),
                         ..step.deferred()
                     });
                 }
@@ -105,7 +105,7 @@ impl<'a> Planner<'a> {
         for (object, step) in applicable_steps {
             let is_first_stage = first_stage == Some(ApplyStage::for_object(object));
             plan.add(Step {
-                unblocked_workload: object.is_workload().then(|| object.key.clone()),
+                dependent_workload: object.is_workload().then(|| object.key.clone()),
                 ..step.deferred_if(!is_first_stage)
             });
         }
@@ -169,7 +169,7 @@ impl<'a> Planner<'a> {
         for (ObjectKey { kind, key }, state) in &inventory.objects {
             let has_couchdb = match state {
                 ObjectState::Changed(ObjectChange {
-                    changed_claim_templates: Some(deployed_templates),
+                    outdated_claim_templates: Some(deployed_templates),
                     ..
                 }) => deployed_templates.iter().any(|name| name == "couchdb"),
                 // Claims outlive their StatefulSet.
@@ -365,7 +365,7 @@ fn apply_step(
         ObjectState::Changed(_) => (Effect::Change, "update"),
         ObjectState::Deleting => {
             let reason = format!("Kubernetes is deleting this {kind}");
-            return Some(Step::waiting(key, reason));
+            return Some(Step::wait_only(key, reason));
         }
         ObjectState::Same
         | ObjectState::Stale(_)
@@ -384,7 +384,7 @@ fn apply_step(
             step.details.push(tool_help(other_tool));
         }
         step.last_writer.clone_from(&change.last_writer);
-        if change.changed_claim_templates.is_some() {
+        if change.outdated_claim_templates.is_some() {
             // Kubernetes cannot update the claim templates of a StatefulSet.
             step.action = Action::Recreate(object.clone());
         }

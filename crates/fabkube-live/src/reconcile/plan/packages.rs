@@ -27,7 +27,7 @@ impl Planner<'_> {
                 // A restart can bring the builder that the package needs.
                 Some(Ok(_)) => self.is_outdated(peer).then_some(Wait::EarlierSteps),
                 Some(Err(error)) if !self.is_outdated(peer) => {
-                    plan.add_for_node(peer, Step::waiting(&peer.key, error.to_string()));
+                    plan.add_for_node(peer, Step::wait_only(&peer.key, error.to_string()));
                     continue;
                 }
                 None if self.is_new(peer) => Some(Wait::EarlierSteps),

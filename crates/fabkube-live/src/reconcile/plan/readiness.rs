@@ -31,7 +31,7 @@ impl Planner<'_> {
             let mut step = Step::new(action, Effect::Change, "start", key)
                 .with_reason("a backup, a restore or a repair has stopped it")
                 .deferred_if(is_held_back_peer);
-            step.unblocked_workload = Some(key.clone());
+            step.dependent_workload = Some(key.clone());
             plan.add(step);
         }
         plan
@@ -44,7 +44,7 @@ impl Planner<'_> {
         let mut workloads_with_steps: BTreeSet<_> = earlier_plan
             .steps
             .iter()
-            .filter_map(|step| step.unblocked_workload.as_ref())
+            .filter_map(|step| step.dependent_workload.as_ref())
             .collect();
         let mut plan = Plan::default();
         for node in self.managed_nodes() {
@@ -56,7 +56,7 @@ impl Planner<'_> {
                 && !workloads_with_steps.contains(&node.key)
             {
                 workloads_with_steps.insert(&node.key);
-                plan.add(Step::waiting(&node.key, error.to_string()));
+                plan.add(Step::wait_only(&node.key, error.to_string()));
             }
         }
 
@@ -75,7 +75,7 @@ impl Planner<'_> {
             {
                 plan.add(Step {
                     awaited_orgs: self.awaited_companies(&workload.key, earlier_plan),
-                    ..Step::waiting(&workload.key, reason)
+                    ..Step::wait_only(&workload.key, reason)
                 });
             }
         }

@@ -17,7 +17,7 @@ pub(super) struct RestartReasons<'a> {
     /// The orderers that get a new consensus type. They restart together, whatever the quorum.
     pub migrating_orderers: Vec<&'a DesiredNode>,
     /// The peers whose gateways know removed orderers, and whether they can restart now.
-    pub stale_gateways: BTreeMap<&'a Key, bool>,
+    pub gateway_restarts: BTreeMap<&'a Key, bool>,
     /// The channels that each peer has to leave.
     pub channels_to_leave: BTreeMap<&'a Key, Vec<String>>,
     /// Whether a new pod would not get the right objects yet.
@@ -51,7 +51,7 @@ impl<'a> Planner<'a> {
         for node in self.managed_nodes() {
             let needs_restart = self.is_outdated(node)
                 || reasons.channels_to_leave.contains_key(&node.key)
-                || reasons.stale_gateways.contains_key(&node.key);
+                || reasons.gateway_restarts.contains_key(&node.key);
             if !needs_restart || migrating_nodes.contains(&node.key) {
                 continue;
             }
@@ -169,7 +169,8 @@ impl<'a> Planner<'a> {
             let mut step = self.restart_step(node, reasons);
             let has_other_reason =
                 self.is_outdated(node) || reasons.channels_to_leave.contains_key(&node.key);
-            if !has_other_reason && let Some(can_restart) = reasons.stale_gateways.get(&node.key) {
+            if !has_other_reason && let Some(can_restart) = reasons.gateway_restarts.get(&node.key)
+            {
                 step = step
                     .with_reason("its gateway would keep using removed orderers")
                     .deferred_if(!can_restart);

@@ -146,7 +146,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a peer of the org still lacks the new package, or its server does not run yet. After
     /// the approval or the commit, peers no longer call the old package.
-    pub(super) fn awaits_package(&self, rollout: &Rollout<'_, 'a>, msp_id: &str) -> bool {
+    pub(super) fn awaits_package_or_server(&self, rollout: &Rollout<'_, 'a>, msp_id: &str) -> bool {
         let chaincode = rollout.chaincode;
         let packages = self.facts.packages_of(rollout.view.name(), &chaincode.name);
         let Some(package) = packages.get(msp_id) else {

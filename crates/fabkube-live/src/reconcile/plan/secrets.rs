@@ -36,7 +36,7 @@ impl Planner<'_> {
 
         for (secret, controller) in &due_secrets {
             let reason = format!("its {} has other data than your files", controller.kind);
-            plan.add(Step::waiting(secret, reason));
+            plan.add(Step::wait_only(secret, reason));
         }
 
         let message = format!(

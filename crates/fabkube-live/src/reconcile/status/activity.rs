@@ -81,7 +81,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     fn check_stray_pods(&mut self) {
-        for (pod, workload_name) in &self.observed.activity.pods {
+        for (pod, workload_name) in &self.observed.activity.workload_by_pod {
             let Some(workload_name) = workload_name else {
                 let delete_command =
                     command::kubectl_in(&pod.namespace, &format!("delete pod {pod}"));
@@ -206,7 +206,10 @@ impl<'a> Diagnosis<'a> {
 
     /// The last history entry of the operator in a namespace. `None` unless its current pod has
     /// written the entry, and gives a reason why it is not done.
-    pub(super) fn unfinished_operator_run(&self, namespace: &str) -> Option<&'a HistoryEntry> {
+    pub(super) fn last_operator_run_with_reason(
+        &self,
+        namespace: &str,
+    ) -> Option<&'a HistoryEntry> {
         let entry = self.observed.activity.last_operator_runs.get(namespace)?;
         let key = Key::new(namespace, &names::operator(&self.desired.name));
         let workload = self.observed.workloads.get(&key)?;
@@ -215,7 +218,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     fn check_operator(&mut self, namespace: &str) {
-        let Some(run) = self.unfinished_operator_run(namespace) else {
+        let Some(run) = self.last_operator_run_with_reason(namespace) else {
             return;
         };
 

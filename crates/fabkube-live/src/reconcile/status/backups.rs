@@ -90,7 +90,7 @@ impl BackupRuns<'_> {
             return Some(Cause::BackupOverdue.finding("scheduled backups are suspended", help));
         }
 
-        let since = self.cron_job.unsuccessful_since;
+        let since = self.cron_job.no_success_since;
         let max_pause = overdue_after(&self.cron_job.schedule)?;
         if now - since <= max_pause {
             return None;
@@ -137,7 +137,7 @@ impl BackupRuns<'_> {
         let suffix = self
             .cron_job
             .last_run
-            .unwrap_or(self.cron_job.unsuccessful_since)
+            .unwrap_or(self.cron_job.no_success_since)
             .unix_timestamp();
         let name = &self.key.name;
         self.kubectl(&format!("create job {name}-{suffix} --from cronjob/{name}"))

@@ -40,7 +40,7 @@ impl Diagnosis<'_> {
             }
 
             let (kind, help) = match certificate.role {
-                EntryRole::Ca | EntryRole::OtherCa => (
+                EntryRole::Ca | EntryRole::NonIssuingCa => (
                     "CA certificate",
                     advice!("renew the CA, as `fabkube explain keys` shows"),
                 ),
@@ -55,7 +55,7 @@ impl Diagnosis<'_> {
                     .finding(format!("the {kind} expired on {expiry_date}"), help);
                 match certificate.role {
                     // The network works without this user, and may not use this CA.
-                    EntryRole::Client | EntryRole::OtherCa => finding.into_warning(),
+                    EntryRole::Client | EntryRole::NonIssuingCa => finding.into_warning(),
                     _ => finding,
                 }
             };
@@ -75,7 +75,7 @@ impl Diagnosis<'_> {
         let orgs = &self.desired.orgs;
         let are_files_older = orgs
             .iter()
-            .any(|org| observed.inventory.is_newer_than(self.desired, org));
+            .any(|org| observed.inventory.has_newer_keys_than(self.desired, org));
         let help = if are_files_older {
             older::outdated_files_help()
         } else {
@@ -89,7 +89,7 @@ impl Diagnosis<'_> {
                                replaced since; nodes read them when they restart";
                 self.report(&org.msp_id, Cause::OlderSecrets.finding(message, &help));
             }
-            if observed.inventory.is_newer_than(self.desired, org) {
+            if observed.inventory.has_newer_keys_than(self.desired, org) {
                 let message = "your files are older than the network, which has revoked or \
                                replaced keys since";
                 let mut finding = Cause::OlderFiles.finding(message, &help);

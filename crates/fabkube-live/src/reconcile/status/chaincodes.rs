@@ -1,7 +1,7 @@
 //! The definition, the approvals, the packages and the endorsers of a chaincode.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{self, Definition, ObservedWorkload, Runnable};
+use crate::reconcile::observed::{self, ObservedDefinition, ObservedWorkload, Runnable};
 use fabkube_generate::desired::{DesiredChaincode, DesiredChannel};
 use fabkube_model::advice::Advice;
 use fabkube_model::words::list_at_most;
@@ -15,9 +15,9 @@ pub struct ChaincodeStatus {
     pub name: String,
     pub channel: String,
     /// The definition that the channel uses.
-    pub committed: Option<Definition>,
+    pub committed: Option<ObservedDefinition>,
     /// The definition in the files, while it waits for approvals or for its commit.
-    pub pending: Option<Definition>,
+    pub pending: Option<ObservedDefinition>,
     /// Whether each server is ready, by name.
     pub servers: BTreeMap<String, bool>,
     /// The total number of restarts of the chaincode's server pods.
@@ -208,7 +208,7 @@ impl Diagnosis<'_> {
         &mut self,
         channel: &DesiredChannel,
         chaincode: &DesiredChaincode,
-        committed: &Definition,
+        committed: &ObservedDefinition,
     ) {
         for node in self.desired.nodes_of(channel) {
             let is_in_chaincode_org = chaincode.orgs.contains(&node.msp_id);
@@ -301,7 +301,7 @@ impl Diagnosis<'_> {
     }
 }
 
-fn orgs_without_approval(definition: &Definition) -> impl Iterator<Item = &String> {
+fn orgs_without_approval(definition: &ObservedDefinition) -> impl Iterator<Item = &String> {
     definition
         .approvals
         .iter()

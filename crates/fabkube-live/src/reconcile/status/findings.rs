@@ -224,7 +224,7 @@ impl Findings {
                 .any(|finding| finding.subjects.contains(subject))
     }
 
-    pub(super) fn into_sorted(mut self) -> Vec<Finding> {
+    pub(super) fn into_worst_first(mut self) -> Vec<Finding> {
         self.entries
             .sort_by_key(|finding| (finding.severity, finding.cause));
         self.entries

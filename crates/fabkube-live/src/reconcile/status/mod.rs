@@ -130,7 +130,7 @@ impl Status {
             diagnosis.check_unready_pods();
         }
 
-        status.problems = diagnosis.findings.into_sorted();
+        status.problems = diagnosis.findings.into_worst_first();
         drop_misleading_help(&mut status.problems);
         let worst_severity = status.problems.first().map(|problem| problem.severity);
         status.health = match worst_severity {

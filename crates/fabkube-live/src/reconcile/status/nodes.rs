@@ -149,7 +149,7 @@ impl Diagnosis<'_> {
         let operator_namespaces = self.desired.operator_namespaces();
         let is_operator_blocked = operator_namespaces
             .iter()
-            .filter_map(|namespace| self.unfinished_operator_run(namespace))
+            .filter_map(|namespace| self.last_operator_run_with_reason(namespace))
             .any(|run| run.outcome == RunOutcome::Blocked);
         if is_operator_blocked {
             return advice!("unblock the operator, or run {}", apply_command);

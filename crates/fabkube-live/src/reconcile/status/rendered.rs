@@ -44,7 +44,7 @@ impl Status {
             );
         }
 
-        let mut errors = findings.into_sorted();
+        let mut errors = findings.into_worst_first();
         if !errors.is_empty() {
             // Problems are listed worst first.
             errors.append(&mut self.problems);

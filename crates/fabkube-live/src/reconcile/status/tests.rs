@@ -7,7 +7,7 @@ mod waiting;
 
 use super::*;
 use crate::reconcile::observed::{
-    self, Definition, JobState, ObservedLedger, ObservedPod, PodState, Runnable,
+    self, JobState, ObservedDefinition, ObservedLedger, ObservedPod, PodState, Runnable,
 };
 use crate::reconcile::{PlanInput, RunLimits};
 use crate::simulation::files::{Files, key};
@@ -121,7 +121,7 @@ fn healthy() -> Case {
         revoked_certs: [("a".into(), ["01 of ca".into()].into())].into(),
     };
     let approvals = PEERS.map(|org| (org.into(), true)).into();
-    let committed = Some(Definition::new(
+    let committed = Some(ObservedDefinition::new(
         lifecycle::Definition {
             sequence: 1,
             ..definition()

@@ -83,7 +83,8 @@ impl Diagnosis<'_> {
                 "the Job is checking whether the volumes have the ledgers of another network",
                 advice!("wait, or see {}", command::logs("job")),
             ),
-            _ => Cause::OtherNetwork.finding(volume.message(), volume.other_blocks_help(desired)),
+            _ => Cause::OtherNetwork
+                .finding(volume.message(), volume.other_genesis_blocks_help(desired)),
         };
         self.report(namespace, finding);
 
@@ -124,7 +125,7 @@ impl Diagnosis<'_> {
         let observed = self.observed;
         let help = Self::redeploy_help();
         for org in &desired.orgs {
-            let are_files_older = observed.inventory.is_newer_than(desired, org);
+            let are_files_older = observed.inventory.has_newer_keys_than(desired, org);
             if observed.has_only_foreign_cas(org) && !are_files_older {
                 let message = "the manifests of another network have replaced the Secrets";
                 self.report(&org.msp_id, Cause::OtherSecrets.finding(message, &help));

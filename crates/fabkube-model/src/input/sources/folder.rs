@@ -104,7 +104,7 @@ impl SourceFolder {
 
         let is_test_key = DockerRules::parse(&self.test_key_patterns.join("\n"))
             .is_ok_and(|rules| rules.excludes(file));
-        let is_network_key = self.contains_project_key(&bytes)?;
+        let is_network_key = self.contains_network_key(&bytes)?;
         if is_test_key && !is_network_key {
             return Ok(bytes);
         }
@@ -134,7 +134,7 @@ impl SourceFolder {
 
     /// Whether `bytes` has a private key that belongs to one of the network's certificates, and so
     /// was copied by mistake.
-    fn contains_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
+    fn contains_network_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
         let crypto_dir = Dir::from_user_path(&self.crypto_dir)?;
         for file in crypto_dir.walk(Dir::itself())? {
             let certificate = match crypto_dir.read(&file) {

@@ -99,7 +99,7 @@ enum StartMode {
 }
 
 /// The warnings for a chaincode that seems to start no server.
-pub(super) fn warnings(context: &BuildContext) -> Result<Vec<Problem>, Error> {
+pub(super) fn no_server_warnings(context: &BuildContext) -> Result<Vec<Problem>, Error> {
     let mut warnings = Vec::new();
     let mut warn = |reason: &str, place: &Place, help: &'static str| {
         let message = format!("the chaincode seems to start no server: {reason}");

@@ -40,7 +40,7 @@ impl<'a> ChangedSetting<'a> {
     }
 
     /// Whether the setting is at or below a path within its section, such as `expose.gateway`.
-    pub fn is_in(&self, path: &str) -> bool {
+    pub fn is_under(&self, path: &str) -> bool {
         self.keys.starts_with(&path.split('.').collect::<Vec<_>>())
     }
 

@@ -146,7 +146,7 @@ impl Values {
     }
 
     /// The settings of an org's chaincodes.
-    pub fn chaincode(&self, domain: &str) -> ChaincodeSettings {
+    pub fn chaincode_settings(&self, domain: &str) -> ChaincodeSettings {
         self.org_component(domain, "chaincode")
     }
 
@@ -219,7 +219,7 @@ impl Values {
         let component_has_constraint = self
             .tree
             .get(component)
-            .and_then(placement_setting)
+            .and_then(find_scheduling_constraint)
             .is_some();
         if component_has_constraint || self.orgs_have_equal_defaults(domains) {
             return None;
@@ -228,7 +228,7 @@ impl Values {
         domains
             .iter()
             .filter_map(|domain| self.org_section(domain, "defaults"))
-            .find_map(placement_setting)
+            .find_map(find_scheduling_constraint)
             .map(|setting| setting.place.clone())
     }
 
@@ -288,7 +288,7 @@ impl Values {
 }
 
 /// The `nodeSelector` of a section, or else its `affinity`, if it has entries.
-fn placement_setting(section: &YamlNode) -> Option<&YamlNode> {
+fn find_scheduling_constraint(section: &YamlNode) -> Option<&YamlNode> {
     let has_entries = |node: &&YamlNode| match &node.content {
         YamlContent::Mapping(entries) => !entries.is_empty(),
         YamlContent::Scalar(_) | YamlContent::Sequence(_) => false,

@@ -114,7 +114,7 @@ pub enum AgentKind {
 #[derive(Clone, Debug)]
 pub struct Flow {
     /// The names of the only chaincodes that the flow deploys; `None` for all.
-    pub chaincodes: Option<BTreeSet<String>>,
+    pub only_chaincodes: Option<BTreeSet<String>>,
     /// The suffix of the flow's name, different in each run.
     pub name_suffix: String,
     /// How long the flow may take, in seconds.
@@ -217,10 +217,13 @@ impl Network {
             names::FLOW.to_owned(),
             format!("--timeout={}s", flow.timeout_seconds),
         ];
-        let skips_chaincodes = flow.chaincodes.as_ref().is_some_and(BTreeSet::is_empty);
+        let skips_chaincodes = flow
+            .only_chaincodes
+            .as_ref()
+            .is_some_and(BTreeSet::is_empty);
         if skips_chaincodes {
             arguments.push("--no-chaincodes".to_owned());
-        } else if let Some(selected_names) = &flow.chaincodes {
+        } else if let Some(selected_names) = &flow.only_chaincodes {
             arguments.extend(
                 selected_names
                     .iter()

@@ -181,7 +181,7 @@ impl Patch {
         {
             structures::check_structure(problems, "ServiceSpec", spec);
         }
-        self.check_pod(&before, object, &object_description, problems)
+        self.check_pod_and_required_level(&before, object, &object_description, problems)
     }
 
     fn patched_copy(&self, object: &Value) -> Result<Value, String> {
@@ -206,7 +206,7 @@ impl Patch {
     }
 
     /// Checks a patched pod as if it had these fields from settings.
-    fn check_pod(
+    fn check_pod_and_required_level(
         &self,
         before: &Value,
         after: &Value,

@@ -123,7 +123,7 @@ impl<'a> Context<'a> {
     }
 
     /// Reports mistakes in one of Kubernetes' structures, such as a `Container`.
-    pub(crate) fn check_structure(&self, structure: &str, entries: &FreeMap) {
+    pub(crate) fn check_kubernetes_structure(&self, structure: &str, entries: &FreeMap) {
         structures::check_structure(&mut self.problems.borrow_mut(), structure, entries);
     }
 
@@ -231,7 +231,7 @@ fn tls_mode(inputs: &Inputs) -> Tls {
 /// by the lock file, which knows what existing keys need.
 fn resolve_addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressing {
     let setting = &inputs.values.settings.addressing;
-    let Some(addressing) = setting.get() else {
+    let Some(addressing) = setting.variant() else {
         let message = format!("unknown addressing `{setting}`");
         let help = "write `service` or `domain`";
         problems.report_at(Code::InvalidSetting, &setting.place, message, help);

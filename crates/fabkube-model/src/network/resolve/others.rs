@@ -116,7 +116,7 @@ mod tests {
     fn external_nodes_are_matched_by_name_or_unique_host() {
         let node = |address: &str| ExternalNodeLock {
             address: address.to_owned(),
-            at: None,
+            real_address: None,
         };
         let peers = [("peer0.far.test", "gw.far.test:30051")]
             .map(|(name, address)| (name.to_owned(), node(address)));

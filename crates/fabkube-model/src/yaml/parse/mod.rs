@@ -81,7 +81,7 @@ impl MeasuredNode {
 
 /// A list or map whose end has not been parsed yet.
 struct OpenCollection {
-    value: MeasuredNode,
+    measured: MeasuredNode,
     /// The last key, if its value has not been read yet.
     pending_key: Option<YamlNode>,
     anchor: usize,
@@ -90,11 +90,11 @@ struct OpenCollection {
 impl OpenCollection {
     /// Adds the next item of a list, or the next key or value of a map.
     fn add_child(&mut self, child: MeasuredNode) {
-        self.value.value_count += child.value_count;
-        self.value.depth = self.value.depth.max(child.depth + 1);
+        self.measured.value_count += child.value_count;
+        self.measured.depth = self.measured.depth.max(child.depth + 1);
 
         let mut node = child.node;
-        match &mut self.value.node.content {
+        match &mut self.measured.node.content {
             YamlContent::Sequence(items) => items.push(node),
             YamlContent::Mapping(entries) => {
                 let Some(key) = self.pending_key.take() else {
@@ -258,7 +258,7 @@ impl<'a> TreeBuilder<'a> {
     ) -> Result<()> {
         self.value_count += 1;
         self.open_collections.push(OpenCollection {
-            value: MeasuredNode::new(content, place.clone()),
+            measured: MeasuredNode::new(content, place.clone()),
             pending_key: None,
             anchor,
         });
@@ -275,15 +275,15 @@ impl<'a> TreeBuilder<'a> {
     ) -> Result<Option<YamlNode>> {
         const END_OF_LINE: usize = usize::MAX;
 
-        let opening_place = collection.value.node.place;
+        let opening_place = collection.measured.node.place;
         let start_column = opening_place.columns().start;
         let end_column = if opening_place.line() == closing_bracket.line() {
             closing_bracket.columns().end
         } else {
             END_OF_LINE
         };
-        collection.value.node.place = opening_place.with_columns(start_column..end_column);
-        self.add_value(collection.value, collection.anchor)
+        collection.measured.node.place = opening_place.with_columns(start_column..end_column);
+        self.add_value(collection.measured, collection.anchor)
     }
 
     /// Adds a complete value to the current collection, or returns it if it is the whole document.

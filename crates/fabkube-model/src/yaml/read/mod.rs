@@ -98,7 +98,9 @@ pub fn read<T: DeserializeOwned>(
         Ok(value) => Some(value),
         Err(failure) if failure.is_reported && has_errors => None,
         Err(Failure {
-            message, location, ..
+            message,
+            path_and_place: location,
+            ..
         }) => {
             let (path, place) =
                 location.unwrap_or_else(|| (Path::Root.to_string(), node.place.clone()));
@@ -180,7 +182,7 @@ impl fmt::Display for Path<'_> {
 pub(super) struct Failure {
     pub message: String,
     /// The path and place of the innermost value concerned.
-    pub location: Option<(String, Place)>,
+    pub path_and_place: Option<(String, Place)>,
     /// Whether the failure follows from a problem that has already been reported.
     pub is_reported: bool,
 }
@@ -188,7 +190,7 @@ pub(super) struct Failure {
 impl Failure {
     /// Records the path and place of the value that failed, unless an inner value has done so.
     pub(super) fn at(mut self, node: &YamlNode, path: Path<'_>) -> Self {
-        self.location
+        self.path_and_place
             .get_or_insert_with(|| (path.to_string(), node.place.clone()));
         self
     }
@@ -204,7 +206,7 @@ impl serde::de::Error for Failure {
     fn custom<T: fmt::Display>(message: T) -> Self {
         Self {
             message: message.to_string(),
-            location: None,
+            path_and_place: None,
             is_reported: false,
         }
     }

@@ -4,7 +4,7 @@
 use super::page::{display_name, fingerprint_and_checksum, json_bytes};
 use super::{json_array, json_str, undescribed_fields};
 use crate::crypto::Certificate;
-use fabkube_model::network::{ImplicitRule, Policy, Principal, PrincipalRole, format_gate};
+use fabkube_model::network::{ImplicitRule, Policy, Principal, PrincipalRole, format_n_out_of};
 use fabric_proto::policies::{POLICY_IMPLICIT_META, POLICY_SIGNATURE};
 use serde_json::Value;
 
@@ -67,7 +67,7 @@ fn format_rule(value: &Value, identities: &[Value]) -> String {
             .as_i64()
             .and_then(|n| u32::try_from(n).ok())
             .unwrap_or_default();
-        return format_gate(threshold, &rules);
+        return format_n_out_of(threshold, &rules);
     }
 
     let index = value["signed_by"]

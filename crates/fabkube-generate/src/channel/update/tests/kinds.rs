@@ -8,7 +8,7 @@ use crate::channel::testing::{
 };
 use crate::channel::*;
 use fabkube_model::diag::{Code, Place};
-use fabkube_model::network::sample::{channel_of, raft_two_orgs};
+use fabkube_model::network::sample::{network_with_channel, raft_two_orgs};
 use fabkube_model::network::{
     CertificateSource, Consensus, Consortium, CreatedBy, MspSource, Network,
 };
@@ -63,7 +63,7 @@ fn channel_created_by_transaction_only_updates_its_profile_sections() {
     known.policies.remove("Readers");
     known.values.remove("Capabilities");
     let current = running(known);
-    let network = || channel_of(RAFT, "mychannel", "mychannel");
+    let network = || network_with_channel(RAFT, "mychannel", "mychannel");
     assert_eq!(update(network(), RAFT, &current), (vec![], vec![], vec![]));
     let mut changed = network();
     application(&mut changed).orgs.pop();
@@ -102,7 +102,7 @@ fn channel_created_by_transaction_only_updates_its_profile_sections() {
 
 #[test]
 fn consortium_orgs_are_added_and_removed() {
-    let network = || channel_of(RAFT, "ordering", "SystemChannelGenesis");
+    let network = || network_with_channel(RAFT, "ordering", "SystemChannelGenesis");
     let known = encoded(&network(), RAFT);
     assert_eq!(
         update(network(), RAFT, &running(known.clone())).0,
@@ -142,7 +142,7 @@ fn consortium_orgs_are_added_and_removed() {
 
 #[test]
 fn consortiums_cannot_be_added_or_removed_or_change_their_msps() {
-    let system = || channel_of(RAFT, "ordering", "SystemChannelGenesis");
+    let system = || network_with_channel(RAFT, "ordering", "SystemChannelGenesis");
     let known = encoded(&system(), RAFT);
     let mut without = system();
     without.channels[0].config.consortiums = None;
@@ -232,7 +232,7 @@ fn an_idemix_org_changes_its_keys_or_stays_unchanged() {
 }
 
 fn bft() -> Network {
-    channel_of(BFT, "trade", "trade")
+    network_with_channel(BFT, "trade", "trade")
 }
 
 /// The BlockValidation policy after an update, the policy that its consenters need, and these

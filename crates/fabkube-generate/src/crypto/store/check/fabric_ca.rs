@@ -2,7 +2,7 @@
 
 use super::OrgCheck;
 use crate::crypto::store::reader::{self, PairState, StoredPair};
-use crate::crypto::store::request::PrivateKeys;
+use crate::crypto::store::request::KeyRequirement;
 use crate::crypto::x509::certificate::KeyKind;
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::{Code, Place, Problem};
@@ -32,7 +32,7 @@ impl OrgCheck<'_> {
         let PairState::CertificateOnly(certificate) = &stored_ca.state else {
             return None;
         };
-        if self.private_keys != PrivateKeys::Required {
+        if self.private_keys != KeyRequirement::Required {
             return None;
         }
 

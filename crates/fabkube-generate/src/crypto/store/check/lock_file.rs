@@ -68,7 +68,7 @@ fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], proble
         .iter()
         .flat_map(|org| [&org.ca.pair, &org.tlsca.pair]);
     for pair in ca_pairs {
-        if let Some(key) = pair.fingerprint() {
+        if let Some(key) = pair.key_fingerprint() {
             paths_by_key.insert(key, &pair.path);
         }
     }
@@ -78,7 +78,7 @@ fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], proble
             // A member may use one key for both purposes, so its keys are deduplicated first.
             let member_keys: BTreeMap<_, _> = [&stored_member.identity, &stored_member.tls]
                 .into_iter()
-                .filter_map(|pair| Some((pair.fingerprint()?, &pair.path)))
+                .filter_map(|pair| Some((pair.key_fingerprint()?, &pair.path)))
                 .collect();
             for (key, path) in member_keys {
                 let Some(other_holder_path) = paths_by_key.insert(key, path) else {
@@ -191,7 +191,7 @@ fn check_ca_keys(
             Usage::Tls => ("TLS CA", &org_lock.tlsca_key),
         };
         let pair = stored_org.ca_pair(usage);
-        let stored_key = pair.fingerprint();
+        let stored_key = pair.key_fingerprint();
         let is_recorded = !recorded_key.is_empty();
         let is_unchanged = stored_key.as_ref() == Some(recorded_key);
         if !is_recorded || is_unchanged {
@@ -259,7 +259,7 @@ fn changed_consenter_problems(
 
         let changed_key_problem = |key_kind: ConsenterKeyKind, usage: Usage, recorded_key: &str| {
             let pair = stored_member.pair(usage);
-            let detail = match pair.fingerprint() {
+            let detail = match pair.key_fingerprint() {
                 Some(stored_key) if stored_key == recorded_key => return None,
                 // `old_keys::reused_key_problems` reports a replaced key.
                 Some(stored_key) if org_lock.replaced_keys.contains(&stored_key) => return None,
@@ -304,7 +304,7 @@ fn changed_admin_problem(
         .find(|(member, _)| member.is_org_admin())?;
     let pair = &stored_admin.identity;
     let is_key_recorded = !org_lock.admin_key.is_empty();
-    let is_key_unchanged = pair.fingerprint().as_ref() == Some(&org_lock.admin_key);
+    let is_key_unchanged = pair.key_fingerprint().as_ref() == Some(&org_lock.admin_key);
     if !is_key_recorded || is_key_unchanged {
         return None;
     }
@@ -348,7 +348,7 @@ fn check_consenters_in_blocks(
                 return Ok(());
             }
             let pairs = [&stored_member.tls, &stored_member.identity];
-            orderer_keys.extend(pairs.iter().filter_map(|pair| pair.fingerprint()));
+            orderer_keys.extend(pairs.iter().filter_map(|pair| pair.key_fingerprint()));
         }
     }
     for org_lock in request.lock.orgs.values() {
@@ -356,7 +356,7 @@ fn check_consenters_in_blocks(
     }
 
     let mut missing_keys: Vec<_> = request
-        .consenter_keys
+        .consenter_keys_in_blocks
         .iter()
         .filter(|key| !orderer_keys.contains(&key.fingerprint))
         .collect();

@@ -16,7 +16,7 @@ mod revoked;
 use super::layout;
 use super::missing::{FileSource, MissingMaterial, PublicFile, expected_usages};
 use super::reader::{StoredMember, StoredOrg, StoredPair};
-use super::request::{KeyRequest, PrivateKeys};
+use super::request::{KeyRequest, KeyRequirement};
 use crate::crypto::msp::chains::Authorities;
 use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::msp::ou_config::OuConfig;
@@ -44,7 +44,7 @@ const EXPIRY_WARNING_PERIOD: Duration = Duration::days(30);
 /// The checks of one org's stored certificates, keys and MSP folders.
 pub(crate) struct OrgCheck<'a> {
     store: &'a Store,
-    private_keys: PrivateKeys,
+    private_keys: KeyRequirement,
     checks_hosts: bool,
     org: &'a Org,
     stored_org: &'a StoredOrg,
@@ -76,7 +76,7 @@ impl<'a> OrgCheck<'a> {
         let config_path = request.store.path(&msp_dir.join("config.yaml"));
         let ou_config = OuConfig::read(
             &config_path,
-            stored_org.msp.config.as_ref(),
+            stored_org.msp.config_yaml.as_ref(),
             &mut config_problems,
         );
 
@@ -278,7 +278,7 @@ impl<'a> OrgCheck<'a> {
         let org_msp = &self.stored_org.msp;
         // Usually, it is a copy of the org's folder. The check of that folder then covers it,
         // unless files are still to be added.
-        let is_copy_of_org_msp = member_msp.config == org_msp.config
+        let is_copy_of_org_msp = member_msp.config_yaml == org_msp.config_yaml
             && member_msp
                 .certificate_files()
                 .eq(org_msp.certificate_files());
@@ -288,13 +288,13 @@ impl<'a> OrgCheck<'a> {
 
         let dir = layout::member_msp_dir(self.org, member);
         let mut config_problems = Problems::new();
-        let ou_config = if member_msp.config == org_msp.config {
+        let ou_config = if member_msp.config_yaml == org_msp.config_yaml {
             self.ou_config.clone()
         } else {
             let config_path = self.store.path(&dir.join("config.yaml"));
             OuConfig::read(
                 &config_path,
-                member_msp.config.as_ref(),
+                member_msp.config_yaml.as_ref(),
                 &mut config_problems,
             )
         };

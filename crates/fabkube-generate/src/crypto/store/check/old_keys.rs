@@ -35,7 +35,7 @@ pub(super) fn reused_key_problems(
             .iter()
             .map(|&usage| stored_member.pair(usage))
             .find(|pair| {
-                pair.fingerprint()
+                pair.key_fingerprint()
                     .is_some_and(|key| org_lock.replaced_keys.contains(&key))
             });
         let Some(pair) = pair_with_replaced_key else {

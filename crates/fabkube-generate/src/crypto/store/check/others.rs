@@ -80,7 +80,7 @@ pub fn check_external_msp(
 fn read_ou_config(msp: &MspFolder, identity_cas: &Authorities) -> Result<OuConfig, String> {
     let mut problems = Problems::new();
     let file = Path::new("msp/config.yaml");
-    let config = OuConfig::read(file, msp.config.as_ref(), &mut problems);
+    let config = OuConfig::read(file, msp.config_yaml.as_ref(), &mut problems);
     let first_error = problems
         .iter()
         .find(|problem| problem.severity == Severity::Error);

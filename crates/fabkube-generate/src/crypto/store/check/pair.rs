@@ -3,7 +3,7 @@
 use super::{EXPIRY_WARNING_PERIOD, OrgCheck};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{self, PairState, StoredPair};
-use crate::crypto::store::request::PrivateKeys;
+use crate::crypto::store::request::KeyRequirement;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, help_start_again_or};
@@ -125,7 +125,7 @@ impl OrgCheck<'_> {
         }
 
         let needs_private_key =
-            self.private_keys == PrivateKeys::Required && member.has_kubernetes_secret();
+            self.private_keys == KeyRequirement::Required && member.has_kubernetes_secret();
         if !needs_private_key {
             return None;
         }

@@ -188,7 +188,7 @@ fn user_material(stored_member: StoredMember) -> Option<(UserCerts, UserKeys)> {
         .unzip();
     let certs = UserCerts {
         msp: stored_member.msp,
-        certificate,
+        signing_cert: certificate,
         tls: tls_cert,
         tls_ca: stored_member.tls_ca_pem.unwrap_or_default(),
     };
@@ -204,7 +204,7 @@ fn node_material(stored_member: StoredMember) -> Result<(MemberCerts, MemberKeys
     let (tls_certificate, tls_key) = certificate_and_key(stored_member.tls, "tls key")?;
     let certs = MemberCerts {
         msp: stored_member.msp,
-        certificate,
+        signing_cert: certificate,
         tls: tls_certs(tls_certificate, stored_member.tls_ca_pem),
     };
     let keys = MemberKeys {

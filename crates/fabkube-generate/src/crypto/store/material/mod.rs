@@ -73,7 +73,7 @@ pub struct OrgCerts {
 pub struct MemberCerts {
     pub msp: MspFolder,
     /// The signing certificate of the node.
-    pub certificate: Certificate,
+    pub signing_cert: Certificate,
     pub tls: TlsCerts,
 }
 
@@ -82,7 +82,7 @@ pub struct MemberCerts {
 pub struct UserCerts {
     pub msp: MspFolder,
     /// The signing certificate of the user.
-    pub certificate: Certificate,
+    pub signing_cert: Certificate,
     /// The TLS client certificate. It can be `None` only if no node asks the user for one.
     pub tls: Option<Certificate>,
     /// The content of `tls/ca.crt`, the TLS CA's certificate; empty if the file is missing.
@@ -211,13 +211,13 @@ impl OrgCerts {
         };
 
         for (node, certs) in org.nodes.iter().zip(&self.nodes) {
-            add_certificate(&node.common_name, Usage::Identity, &certs.certificate);
+            add_certificate(&node.common_name, Usage::Identity, &certs.signing_cert);
             add_certificate(&node.common_name, Usage::Tls, &certs.tls.certificate);
         }
         for (user, certs) in self.users_with_certificates(org) {
             let is_deployed = Member::User(user).needs_certificate(Usage::Identity);
-            if is_deployed && !self.revocations.is_revoked(&certs.certificate) {
-                add_certificate(&user.common_name, Usage::Identity, &certs.certificate);
+            if is_deployed && !self.revocations.is_revoked(&certs.signing_cert) {
+                add_certificate(&user.common_name, Usage::Identity, &certs.signing_cert);
                 if let Some(tls) = &certs.tls {
                     add_certificate(&user.common_name, Usage::Tls, tls);
                 }
@@ -284,7 +284,7 @@ impl OrgCerts {
     /// The signing certificates or the TLS certificates of all nodes and users.
     fn member_certificates(&self, usage: Usage) -> impl Iterator<Item = &Certificate> {
         let node_certs = self.nodes.iter().map(move |node| match usage {
-            Usage::Identity => &node.certificate,
+            Usage::Identity => &node.signing_cert,
             Usage::Tls => &node.tls.certificate,
         });
         let user_certs = self
@@ -292,7 +292,7 @@ impl OrgCerts {
             .iter()
             .filter_map(Option::as_ref)
             .filter_map(move |user| match usage {
-                Usage::Identity => Some(&user.certificate),
+                Usage::Identity => Some(&user.signing_cert),
                 Usage::Tls => user.tls.as_ref(),
             });
         node_certs.chain(user_certs)
@@ -305,7 +305,7 @@ impl OrgCerts {
         let admin_tls_certs = self
             .users_with_certificates(org)
             .filter(|(user, certs)| {
-                let is_revoked = || self.revocations.is_revoked(&certs.certificate);
+                let is_revoked = || self.revocations.is_revoked(&certs.signing_cert);
                 user.is_default_admin || (user.has_admin_rights() && !is_revoked())
             })
             .filter_map(|(_, certs)| certs.tls.as_ref());
@@ -382,11 +382,11 @@ impl OrgCerts {
     fn record_holders(&self, org: &Org, org_lock: &mut OrgLock) {
         let nodes = org.nodes.iter().zip(&self.nodes).map(|(node, certs)| {
             let tls_cert = Some(&certs.tls.certificate);
-            (&node.common_name, &certs.certificate, tls_cert)
+            (&node.common_name, &certs.signing_cert, tls_cert)
         });
         let users = self
             .users_with_certificates(org)
-            .map(|(user, certs)| (&user.common_name, &certs.certificate, certs.tls.as_ref()));
+            .map(|(user, certs)| (&user.common_name, &certs.signing_cert, certs.tls.as_ref()));
 
         for (name, signing_cert, tls_cert) in nodes.chain(users) {
             // A user whose replaced key has come back only causes a warning, so the run gets here.
@@ -424,7 +424,7 @@ impl OrgCerts {
                 tls_keys.insert(name.clone(), certs.tls.certificate.key_fingerprint.clone());
             }
             if network.is_signing_consenter(node.id) || signing_keys.contains_key(name) {
-                signing_keys.insert(name.clone(), certs.certificate.key_fingerprint.clone());
+                signing_keys.insert(name.clone(), certs.signing_cert.key_fingerprint.clone());
             }
         }
     }
@@ -495,7 +495,7 @@ impl Material {
             }
 
             let org_lock = lock.orgs.entry(lock::folder_key(&org.dir())).or_default();
-            let is_channel_member = network.has_member(&org.msp_id);
+            let is_channel_member = network.has_channel_member(&org.msp_id);
             if is_channel_member {
                 org_lock.msp_id.clone_from(&org.msp_id);
             }
@@ -504,7 +504,7 @@ impl Material {
             if let Some(admin) = org_certs.admin(org) {
                 org_lock
                     .admin_key
-                    .clone_from(&admin.certificate.key_fingerprint);
+                    .clone_from(&admin.signing_cert.key_fingerprint);
             }
             if should_record_holders(org, [&org_certs.ca, &org_certs.tlsca], org_lock) {
                 org_certs.record_holders(org, org_lock);

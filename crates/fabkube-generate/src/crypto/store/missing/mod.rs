@@ -5,7 +5,7 @@ pub(crate) mod msp_files;
 use super::layout;
 use super::own_ca::{CertificateOrder, KeysToCertify, is_generated_ca};
 use super::reader::{self, PairState, StoredMember, StoredOrg};
-use super::request::{KeyRequest, PrivateKeys};
+use super::request::{KeyRequest, KeyRequirement};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use crate::crypto::x509::reissue::SanRetention;
@@ -224,7 +224,8 @@ impl MissingMaterial {
             let Some((first_member, _)) = uncertified_members.first() else {
                 continue;
             };
-            let Some(Obstacle { reason, help }) = issuing_obstacle(request, stored_org, usage)
+            let Some(IssuingObstacle { reason, help }) =
+                issuing_obstacle(request, stored_org, usage)
             else {
                 continue;
             };
@@ -312,13 +313,13 @@ impl MissingMaterial {
 }
 
 /// The reason why a CA cannot issue, and the remedy.
-pub(crate) struct Obstacle {
+pub(crate) struct IssuingObstacle {
     pub reason: String,
     /// The remedy; `None` if it is to ask the CA itself, which depends on what the caller needs.
     pub help: Option<Advice>,
 }
 
-impl Obstacle {
+impl IssuingObstacle {
     pub(crate) fn new(reason: impl Into<String>, help: impl Into<Advice>) -> Self {
         Self {
             reason: reason.into(),
@@ -340,10 +341,10 @@ fn issuing_obstacle(
     request: &KeyRequest<'_>,
     stored_org: &StoredOrg,
     usage: Usage,
-) -> Option<Obstacle> {
+) -> Option<IssuingObstacle> {
     let stored_ca = stored_org.ca_pair(usage);
     if stored_ca.certificate().is_some() && !stored_org.msp_accepts_issuing_ca(usage) {
-        return Some(Obstacle::new(
+        return Some(IssuingObstacle::new(
             "the org's MSP does not contain this CA",
             "restore the org's own CA; or, to issue certificates with this new CA, add its \
              certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
@@ -352,17 +353,17 @@ fn issuing_obstacle(
 
     match &stored_ca.state {
         // This run does not read private keys, so the CA's key may well exist.
-        PairState::CertificateOnly(_) if request.private_keys == PrivateKeys::Unopened => None,
+        PairState::CertificateOnly(_) if request.private_keys == KeyRequirement::Unopened => None,
         PairState::CertificateOnly(_) => Some(match &stored_ca.encrypted_key_path {
-            Some(key_path) => Obstacle::new(
+            Some(key_path) => IssuingObstacle::new(
                 "the CA's private key is encrypted",
                 reader::decryption_help(&request.store.path(key_path)),
             ),
-            None => Obstacle::needs_external_ca("the CA's private key was not found"),
+            None => IssuingObstacle::needs_external_ca("the CA's private key was not found"),
         }),
         PairState::WithKey(certificate, key) => Issuer::open(certificate, key)
             .err()
-            .map(Obstacle::needs_external_ca),
+            .map(IssuingObstacle::needs_external_ca),
         // A missing CA is generated, and a damaged one has been reported.
         PairState::Missing | PairState::Broken => None,
     }

@@ -46,7 +46,7 @@ impl MspFiles {
                 .map(|(folder, files)| (folder, existing_files(files)))
                 .collect(),
             admincerts: existing_files(&msp.admincerts),
-            config: msp.config.clone().map(FileSource::Bytes),
+            config: msp.config_yaml.clone().map(FileSource::Bytes),
             tls_ca: FileSource::CaCert(Usage::Tls),
             missing_files: Vec::new(),
         };
@@ -70,7 +70,7 @@ impl MspFiles {
 
         msp_files.add_cas_if_missing(org, msp, &signing_chain);
         msp_files.add_cas_if_missing(org, msp, &tls_chain);
-        let lacks_admins = msp.config.is_none() && msp.admincerts.is_empty();
+        let lacks_admins = msp.config_yaml.is_none() && msp.admincerts.is_empty();
         if lacks_admins {
             msp_files.add_admins(org, stored_org, &signing_chain);
         }
@@ -163,7 +163,7 @@ impl MspFiles {
             }
         }
 
-        let lacks_admins = msp.config.is_none() && msp.admincerts.is_empty();
+        let lacks_admins = msp.config_yaml.is_none() && msp.admincerts.is_empty();
         if lacks_admins {
             if let Some(config) = &self.config {
                 add_missing(PathBuf::from("config.yaml"), config);
@@ -189,7 +189,7 @@ impl MspFiles {
 /// A CA, and the CAs above it that the store has.
 struct CaChain {
     /// The CA's file name in cryptogen's layout.
-    file_name: String,
+    cryptogen_file_name: String,
     usage: Usage,
     /// Whether its key is here, so that fabkube can issue with it.
     can_issue: bool,
@@ -202,7 +202,7 @@ impl CaChain {
         let file_name = layout::certificate_file_name(&usage.ca_name(org));
         let StoredCa {
             pair,
-            folder_certificates,
+            certificates_in_dir: folder_certificates,
         } = stored_org.stored_ca(usage);
         let candidates = stored_org
             .msp
@@ -219,7 +219,7 @@ impl CaChain {
             .certificate()
             .map(|certificate| (file_name.clone(), certificate.clone()));
         Self {
-            file_name,
+            cryptogen_file_name: file_name,
             usage,
             can_issue: matches!(pair.state, PairState::WithKey(..)),
             certificates: chain_towards_root(issuing_ca, candidates, |(_, certificate)| {
@@ -244,7 +244,7 @@ impl CaChain {
             } else {
                 root_folder
             };
-            return Some(format!("{folder}/{}", self.file_name));
+            return Some(format!("{folder}/{}", self.cryptogen_file_name));
         }
 
         if self.can_issue
@@ -260,13 +260,20 @@ impl CaChain {
         }
 
         // Otherwise, only cryptogen's file name identifies the CA.
-        let root_file = roots.iter().find(|file| file.name == self.file_name)?;
+        let root_file = roots
+            .iter()
+            .find(|file| file.name == self.cryptogen_file_name)?;
         Some(format!("{root_folder}/{}", root_file.name))
     }
 
     /// The files for the folder of root CAs, and those for the folder of intermediate CAs.
     fn root_and_intermediate_files(&self) -> [Files; 2] {
-        let issuing_ca_file = || (self.file_name.clone(), FileSource::CaCert(self.usage));
+        let issuing_ca_file = || {
+            (
+                self.cryptogen_file_name.clone(),
+                FileSource::CaCert(self.usage),
+            )
+        };
         let mut files = Files::new();
         for (index, (name, certificate)) in self.certificates.iter().enumerate() {
             // The CA's own file is copied as it is, unless it contains a whole chain.
@@ -291,7 +298,8 @@ impl CaChain {
 /// The text of an org's existing `config.yaml`, with a new `NodeOUs` section in place of any old
 /// one.
 pub(crate) fn config_with_node_ous(org: &Org, stored_org: &StoredOrg) -> String {
-    let old_config = String::from_utf8_lossy(stored_org.msp.config.as_deref().unwrap_or_default());
+    let old_config =
+        String::from_utf8_lossy(stored_org.msp.config_yaml.as_deref().unwrap_or_default());
     let mut is_in_node_ous = false;
     let mut other_sections = String::new();
     for line in old_config.lines() {

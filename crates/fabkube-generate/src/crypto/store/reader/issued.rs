@@ -65,7 +65,7 @@ impl IssuedCerts {
         let Self { mut files } = Self::read(store, org)?;
 
         // Certificates from before an org had NodeOUs are invalid.
-        if OuConfig::parse_or_default(msp.config.as_ref()).has_node_ous() {
+        if OuConfig::parse_or_default(msp.config_yaml.as_ref()).has_node_ous() {
             let keys_with_role: BTreeSet<_> = files
                 .iter()
                 .filter(|(_, cert)| cert.role().is_some())
@@ -155,7 +155,10 @@ impl IssuedCerts {
     }
 
     /// These certificates, and all others for their keys, each once.
-    pub(crate) fn expand_to_same_keys(&self, certificates: Vec<Certificate>) -> Vec<Certificate> {
+    pub(crate) fn with_all_for_same_keys(
+        &self,
+        certificates: Vec<Certificate>,
+    ) -> Vec<Certificate> {
         let keys: BTreeSet<_> = certificates
             .iter()
             .map(|certificate| certificate.key_fingerprint.clone())

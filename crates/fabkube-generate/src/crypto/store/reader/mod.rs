@@ -9,7 +9,7 @@ pub(crate) use issued::IssuedCerts;
 pub(crate) use pair::{PairState, StoredPair, decryption_help};
 
 use super::layout;
-use super::request::PrivateKeys;
+use super::request::KeyRequirement;
 use crate::crypto::msp::folder::{self, MspFolder, PemFile, SecretFile};
 use crate::crypto::x509::certificate::{self, Certificate};
 use crate::crypto::x509::profile::{Member, Usage};
@@ -41,7 +41,7 @@ pub(crate) struct StoredCa {
     pub pair: StoredPair,
     /// The certificates in the CA's folder, one per entry: its own, and others such as the root of
     /// a company's CA.
-    pub folder_certificates: Vec<PemFile>,
+    pub certificates_in_dir: Vec<PemFile>,
 }
 
 /// A member's part of the store.
@@ -85,7 +85,7 @@ impl StoredOrg {
     pub(crate) fn ca_certificates(&self, usage: Usage) -> Vec<Certificate> {
         let StoredCa {
             pair,
-            folder_certificates,
+            certificates_in_dir: folder_certificates,
         } = self.stored_ca(usage);
         let certs_in_ca_dir = folder_certificates
             .iter()
@@ -124,9 +124,9 @@ impl StoredOrg {
         std::iter::once((layout::org_msp_dir(org), &self.msp)).chain(member_msps)
     }
 
-    /// Resolves `PrivateKeys::AllOrNone` for this org: `Required` if it has any private key, or
+    /// Resolves `KeyRequirement::AllOrNone` for this org: `Required` if it has any private key, or
     /// else `Optional`. Other values stay the same.
-    pub(crate) fn resolve_key_requirement(&self, requirement: PrivateKeys) -> PrivateKeys {
+    pub(crate) fn resolve_key_requirement(&self, requirement: KeyRequirement) -> KeyRequirement {
         let member_pairs = self
             .members
             .iter()
@@ -136,15 +136,15 @@ impl StoredOrg {
             .chain(member_pairs)
             .any(|pair| pair.key().is_some());
         match requirement {
-            PrivateKeys::AllOrNone if has_any_key => PrivateKeys::Required,
-            PrivateKeys::AllOrNone => PrivateKeys::Optional,
+            KeyRequirement::AllOrNone if has_any_key => KeyRequirement::Required,
+            KeyRequirement::AllOrNone => KeyRequirement::Optional,
             _ => requirement,
         }
     }
 
     /// Whether the org's MSP contains the CA that issues, or no CA at all.
     pub(crate) fn msp_accepts_issuing_ca(&self, usage: Usage) -> bool {
-        let issuer_key = self.ca_pair(usage).fingerprint();
+        let issuer_key = self.ca_pair(usage).key_fingerprint();
         let mut msp_cas = self.msp.issuers(usage).peekable();
         msp_cas.peek().is_none()
             || msp_cas.any(|certificate| Some(&certificate.key_fingerprint) == issuer_key.as_ref())
@@ -390,7 +390,7 @@ impl<'a> Reader<'a> {
         .into_pair(self);
         Ok(StoredCa {
             pair,
-            folder_certificates,
+            certificates_in_dir: folder_certificates,
         })
     }
 

@@ -54,7 +54,7 @@ impl StoredPair {
     }
 
     /// The fingerprint of the certificate's public key; `None` without a readable certificate.
-    pub(crate) fn fingerprint(&self) -> Option<String> {
+    pub(crate) fn key_fingerprint(&self) -> Option<String> {
         Some(self.certificate()?.key_fingerprint.clone())
     }
 

@@ -184,7 +184,7 @@ pub(crate) struct ArchivedPair {
 }
 
 /// The last pair that a former CA issued to a member; `None` if the member is newer than the CA.
-pub(crate) fn last_pair_issued_by(
+pub(crate) fn newest_archived_pair_issued_by(
     store: &Store,
     org: &Org,
     member: Member<'_>,

@@ -10,7 +10,7 @@ use super::encryption::{self, DecryptFailure, Identities, Recipient};
 use super::short_digest;
 use crate::crypto::msp::folder::read_private_keys;
 use crate::crypto::store::reader::{self, StoredOrg};
-use crate::crypto::store::request::{KeyRequest, PrivateKeys};
+use crate::crypto::store::request::{KeyRequest, KeyRequirement};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::profile::Member;
 use crate::crypto::x509::secret::Secret;
@@ -218,7 +218,7 @@ impl BackupPublicFile {
         let (admin, stored_admin) = stored_org
             .members_of(org)
             .find(|(member, _)| member.is_org_admin())?;
-        let admin_key_digest = short_digest(&stored_admin.identity.fingerprint()?);
+        let admin_key_digest = short_digest(&stored_admin.identity.key_fingerprint()?);
         let has_proof = self
             .key_digests_by_proof
             .values()
@@ -336,7 +336,7 @@ fn untrusted_key_error(store: &Store) -> Stop {
 }
 
 /// The project's identity; `None` if it has never had one. Fails if it is missing or not proven.
-fn read_identity(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
+fn read_age_identity(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
     let key_file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     match (key_file, BackupPublicFile::read(store)?) {
         // A sealed key belongs to this branch, so its public file has been removed.
@@ -370,7 +370,7 @@ fn read_identity(network: &Network, store: &Store) -> Result<Option<x25519::Iden
 /// The project's key for backups; `None` if it has never had one. Fails if the key is missing, or
 /// the administrators' keys do not confirm it.
 pub(crate) fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
-    Ok(read_identity(network, store)?.map(BackupKey::from_identity))
+    Ok(read_age_identity(network, store)?.map(BackupKey::from_identity))
 }
 
 /// The public key in `backup.pub`, without checking its proofs; `None` if the project has none.
@@ -381,10 +381,10 @@ pub fn backup_recipient(store: &Store) -> Result<Option<String>, Stop> {
 /// Generates and stores the key for backups of a project that has none. Fails without the private
 /// key of an administrator.
 pub(crate) fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
-    generate_identity(network, store).map(BackupKey::from_identity)
+    generate_age_identity(network, store).map(BackupKey::from_identity)
 }
 
-fn generate_identity(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> {
+fn generate_age_identity(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> {
     let identity = x25519::Identity::generate();
     let recipient = identity.to_public().to_string();
     let secret_key = identity.to_string();
@@ -413,11 +413,11 @@ pub(crate) fn provision_secret(
     generated_paths: &mut Vec<String>,
 ) -> Result<Option<BackupSecret>, Stop> {
     let KeyRequest { network, store, .. } = *request;
-    let is_review = request.private_keys == PrivateKeys::Unopened;
+    let is_review = request.private_keys == KeyRequirement::Unopened;
     let may_skip_private_key = match request.private_keys {
-        PrivateKeys::Unopened => true,
-        PrivateKeys::Required => false,
-        PrivateKeys::Optional | PrivateKeys::AllOrNone => {
+        KeyRequirement::Unopened => true,
+        KeyRequirement::Required => false,
+        KeyRequirement::Optional | KeyRequirement::AllOrNone => {
             !store.exists(layout::BACKUP_KEY.as_ref())?
         }
     };
@@ -439,12 +439,12 @@ pub(crate) fn provision_secret(
         }
     }
 
-    let identity = match read_identity(network, store)? {
+    let identity = match read_age_identity(network, store)? {
         Some(identity) => identity,
         None if request.is_frozen => return Err(ungenerated_key_problem(store).into()),
         None => {
             generated_paths.push(layout::BACKUP_KEY.to_owned());
-            generate_identity(network, store)?
+            generate_age_identity(network, store)?
         }
     };
     let recipient = identity.to_public().to_string();

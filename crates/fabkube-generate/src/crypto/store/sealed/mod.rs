@@ -210,7 +210,9 @@ fn key_id(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Sto
 fn read_stored_keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
     let store_root = Path::new("");
     let mut paths = store.dir().walk(store_root)?;
-    paths.retain(|path| !layout::is_replaced(path) && !path.starts_with(layout::SEALED_DIR));
+    paths.retain(|path| {
+        !layout::is_in_replaced_network(path) && !path.starts_with(layout::SEALED_DIR)
+    });
     // Through a link, a pull request could give the key of a CA the path of a user's key.
     let passes_through_link = |path: &Path| store.dir().writable_path(path).is_err();
     paths.retain(|path| !passes_through_link(path));
@@ -350,7 +352,9 @@ fn warn_of_unreadable_keys(
 ) -> Result<(), Stop> {
     let store_root = Path::new("");
     let needs_sealing = |path: &PathBuf| {
-        fs::is_key_file(path) && !sealed_key_paths.contains(path) && !layout::is_replaced(path)
+        fs::is_key_file(path)
+            && !sealed_key_paths.contains(path)
+            && !layout::is_in_replaced_network(path)
     };
     let is_access_denied = |path: &Path| {
         store

@@ -120,7 +120,7 @@ fn deployed_key_fingerprints(org: &Org, stored_org: &StoredOrg) -> BTreeMap<Path
     for (member, stored_member) in stored_org.members_of(org) {
         if member.has_kubernetes_secret() {
             for &usage in member.usages_with_key_file() {
-                if let Some(fingerprint) = stored_member.pair(usage).fingerprint() {
+                if let Some(fingerprint) = stored_member.pair(usage).key_fingerprint() {
                     fingerprints.insert(layout::key_path(org, member, usage), fingerprint);
                 }
             }
@@ -129,7 +129,7 @@ fn deployed_key_fingerprints(org: &Org, stored_org: &StoredOrg) -> BTreeMap<Path
 
     if org.fabric_ca.is_some() {
         for usage in Usage::BOTH {
-            if let Some(fingerprint) = stored_org.ca_pair(usage).fingerprint() {
+            if let Some(fingerprint) = stored_org.ca_pair(usage).key_fingerprint() {
                 let path = layout::authority_dir(org, usage).join(layout::KEY_FILE);
                 fingerprints.insert(path, fingerprint);
             }

@@ -218,7 +218,7 @@ fn peer_cli_options(
 
 fn server_addresses(network: &Network, chaincode: &Chaincode, orgs: &[&Org]) -> Vec<String> {
     let mut endpoints = Vec::new();
-    for server in orgs.iter().flat_map(|org| &org.chaincodes) {
+    for server in orgs.iter().flat_map(|org| &org.chaincode_servers) {
         if server.chaincode == chaincode.name
             && server.version == chaincode.version
             && server.replicas > 0

@@ -48,7 +48,7 @@ pub(super) struct Document<'a> {
     /// volumes.
     #[serde(rename = "first_blocks")]
     genesis_fingerprints: &'a BTreeSet<String>,
-    /// The [`crate::desired::Mark::ca_fingerprints`] of each node in this namespace, by the name of its
+    /// The [`crate::desired::VolumeMark::ca_fingerprints`] of each node in this namespace, by the name of its
     /// volume claim.
     #[serde(rename = "claims")]
     authorities_by_claim: BTreeMap<String, BTreeSet<String>>,

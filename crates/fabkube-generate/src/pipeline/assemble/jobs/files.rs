@@ -155,7 +155,7 @@ impl<'a> ScriptFiles<'a> {
                 .users
                 .iter()
                 .flatten()
-                .map(|user| &user.certificate)
+                .map(|user| &user.signing_cert)
                 .chain([&org_certs.ca])
                 .any(|certificate| certificate.key_kind == KeyKind::Ed25519)
         })

@@ -27,7 +27,7 @@ pub(super) struct JobRenderer<'a> {
     pub generated: &'a Generated,
     pub renderer: &'a Renderer<'a>,
     /// All objects of the network that were rendered before the Jobs.
-    pub objects: &'a [Object],
+    pub network_objects: &'a [Object],
     pub templates: &'a Templates,
     pub channels: &'a [PreparedChannel<'a>],
 }
@@ -55,7 +55,7 @@ impl JobRenderer<'_> {
         for job in network.job_agents() {
             let scripts = script_files
                 .as_ref()
-                .map(|script_files| script_files.for_job(&job, self.objects));
+                .map(|script_files| script_files.for_job(&job, self.network_objects));
             let scope =
                 self.renderer
                     .scope_builder
@@ -97,7 +97,7 @@ impl JobRenderer<'_> {
         // Secrets are left out, because pods have their checksums. Other namespaces count: a
         // mistake there can fail this Job, which has to run again after the correction.
         let non_secret_objects = self
-            .objects
+            .network_objects
             .iter()
             .filter(|object| !object.manifest.is_secret());
         let mut hasher = Sha256::new_with_prefix(&scripts.checksum);

@@ -53,20 +53,24 @@ async fn outcome(
     let targets: Vec<_> = workloads
         .iter()
         .map(|stateful_set| RestoreTarget {
-            stateful_set,
+            workload: stateful_set,
             channels_without_logs: Vec::new(),
         })
         .collect();
-    let salvage = match fixture.store.salvage(index, &targets, copies, &()).await {
+    let salvage = match fixture
+        .store
+        .find_restorable_part(index, &targets, copies, &())
+        .await
+    {
         Ok(salvage) => salvage,
         Err(error) => return format!("{error:?}"),
     };
 
     let mut names = Vec::new();
     for target in &salvage.targets {
-        let is_saved = salvage.index.has_volumes_of(target.stateful_set);
+        let is_saved = salvage.index.has_volumes_of(target.workload);
         let prefix = if is_saved { "" } else { "-" };
-        names.push(format!("{prefix}{}", target.stateful_set.key.name));
+        names.push(format!("{prefix}{}", target.workload.key.name));
     }
     names.join(" ")
 }

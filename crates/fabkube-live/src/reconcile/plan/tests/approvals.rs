@@ -29,7 +29,7 @@ impl Case {
     fn can_approve(&mut self) -> bool {
         self.plan()
             .ready_steps()
-            .any(|step| step.action.kind() == ActionKind::Definition)
+            .any(|step| step.action.kind() == ActionKind::LifecycleCall)
     }
 }
 

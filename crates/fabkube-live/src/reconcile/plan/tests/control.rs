@@ -32,7 +32,7 @@ fn a_right_is_reported_and_delays_nothing() {
     case.add_right(ForeignRight::default());
     let plan = case.plan();
     assert!(plan.is_empty());
-    assert_eq!(plan.foreign_rights[0].code, Code::ForeignRights);
+    assert_eq!(plan.foreign_rights_problems[0].code, Code::ForeignRights);
 
     let now = fabkube_model::clock::now();
     let status = Status::new(case.input.scope(), &case.input.project, &case.observed, now);
@@ -44,7 +44,10 @@ fn a_right_is_taken_back_with_consent() {
     let mut case = Case::running();
     case.change_to_right();
     let plan = case.plan();
-    assert_eq!((plan.obstacles.len(), plan.foreign_rights.len()), (0, 1));
+    assert_eq!(
+        (plan.obstacles.len(), plan.foreign_rights_problems.len()),
+        (0, 1)
+    );
     assert!(plan.ready_steps().any(|step| !step.hazards.is_empty()));
 }
 
@@ -60,5 +63,5 @@ fn a_right_that_our_earlier_files_granted_is_not_reported() {
         fixable_setting: setting,
         ..ForeignRight::default()
     });
-    assert_eq!(case.plan().foreign_rights, []);
+    assert_eq!(case.plan().foreign_rights_problems, []);
 }

@@ -61,7 +61,9 @@ fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
 #[test]
 fn only_destroy_accepts_an_org_without_a_ca() {
     let is_other = |case: &Case| {
-        let completed = case.observed.with_marked_authorities(&case.input.desired);
+        let completed = case
+            .observed
+            .desired_with_cas_from_marks(&case.input.desired);
         crate::reconcile::other_network_problem(&completed, &case.observed).is_some()
     };
     let mut case = marked();

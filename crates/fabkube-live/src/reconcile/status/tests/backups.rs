@@ -11,7 +11,7 @@ fn nightly(hours_since_success: i64, states: Vec<JobState>) -> ObservedCronJob {
     ObservedCronJob {
         schedule: "0 3 * * *".into(),
         is_suspended: false,
-        unsuccessful_since: NOW - time::Duration::hours(hours_since_success),
+        no_success_since: NOW - time::Duration::hours(hours_since_success),
         last_run: Some(NOW),
         jobs: states.into_iter().map(job).collect(),
     }

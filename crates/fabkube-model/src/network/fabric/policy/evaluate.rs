@@ -187,7 +187,7 @@ impl Rule {
 
 #[cfg(test)]
 mod tests {
-    use super::super::parser::signature;
+    use super::super::parser::parse_signature_rule;
     use super::*;
 
     #[test]
@@ -201,7 +201,7 @@ mod tests {
             ("OR('A.admin')", &["A"], false),
         ] {
             assert_eq!(
-                signature(rule).unwrap().is_endorsed_by(peers),
+                parse_signature_rule(rule).unwrap().is_endorsed_by(peers),
                 is_met,
                 "{rule}"
             );
@@ -216,7 +216,7 @@ mod tests {
             ("OR('B.admin', AND('A.admin', 'A.member'))", true),
             ("OutOf(2, 'A.admin', 'B.admin', OR('A.admin'))", true),
         ] {
-            let rule = signature(text).unwrap();
+            let rule = parse_signature_rule(text).unwrap();
             assert_eq!(
                 rule.can_use_second_signer(&|who| who.msp_id == "A"),
                 expected,
@@ -227,20 +227,21 @@ mod tests {
 
     #[test]
     fn one_more_endorser_can_hurt() {
-        let rule = signature("AND(OR(AND('A.peer', 'B.peer'), 'C.peer'), 'B.peer')").unwrap();
+        let rule =
+            parse_signature_rule("AND(OR(AND('A.peer', 'B.peer'), 'C.peer'), 'B.peer')").unwrap();
         assert!(!rule.is_endorsed_by(&["A", "B", "C"]));
         assert_eq!(rule.endorser_sets(&["C", "A", "B"]), [["B", "C"]]);
     }
 
     #[test]
     fn each_sub_policy_gets_all_signatures() {
-        let rules = vec![signature("OR('A.peer')").unwrap(); 2];
+        let rules = vec![parse_signature_rule("OR('A.peer')").unwrap(); 2];
         assert!(Rule::from_sub_policies(2, rules).is_endorsed_by(&["A"]));
     }
 
     #[test]
     fn endorser_sets_have_nobody_to_spare_and_the_smallest_is_first() {
-        let rule = signature("OR('A.peer', AND('B.peer', 'C.peer'))").unwrap();
+        let rule = parse_signature_rule("OR('A.peer', AND('B.peer', 'C.peer'))").unwrap();
         assert_eq!(
             rule.endorser_sets(&["A", "B", "C"]),
             [vec!["A"], vec!["B", "C"]]

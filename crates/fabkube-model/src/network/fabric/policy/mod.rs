@@ -25,8 +25,8 @@ impl Policy {
     /// Reads `Type` and `Rule` of configtx.yaml as Fabric does.
     pub fn parse(kind: &str, rule: &str) -> Result<Self, String> {
         match kind {
-            "ImplicitMeta" => parser::implicit_meta(rule),
-            "Signature" => parser::signature(rule).map(Policy::Signature),
+            "ImplicitMeta" => parser::parse_implicit_meta(rule),
+            "Signature" => parser::parse_signature_rule(rule).map(Policy::Signature),
             "" => Err("it has no `Type`".to_owned()),
             _ => Err(format!(
                 "unknown policy type `{kind}`: use `ImplicitMeta` or `Signature`"
@@ -150,14 +150,14 @@ impl fmt::Display for Rule {
             Rule::SignedBy(principal) => write!(f, "'{principal}'"),
             Rule::OutOf { n, rules } | Rule::Policies { n, rules } => {
                 let rules: Vec<String> = rules.iter().map(ToString::to_string).collect();
-                f.write_str(&format_gate(*n, &rules))
+                f.write_str(&format_n_out_of(*n, &rules))
             }
         }
     }
 }
 
 /// The text of a rule that needs `n` of `rules`: `OR(…)`, `AND(…)` or `OutOf(n, …)`.
-pub fn format_gate(n: u32, rules: &[String]) -> String {
+pub fn format_n_out_of(n: u32, rules: &[String]) -> String {
     let operands = rules.join(", ");
     match n {
         1 => format!("OR({operands})"),

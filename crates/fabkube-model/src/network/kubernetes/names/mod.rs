@@ -190,7 +190,7 @@ pub fn package_label(name: &str, version: &str) -> String {
 }
 
 /// The label of a package whose chaincode runs as a Job. Kubernetes labels contain it.
-pub fn job_package_label(name: &str, version: &str) -> String {
+pub fn k8s_builder_package_label(name: &str, version: &str) -> String {
     format!("{}-{}", slug(name), slug(version))
         .trim_end_matches('-')
         .to_owned()
@@ -478,7 +478,7 @@ pub fn namespace_labels(network: &str, pod_security: PodSecurity, org: Option<&s
 pub const NODE_LABEL: &str = "app";
 
 /// The selector of the pods of one node. It must never change.
-pub fn node_selector(node: &str) -> Labels {
+pub fn pod_selector(node: &str) -> Labels {
     labels_from([(NODE_LABEL, node)])
 }
 

@@ -5,7 +5,7 @@
 use super::endorsement;
 use crate::diag::{Code, Place, Problem};
 use crate::input::network_file::{CollectionEndorsementEntry, CollectionEntry};
-use crate::input::{is_non_empty, place_or};
+use crate::input::{is_non_empty, place_or_fallback};
 use crate::network::resolve::context::Context;
 use crate::network::{Collection, Endorsement, Policy, Rule};
 use crate::yaml::{Mapping, Spanned, Value};
@@ -25,7 +25,7 @@ pub(super) fn read_collections(
     let mut collections = Vec::new();
     for entry in entries {
         let name = &entry.name;
-        let place = place_or(name, &entry.place);
+        let place = place_or_fallback(name, &entry.place);
         if let Err(reason) = check_name(name) {
             let message = format!("invalid collection name `{name}`: {reason}");
             let help = "use letters, digits, `-` and `_`, and do not start with `_`";

@@ -58,7 +58,7 @@ pub(crate) fn shared_docker_server(
         return None;
     }
 
-    let chaincode_settings = cx.inputs.values.chaincode(&org.domain);
+    let chaincode_settings = cx.inputs.values.chaincode_settings(&org.domain);
     let name = names::docker(&org.name);
     org.check_object_name(cx, "Docker", &name, names::MAX_STATEFUL_SET_NAME_LENGTH);
 

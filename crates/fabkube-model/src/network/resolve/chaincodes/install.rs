@@ -119,7 +119,7 @@ impl ChaincodeReader<'_> {
     }
 
     fn service_package(&self, org: &OrgDraft, name: &str, version: &str) -> PackageContent {
-        let chaincode_settings = self.cx.inputs.values.chaincode(&org.domain);
+        let chaincode_settings = self.cx.inputs.values.chaincode_settings(&org.domain);
         let has_server_per_peer = chaincode_settings.servers.is(Sharing::Peer);
         let org_or_peer_name = if has_server_per_peer {
             // Each peer's builder fills in the peer's own name from its environment.
@@ -203,7 +203,7 @@ impl ChaincodeReader<'_> {
                 .report_at(Code::K8sBuilderRefuses, place, message, help);
         };
 
-        let label = names::job_package_label(name, version);
+        let label = names::k8s_builder_package_label(name, version);
         if let Err(reason) = names::check_dns_1035_label(&label, names::MAX_LABEL_LENGTH) {
             let reason = format!("the label of its package would be `{label}`, but {reason}");
             let help = "use another name or version, or write `runtime: ccaas` for this chaincode";

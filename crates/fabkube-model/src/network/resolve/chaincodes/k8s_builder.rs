@@ -3,7 +3,7 @@
 
 use crate::diag::Code;
 use crate::input::values::{ChaincodeSettings, is_default};
-use crate::input::{is_non_empty, place_or};
+use crate::input::{is_non_empty, place_or_fallback};
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
@@ -85,7 +85,7 @@ fn job_namespace(cx: &Context<'_>, org: &OrgDraft, settings: &ChaincodeSettings)
         format!("{}-chaincode", org.namespace)
     };
 
-    let place = place_or(namespace_setting, &settings.runtime.place);
+    let place = place_or_fallback(namespace_setting, &settings.runtime.place);
     if let Err(reason) = names::check_namespace(&name) {
         let message = format!("invalid namespace `{name}` for chaincodes: {reason}");
         let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
@@ -112,8 +112,8 @@ pub(crate) fn check_namespaces(cx: &Context<'_>, orgs: &[Org]) {
             continue;
         };
 
-        let settings = cx.inputs.values.chaincode(&org.domain);
-        let place = place_or(&settings.k8s.namespace, &settings.runtime.place);
+        let settings = cx.inputs.values.chaincode_settings(&org.domain);
+        let place = place_or_fallback(&settings.k8s.namespace, &settings.runtime.place);
         let message = format!(
             "chaincodes of `{}` would run in the namespace `{}`, where they could read the \
              private keys of `{}`",

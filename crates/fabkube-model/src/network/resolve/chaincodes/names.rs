@@ -2,7 +2,7 @@
 
 use super::ChaincodeReader;
 use crate::diag::Code;
-use crate::input::place_or;
+use crate::input::place_or_fallback;
 use crate::network::{Chaincode, names};
 use crate::yaml::Spanned;
 
@@ -18,7 +18,7 @@ impl ChaincodeReader<'_> {
         version: &Spanned<String>,
     ) -> bool {
         let report_invalid = |field: &str, text: &Spanned<String>, reason: &str, help: &str| {
-            let place = place_or(text, &self.entry.place);
+            let place = place_or_fallback(text, &self.entry.place);
             let message = format!("invalid chaincode {field} `{text}`: {reason}");
             self.cx
                 .report_at(Code::InvalidChaincodeName, place, message, help);

@@ -11,7 +11,7 @@ use crate::network::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
 
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
 pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
-    let runtime_setting = &cx.inputs.values.chaincode(domain).runtime;
+    let runtime_setting = &cx.inputs.values.chaincode_settings(domain).runtime;
     let mut problem = if cx.inputs.values.settings.openshift.enabled {
         let message = "peers run chaincodes with Docker, which OpenShift refuses";
         Problem::new(Code::DockerOnOpenShift, message)
@@ -83,7 +83,7 @@ impl Runtimes {
 /// The runtime of an org's peers: that of values.yaml; by default chaincode as a service, if the
 /// peers' image supports it.
 fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
-    let chaincode_settings = cx.inputs.values.chaincode(&org.domain);
+    let chaincode_settings = cx.inputs.values.chaincode_settings(&org.domain);
     // This only reports an unknown mode. The value is used when the servers are built.
     settings::parse_choice(
         cx,

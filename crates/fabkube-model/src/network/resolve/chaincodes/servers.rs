@@ -162,7 +162,7 @@ struct ServerBuilder<'a> {
 impl ServerBuilder<'_> {
     /// The servers of an org: one, or one for each peer.
     fn build_for_org(&self, org: &OrgDraft) -> Vec<ChaincodeServer> {
-        let settings = self.cx.inputs.values.chaincode(&org.domain);
+        let settings = self.cx.inputs.values.chaincode_settings(&org.domain);
         let mut pod_settings = self
             .cx
             .inputs
@@ -204,8 +204,8 @@ impl ServerBuilder<'_> {
         let labels = names::chaincode_labels(&self.cx.network_name, Some(&org.name));
         let managed_parts = pod::ManagedParts {
             siblings: Some(pod::Siblings {
-                selector: names::node_selector(name),
-                namespaces: AffinityNamespaces::Namespace,
+                selector: names::pod_selector(name),
+                namespaces: AffinityNamespaces::SameAsPod,
             }),
             ..pod::ManagedParts::new(labels, image)
         };
@@ -383,7 +383,7 @@ fn server_name_prefixes<'a>(org: &'a OrgDraft, settings: &ChaincodeSettings) -> 
 /// The suffix after the owner (an org or a peer) in the names of an org's servers for one chaincode
 /// version. It is the same for all peers, because they share one package.
 pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version: &str) -> String {
-    let settings = cx.inputs.values.chaincode(&org.domain);
+    let settings = cx.inputs.values.chaincode_settings(&org.domain);
     let max_name_length = if settings.tls.enabled {
         let domain_suffix = common_name("", &org.domain);
         COMMON_NAME_LIMIT.saturating_sub(domain_suffix.chars().count())

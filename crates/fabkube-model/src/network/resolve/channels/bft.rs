@@ -3,7 +3,7 @@
 
 use super::ProfileReader;
 use super::consenters::{RequiredKey, check_duplicate_consenter};
-use super::orderer::{read_duration, read_number};
+use super::orderer::{read_duration, read_number_or_zero};
 use crate::diag::{Code, Place};
 use crate::input::configtx::{self, SmartBft};
 use crate::input::is_non_empty;
@@ -120,7 +120,7 @@ impl ProfileReader<'_> {
         )?;
         // Failing only now lets `read_consenter` report its problems, too.
         let identity_source = identity_source?;
-        if let Some(node) = consenter.certificate_node() {
+        if let Some(node) = consenter.local_node_id() {
             self.check_certificate_owner("Identity", &identity_source, node, &identity.place);
         }
 
@@ -174,7 +174,7 @@ impl RequiredOptions<'_> {
     }
 
     fn read_number(&mut self, key: &'static str, text: Option<&Spanned<String>>) -> u64 {
-        let amount = read_number(self.cx, text);
+        let amount = read_number_or_zero(self.cx, text);
         if amount == 0 {
             self.missing_keys.push(key);
         }
@@ -192,8 +192,8 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
     };
     let is_enabled = |flag: Option<&Spanned<bool>>| flag.is_some_and(|flag| flag.value);
     let options = BftOptions {
-        request_batch_max_count: read_number(cx, section.request_batch_max_count.as_ref()),
-        request_batch_max_bytes: read_number(cx, section.request_batch_max_bytes.as_ref()),
+        request_batch_max_count: read_number_or_zero(cx, section.request_batch_max_count.as_ref()),
+        request_batch_max_bytes: read_number_or_zero(cx, section.request_batch_max_bytes.as_ref()),
         request_batch_max_interval: required_options.read_duration(
             "RequestBatchMaxInterval",
             section.request_batch_max_interval.as_ref(),
@@ -216,7 +216,7 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
             "RequestAutoRemoveTimeout",
             section.request_auto_remove_timeout.as_ref(),
         ),
-        request_max_bytes: read_number(cx, section.request_max_bytes.as_ref()),
+        request_max_bytes: read_number_or_zero(cx, section.request_max_bytes.as_ref()),
         view_change_resend_interval: required_options.read_duration(
             "ViewChangeResendInterval",
             section.view_change_resend_interval.as_ref(),
@@ -236,7 +236,7 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
         sync_on_start: is_enabled(section.sync_on_start.as_ref()),
         speed_up_view_change: is_enabled(section.speed_up_view_change.as_ref()),
         leader_rotation: read_leader_rotation(cx, section.leader_rotation.as_ref()),
-        decisions_per_leader: read_number(cx, section.decisions_per_leader.as_ref()),
+        decisions_per_leader: read_number_or_zero(cx, section.decisions_per_leader.as_ref()),
     };
 
     let place = &section.place;

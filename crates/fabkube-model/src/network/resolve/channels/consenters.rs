@@ -278,7 +278,7 @@ impl ProfileReader<'_> {
     /// would have no root for its certificate.
     pub(super) fn check_consenters_orgs(&self, config: &OrdererConfig) {
         for consenter in config.consensus.consenters() {
-            let Some(node) = consenter.certificate_node() else {
+            let Some(node) = consenter.local_node_id() else {
                 continue;
             };
             let is_in_ordering_org = config

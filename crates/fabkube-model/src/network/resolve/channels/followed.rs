@@ -15,7 +15,7 @@ impl ProfileReader<'_> {
     /// own members; `None` if a problem was reported.
     pub(super) fn followed_channel(&self, entry: &Spanned<ChannelEntry>) -> Option<Channel> {
         let name = &entry.name;
-        let imported_channel = self.cx.lock.imported_channel(name)?;
+        let imported_channel = self.cx.lock.current_imported_channel(name)?;
         let orgs = self.local_members(entry)?;
         // Only the running channel knows its capabilities, so those of our peers are assumed.
         let (channel_capability, application_capability) =

@@ -5,7 +5,7 @@ use super::policies::Group;
 use super::{HostFallback, ProfileReader, keys};
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{self, OrganizationEntry};
-use crate::input::{is_non_empty, non_empty_text, place_or};
+use crate::input::{is_non_empty, non_empty_text, place_or_fallback};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::drafts::NodeDraft;
@@ -64,7 +64,7 @@ impl ProfileReader<'_> {
         } else {
             &org.id
         };
-        let place = place_or(name_or_id, &org.place);
+        let place = place_or_fallback(name_or_id, &org.place);
         let foreign_flag_place = Self::skip_as_foreign_place(org);
         let is_foreign = foreign_flag_place.is_some();
 
@@ -225,7 +225,7 @@ impl ProfileReader<'_> {
     fn read_anchor_peers(&self, org: &Spanned<OrganizationEntry>) -> Vec<AnchorPeer> {
         let mut anchors: Vec<AnchorPeer> = Vec::new();
         for entry in &org.anchor_peers {
-            let place = place_or(&entry.host, &entry.place);
+            let place = place_or_fallback(&entry.host, &entry.place);
             let Some(written_address) = self.read_anchor_address(org, entry, place) else {
                 continue;
             };

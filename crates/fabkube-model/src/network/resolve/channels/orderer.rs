@@ -35,7 +35,7 @@ impl ProfileReader<'_> {
             addresses,
             batch_timeout: read_batch_timeout(self.cx, section),
             batch_size: read_batch_size(self.cx, section),
-            max_channels: read_number(self.cx, section.max_channels.as_ref()),
+            max_channels: read_number_or_zero(self.cx, section.max_channels.as_ref()),
             capabilities: self
                 .read_capabilities(CapabilityLevel::Orderer, section.capabilities.as_ref()),
             policies: self.read_policies(
@@ -192,7 +192,7 @@ impl ProfileReader<'_> {
 }
 
 /// Parses a whole number of configtx.yaml; 0 if it is missing or invalid. Reports an invalid one.
-pub(super) fn read_number(cx: &Context<'_>, setting: Option<&Spanned<String>>) -> u64 {
+pub(super) fn read_number_or_zero(cx: &Context<'_>, setting: Option<&Spanned<String>>) -> u64 {
     let Some(text) = setting.filter(|text| !text.is_empty()) else {
         return 0;
     };

@@ -4,7 +4,7 @@
 use super::ProfileReader;
 use crate::diag::{Code, Place};
 use crate::input::configtx::PolicySpec;
-use crate::input::place_or;
+use crate::input::place_or_fallback;
 use crate::network::fabric::versions::DefaultPolicies;
 use crate::network::{ImplicitRule, Policy, Principal, PrincipalRole, Rule};
 use crate::yaml::{OrderedMap, Spanned};
@@ -13,7 +13,7 @@ use crate::yaml::{OrderedMap, Spanned};
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Group<'a> {
     /// `/Channel` and `/Channel/Application`.
-    Section,
+    ChannelOrApplication,
     /// `/Channel/Orderer`.
     Orderer,
     /// An org's group. `admin` is the role in its default `Admins` policy, from `AdminPrincipal`.
@@ -28,7 +28,7 @@ impl Group<'_> {
     /// `internal/configtxgen/encoder/encoder.go`, `AddPolicies`).
     fn required_policies(self) -> &'static [&'static str] {
         match self {
-            Group::Section | Group::Org { .. } => &["Admins", "Readers", "Writers"],
+            Group::ChannelOrApplication | Group::Org { .. } => &["Admins", "Readers", "Writers"],
             Group::Orderer => &["Admins", "Readers", "Writers", "BlockValidation"],
         }
     }
@@ -52,7 +52,7 @@ impl Group<'_> {
     /// `common/tools/configtxgen/encoder/encoder.go`).
     fn default_policies(self) -> Vec<(String, Policy)> {
         match self {
-            Group::Section | Group::Orderer => {
+            Group::ChannelOrApplication | Group::Orderer => {
                 let mut policies = vec![
                     implicit_meta_policy("Readers", ImplicitRule::Any, "Readers"),
                     implicit_meta_policy("Writers", ImplicitRule::Any, "Writers"),
@@ -125,7 +125,7 @@ impl ProfileReader<'_> {
                     let help = format!("write, for example, {}", group.example_policy(&name.value));
                     self.cx.report_at(
                         Code::InvalidPolicy,
-                        place_or(&spec.rule, &name.place),
+                        place_or_fallback(&spec.rule, &name.place),
                         message,
                         help,
                     );

@@ -39,7 +39,7 @@ impl ProfileReader<'_> {
         let policies = self.read_policies(
             profile.policies.as_ref(),
             &group_description,
-            Group::Section,
+            Group::ChannelOrApplication,
             &profile.place,
         );
         let orderer = profile
@@ -224,7 +224,7 @@ impl ProfileReader<'_> {
         let policies = self.read_policies(
             application.policies.as_ref(),
             &section_description,
-            Group::Section,
+            Group::ChannelOrApplication,
             &application.place,
         );
 

@@ -52,7 +52,7 @@ impl ProfileReader<'_> {
             msp_id, consenter, ..
         } in consenters
         {
-            let owner_org = consenter.certificate_node().and_then(|node| {
+            let owner_org = consenter.local_node_id().and_then(|node| {
                 orderer
                     .orgs
                     .iter()

@@ -109,7 +109,7 @@ fn partners_with_namespaces<'a>(
 fn is_proxied(node: &Node) -> bool {
     node.exposure.iter().any(|exposure| {
         matches!(
-            exposure.by,
+            exposure.exposed_by,
             ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. }
         )
     })

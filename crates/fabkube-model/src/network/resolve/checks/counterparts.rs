@@ -118,10 +118,10 @@ fn check_timer_pair(cx: &Context<'_>, network: &Network, pair: &TimerPair) {
         format_go_duration(shorter_value.nanos)
     );
     let help = if shorter_value.is_default() {
-        let suggestion = shorter.scaled_to_match(longer, longer_value.nanos);
+        let suggestion = shorter.duration_in_proportion_to(longer, longer_value.nanos);
         help_to_set(shorter.role, shorter.key, &suggestion)
     } else {
-        let suggestion = longer.scaled_to_match(shorter, shorter_value.nanos);
+        let suggestion = longer.duration_in_proportion_to(shorter, shorter_value.nanos);
         if longer_value.is_default() {
             help_to_set(longer.role, longer.key, &suggestion)
         } else {

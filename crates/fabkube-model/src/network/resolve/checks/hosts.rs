@@ -45,7 +45,7 @@ pub(super) fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
     let nodes = || orgs.iter().flat_map(|org| &org.nodes);
     let mut nodes_by_host: BTreeMap<&str, &Node> = BTreeMap::new();
     for node in nodes() {
-        for host in node.dialled_hosts.iter().chain(&node.client_names) {
+        for host in node.dialled_hosts.iter().chain(&node.shared_service_hosts) {
             nodes_by_host.insert(host, node);
         }
     }

@@ -42,7 +42,7 @@ pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> R
     let has_all_orgs_and_nodes = roster.completeness == RosterCompleteness::Complete;
     if has_all_orgs_and_nodes {
         roster.placement.check_orgs(cx, &roster.orgs);
-        orgs::check_settings(cx, orgs);
+        orgs::check_settings_for_unknown_names(cx, orgs);
     }
     cx.stop_on_errors()?;
 

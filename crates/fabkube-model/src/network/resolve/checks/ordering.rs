@@ -65,7 +65,7 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
             continue;
         };
         let is_consenter = consenters.iter().any(|consenter| {
-            consenter.certificate_node() == Some(local_node)
+            consenter.local_node_id() == Some(local_node)
                 || consenter.address.node == Some(local_node)
         });
         if is_consenter {

@@ -8,7 +8,7 @@ use crate::words::list_names_or_fallback;
 use std::collections::BTreeSet;
 
 /// Reports settings in values.yaml for unknown orgs and nodes, which would silently have no effect.
-pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
+pub(super) fn check_settings_for_unknown_names(cx: &Context<'_>, orgs: &[Org]) {
     for (domain, settings) in cx.inputs.values.settings.orgs.iter() {
         // A peer org and an ordering org can share a domain.
         let domain_orgs: Vec<&Org> = orgs

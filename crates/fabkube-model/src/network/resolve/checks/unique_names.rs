@@ -117,11 +117,11 @@ fn check_external_services(
     }
 }
 
-fn workload_name(name: &str) -> (NameScope, String) {
+fn in_workload_scope(name: &str) -> (NameScope, String) {
     (NameScope::Workload, name.to_owned())
 }
 
-fn secret_name(name: &str) -> (NameScope, String) {
+fn in_secret_scope(name: &str) -> (NameScope, String) {
     (NameScope::Secret, name.to_owned())
 }
 
@@ -133,15 +133,15 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
         admin_tls,
     } = &org.secrets;
     let mut object_names = vec![
-        secret_name(msp),
-        secret_name(admin_msp),
-        secret_name(admin_tls),
+        in_secret_scope(msp),
+        in_secret_scope(admin_msp),
+        in_secret_scope(admin_tls),
     ];
     if let Some(service) = &org.service {
-        object_names.push(workload_name(&service.name));
+        object_names.push(in_workload_scope(&service.name));
     }
     if let Some(profile_name) = &org.connection_profile {
-        object_names.push(workload_name(profile_name));
+        object_names.push(in_workload_scope(profile_name));
     }
 
     if let Some(ca) = &org.fabric_ca {
@@ -151,30 +151,35 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
             bootstrap,
             config,
         } = &ca.secrets;
-        object_names.extend([keys, tls, bootstrap, config].map(|name| secret_name(name)));
-        object_names.push(workload_name(&ca.name));
+        object_names.extend([keys, tls, bootstrap, config].map(|name| in_secret_scope(name)));
+        object_names.push(in_workload_scope(&ca.name));
         if let Some(exposure) = &ca.exposure {
-            object_names.push(workload_name(&exposure.name));
+            object_names.push(in_workload_scope(&exposure.name));
         }
     }
     if let Some(cli) = &org.cli {
-        object_names.extend([workload_name(&cli.name), secret_name(&cli.roots_secret)]);
+        object_names.extend([
+            in_workload_scope(&cli.name),
+            in_secret_scope(&cli.roots_secret),
+        ]);
     }
     if let Some(docker) = &org.docker {
-        object_names.push(workload_name(&docker.name));
+        object_names.push(in_workload_scope(&docker.name));
     }
 
-    if !org.chaincodes.is_empty() {
-        object_names.push(workload_name(&names::chaincode_network_policy(&org.name)));
+    if !org.chaincode_servers.is_empty() {
+        object_names.push(in_workload_scope(&names::chaincode_network_policy(
+            &org.name,
+        )));
     }
-    for server in &org.chaincodes {
-        object_names.push(workload_name(&server.name));
+    for server in &org.chaincode_servers {
+        object_names.push(in_workload_scope(&server.name));
         if let Some(tls) = &server.tls {
-            object_names.push(secret_name(&tls.secret));
+            object_names.push(in_secret_scope(&tls.secret));
         }
     }
     if let Some(exposure) = &org.exposure {
-        object_names.push(workload_name(&exposure.name));
+        object_names.push(in_workload_scope(&exposure.name));
     }
     object_names
 }
@@ -182,13 +187,13 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
 fn node_object_names(node: &Node) -> Vec<(NameScope, String)> {
     let NodeSecrets { msp, tls, couchdb } = &node.secrets;
     let mut objects = vec![
-        secret_name(msp),
-        secret_name(tls),
-        secret_name(couchdb),
-        workload_name(&node.name),
+        in_secret_scope(msp),
+        in_secret_scope(tls),
+        in_secret_scope(couchdb),
+        in_workload_scope(&node.name),
     ];
     if let Some(exposure) = &node.exposure {
-        objects.push(workload_name(&exposure.name));
+        objects.push(in_workload_scope(&exposure.name));
     }
     objects
 }

@@ -87,7 +87,7 @@ fn orders_channel(node: &Node, channel: &Channel) -> bool {
     consenters.is_empty()
         || consenters
             .iter()
-            .any(|consenter| consenter.certificate_node() == Some(node.id))
+            .any(|consenter| consenter.local_node_id() == Some(node.id))
 }
 
 fn check_peers(cx: &Context<'_>, network: &Network) {

@@ -31,14 +31,14 @@ impl StatefulSetSpec<'_> {
         heap: &Spanned<String>,
         pod_settings: &NodeSettings,
     ) -> PodSet {
-        let selector = names::node_selector(self.name);
+        let selector = names::pod_selector(self.name);
         let app_name = self.component;
         let labels = names::network_wide_labels(&cx.network_name, app_name, self.component);
         let image = settings::image(cx, &pod_settings.image, settings::NO_DEFAULT_TAG);
         let managed_parts = pod::ManagedParts {
             siblings: Some(pod::Siblings {
                 selector: selector.clone(),
-                namespaces: AffinityNamespaces::Namespace,
+                namespaces: AffinityNamespaces::SameAsPod,
             }),
             ..pod::ManagedParts::new(labels.clone(), image)
         };

@@ -1,7 +1,7 @@
 //! Entries of the pods' hosts files, which take precedence over DNS.
 
 use crate::diag::{Code, Place};
-use crate::input::place_or;
+use crate::input::place_or_fallback;
 use crate::input::values::HostAliasSettings;
 use crate::lock;
 use crate::network::resolve::context::Context;
@@ -24,7 +24,7 @@ pub(crate) fn resolve(
             let help = "write one address, such as `ip: 203.0.113.7`";
             cx.report_at(
                 Code::InvalidAddress,
-                place_or(&setting.ip, &setting.place),
+                place_or_fallback(&setting.ip, &setting.place),
                 message,
                 help,
             );

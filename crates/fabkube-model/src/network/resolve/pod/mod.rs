@@ -14,7 +14,7 @@ mod tolerations;
 
 use crate::diag::Code;
 use crate::input::choices::PodAntiAffinity;
-use crate::input::place_or;
+use crate::input::place_or_fallback;
 use crate::input::values::{EnvSettings, NodeSettings, is_default};
 use crate::network::managed;
 use crate::network::pod::{
@@ -75,7 +75,7 @@ pub(super) fn workload(
     settings: &NodeSettings,
     mut managed_parts: ManagedParts<'_>,
 ) -> Workload {
-    let selector = names::node_selector(name);
+    let selector = names::pod_selector(name);
     managed_parts.labels.extend(selector.clone());
     Workload {
         name: name.to_owned(),
@@ -177,9 +177,9 @@ fn level_for_user_settings(cx: &Context<'_>, settings: &NodeSettings) -> PodSecu
 
 /// Reports misspelt fields and wrong types in structures that are passed on.
 fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
-    cx.check_structure("Affinity", &settings.affinity);
-    cx.check_structure("PodSecurityContext", &settings.pod_security_context);
-    cx.check_structure("SecurityContext", &settings.security_context);
+    cx.check_kubernetes_structure("Affinity", &settings.affinity);
+    cx.check_kubernetes_structure("PodSecurityContext", &settings.pod_security_context);
+    cx.check_kubernetes_structure("SecurityContext", &settings.security_context);
     let lists_by_item_type = [
         ("Container", &settings.extra_init_containers),
         ("Container", &settings.extra_containers),
@@ -192,7 +192,7 @@ fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
     ];
     for (kubernetes_type, list) in lists_by_item_type {
         for item in list {
-            cx.check_structure(kubernetes_type, item);
+            cx.check_kubernetes_structure(kubernetes_type, item);
         }
     }
 }
@@ -327,14 +327,14 @@ fn check_variable(cx: &Context<'_>, variable: &Spanned<EnvSettings>) {
                     `.`, and does not begin with a digit";
         cx.report_at(
             Code::UnusableSetting,
-            place_or(name, &variable.place),
+            place_or_fallback(name, &variable.place),
             message,
             help,
         );
     }
 
     let Some(source) = value_from else { return };
-    cx.check_structure("EnvVarSource", source);
+    cx.check_kubernetes_structure("EnvVarSource", source);
     let has_literal_value = value.as_ref().is_some_and(|text| !text.is_empty());
     if has_literal_value {
         let message = format!("the variable `{shown_name}` has both `value` and `valueFrom`");

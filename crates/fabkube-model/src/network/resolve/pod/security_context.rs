@@ -9,7 +9,7 @@ use crate::network::resolve::context::Context;
 use crate::yaml::{FreeForm, FreeMap, Mapping, OrderedMap, Spanned, Value};
 
 const RUN_AS_NON_ROOT: &str = "runAsNonRoot";
-const ESCALATION: &str = "allowPrivilegeEscalation";
+const ALLOW_ESCALATION: &str = "allowPrivilegeEscalation";
 
 /// The fields that replace fabkube's in the pod's `securityContext`. A null removes its field.
 pub(super) fn pod_overrides(settings: &NodeSettings) -> Value {
@@ -30,8 +30,10 @@ pub(super) fn pod_overrides(settings: &NodeSettings) -> Value {
 /// field.
 pub(super) fn container_overrides(container: &FreeMap) -> Value {
     let mut fields = to_mapping_with_nulls(container);
-    if escalating_privilege(container).is_some() && field(container, ESCALATION).is_none() {
-        fields.insert(ESCALATION.into(), Value::Null);
+    if escalating_privilege(container).is_some()
+        && non_null_field(container, ALLOW_ESCALATION).is_none()
+    {
+        fields.insert(ALLOW_ESCALATION.into(), Value::Null);
     }
     Value::Mapping(fields)
 }
@@ -70,11 +72,11 @@ fn check_privilege_escalation(cx: &Context<'_>, container_context: &FreeMap) {
     let Some(privilege) = escalating_privilege(container_context) else {
         return;
     };
-    let Some(allow_escalation) = field(container_context, ESCALATION) else {
+    let Some(allow_escalation) = non_null_field(container_context, ALLOW_ESCALATION) else {
         return;
     };
     if allow_escalation.value == FreeForm::Bool(false) {
-        let message = format!("Kubernetes refuses `{ESCALATION}: false` with `{privilege}`");
+        let message = format!("Kubernetes refuses `{ALLOW_ESCALATION}: false` with `{privilege}`");
         let help = "remove one of the two";
         cx.report_at(
             Code::UnusableSetting,
@@ -95,10 +97,10 @@ fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
     };
 
     // A null in the pod's context removes fabkube's default.
-    let has_no_user =
-        pod_user.value == FreeForm::Null && field(container_context, "runAsUser").is_none();
+    let has_no_user = pod_user.value == FreeForm::Null
+        && non_null_field(container_context, "runAsUser").is_none();
     let keeps_non_root_default = pod_context.get(RUN_AS_NON_ROOT).is_none()
-        && field(container_context, RUN_AS_NON_ROOT).is_none();
+        && non_null_field(container_context, RUN_AS_NON_ROOT).is_none();
     let is_fabric_image = settings.image.repository.starts_with("hyperledger/");
     let cluster_assigns_users = cx.inputs.values.settings.openshift.enabled;
     if has_no_user && keeps_non_root_default && is_fabric_image && !cluster_assigns_users {
@@ -169,11 +171,11 @@ fn effective_field<'a>(
     pod: &'a FreeMap,
     key: &str,
 ) -> Option<&'a Spanned<FreeForm>> {
-    field(container, key).or_else(|| field(pod, key))
+    non_null_field(container, key).or_else(|| non_null_field(pod, key))
 }
 
 /// A field of a context, unless it is null.
-fn field<'a>(context: &'a FreeMap, key: &str) -> Option<&'a Spanned<FreeForm>> {
+fn non_null_field<'a>(context: &'a FreeMap, key: &str) -> Option<&'a Spanned<FreeForm>> {
     context
         .get(key)
         .filter(|entry| entry.value != FreeForm::Null)

@@ -55,12 +55,12 @@ pub(crate) fn parse_choice<T: Variants>(
     setting: &Spanned<VariantName<T>>,
     description: &str,
 ) -> Option<T> {
-    if setting.get().is_none() {
+    if setting.variant().is_none() {
         let message = format!("unknown {description} `{setting}`");
         let help = format!("write one of `{}`", T::NAMES.join("`, `"));
         cx.report_at(Code::InvalidSetting, &setting.place, message, help);
     }
-    setting.get()
+    setting.variant()
 }
 
 fn pull_policy(cx: &Context<'_>) -> PullPolicy {

@@ -44,7 +44,7 @@ impl ExternalNodes {
             }
             for node in nodes.values() {
                 let address = &node.address;
-                let Some(real_address) = &node.at else {
+                let Some(real_address) = &node.real_address else {
                     continue;
                 };
                 if let Err(reason) = external_nodes.add_redirect(cx, org_dir, address, real_address)

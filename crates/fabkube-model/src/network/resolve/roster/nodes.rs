@@ -5,7 +5,7 @@ use super::go_template;
 use super::orgs::{OrgExpander, check_file_name, report_ignored, report_invalid_template};
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::crypto_config::NodeSpec;
-use crate::input::{non_empty_or, place_or};
+use crate::input::{non_empty_or, place_or_fallback};
 use crate::network::{KeyAlgorithm, NodeId, names};
 use crate::yaml::Spanned;
 
@@ -14,7 +14,7 @@ impl OrgExpander<'_> {
     /// `Template`. Reports and leaves out unnamed nodes and duplicates.
     pub(super) fn add_nodes(&self, org: &mut OrgDraft) {
         for node in &self.spec.specs {
-            let place = place_or(&node.hostname, &node.place);
+            let place = place_or_fallback(&node.hostname, &node.place);
             for (key, value) in node.subject_attributes() {
                 let setting = format!("`{key}` of a node");
                 let help =
@@ -102,7 +102,7 @@ impl OrgExpander<'_> {
         }
 
         // This is read last, so that a node which is left out causes no further problems.
-        node.key_algorithm = self.key_algorithm(&spec.public_key_algorithm);
+        node.key_algorithm = self.read_key_algorithm(&spec.public_key_algorithm);
         org.nodes.push(node);
     }
 

@@ -6,7 +6,7 @@ use super::go_template::{self, TemplateError};
 use super::names::{default_kubernetes_name, msp_id, short_name};
 use crate::diag::{Code, Place, Stop};
 use crate::input::crypto_config::OrgSpec;
-use crate::input::{is_non_empty, non_empty_or, place_or};
+use crate::input::{is_non_empty, non_empty_or, place_or_fallback};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::placement::NamespacePlacement;
 use crate::network::{
@@ -149,7 +149,7 @@ impl OrgExpander<'_> {
         let short_name = short_name(spec).to_owned();
         let kubernetes_name = self.kubernetes_name(&short_name);
         let ca = self.certificate_authority()?;
-        let node_ou_mode = self.node_ous();
+        let node_ou_mode = self.node_ou_mode();
         let configtx = self.cx.inputs.configtx.as_ref().map(|file| &file.content);
 
         let mut org = OrgDraft {
@@ -158,7 +158,7 @@ impl OrgExpander<'_> {
             kind: self.kind,
             namespace: self
                 .placement
-                .namespace(&short_name, &domain)
+                .configured_namespace(&short_name, &domain)
                 .unwrap_or(&kubernetes_name)
                 .to_owned(),
             name: kubernetes_name,
@@ -180,7 +180,7 @@ impl OrgExpander<'_> {
     /// The place of the org for problems: the line of its Name or Domain, which is clearer than the
     /// dash of the list.
     pub(super) fn place(&self) -> &Place {
-        place_or(&self.spec.name, &self.spec.domain.place)
+        place_or_fallback(&self.spec.name, &self.spec.domain.place)
     }
 
     /// The name of an org in values.yaml.
@@ -191,12 +191,13 @@ impl OrgExpander<'_> {
     }
 
     fn namespace_of(&self, spec: &OrgSpec) -> Option<&str> {
-        self.placement.namespace(short_name(spec), &spec.domain)
+        self.placement
+            .configured_namespace(short_name(spec), &spec.domain)
     }
 
     /// Whether an ordering org would have the name of a peer org in its namespace: some companies
     /// use one Name for both.
-    fn clashes_with_peer_org(&self, name: &str) -> bool {
+    fn is_ordering_org_named_like_peer_org(&self, name: &str) -> bool {
         let peer_orgs = &self.cx.inputs.crypto_config.peer_orgs;
         self.kind == OrgKind::Orderer
             && peer_orgs.iter().any(|peer_org| {
@@ -216,7 +217,7 @@ impl OrgExpander<'_> {
             Some(setting) => (setting.value.clone(), &setting.place),
             None => (default_kubernetes_name(self.spec), self.place()),
         };
-        if self.clashes_with_peer_org(&name) {
+        if self.is_ordering_org_named_like_peer_org(&name) {
             name.push_str("-orderer");
         }
 
@@ -233,7 +234,7 @@ impl OrgExpander<'_> {
 
     /// The org's NodeOUs: off unless `EnableNodeOUs` is set, and otherwise the roles that all
     /// channels of the org understand.
-    fn node_ous(&self) -> NodeOus {
+    fn node_ou_mode(&self) -> NodeOus {
         let spec = &self.spec.value;
         if !spec.enable_node_ous {
             return NodeOus::Off;
@@ -261,7 +262,7 @@ impl OrgExpander<'_> {
             report_ignored(self.cx, "`SANS` of a CA", help, &san.place);
         }
 
-        let key_algorithm = self.key_algorithm(&ca.public_key_algorithm);
+        let key_algorithm = self.read_key_algorithm(&ca.public_key_algorithm);
         // The defaults are those of cryptogen.
         let subject = Subject {
             country: non_empty_or(&ca.country, "US").to_owned(),
@@ -317,7 +318,7 @@ impl OrgExpander<'_> {
 
     /// Reads a `PublicKeyAlgorithm`; ECDSA by default. Reports an unknown one. Before Fabric 3,
     /// keys are always ECDSA, and any other value is reported as ignored.
-    pub(super) fn key_algorithm(&self, setting: &Spanned<String>) -> KeyAlgorithm {
+    pub(super) fn read_key_algorithm(&self, setting: &Spanned<String>) -> KeyAlgorithm {
         let supports_ed25519 = self.cx.version.major >= 3;
         match setting.value.as_str() {
             "" | "ecdsa" => KeyAlgorithm::Ecdsa,

@@ -26,7 +26,7 @@ pub(crate) fn orderer_affinity_namespaces(cx: &Context<'_>) -> AffinityNamespace
     if has_namespace_per_org(cx) {
         AffinityNamespaces::Cluster
     } else {
-        AffinityNamespaces::Namespace
+        AffinityNamespaces::SameAsPod
     }
 }
 
@@ -70,7 +70,7 @@ impl<'a> NamespacePlacement<'a> {
     }
 
     /// The namespace that the user set for an org; `None` if it gets one with its own name.
-    pub(crate) fn namespace(&self, short_name: &str, domain: &str) -> Option<&str> {
+    pub(crate) fn configured_namespace(&self, short_name: &str, domain: &str) -> Option<&str> {
         match self {
             Self::Single(name) => Some(name),
             Self::PerOrg(namespaces_by_org) => {

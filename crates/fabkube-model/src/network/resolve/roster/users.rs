@@ -26,7 +26,7 @@ impl OrgExpander<'_> {
 
         // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
         let user_key_algorithm = match self.kind {
-            OrgKind::Peer => self.key_algorithm(&users_spec.public_key_algorithm),
+            OrgKind::Peer => self.read_key_algorithm(&users_spec.public_key_algorithm),
             OrgKind::Orderer => KeyAlgorithm::Ecdsa,
         };
         let mut users = Vec::new();

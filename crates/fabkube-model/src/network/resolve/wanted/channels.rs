@@ -10,7 +10,7 @@ use super::system_channel::{SystemChannel, find_system_channel, wanted_system_ch
 use crate::diag::{Code, Problem, Problems};
 use crate::input::configtx::{ConfigTx, Profile};
 use crate::input::network_file::ChannelEntry;
-use crate::input::{Inputs, place_or};
+use crate::input::{Inputs, place_or_fallback};
 use crate::lock::Lock;
 use crate::network::fabric::versions::CapabilityLevel;
 use crate::network::{CreatedBy, MspVersion, check_channel_name};
@@ -94,7 +94,7 @@ impl<'a> WantedChannels<'a> {
             .filter(|channel| has_genesis_block(channel) && has_org(channel))
             .map(|channel| {
                 let channel_capabilities = channel
-                    .capabilities()
+                    .enabled_capabilities()
                     .filter(|(level, _)| matches!(level, CapabilityLevel::Channel))
                     .map(|(_, name)| name);
                 MspVersion::from_capabilities(channel_capabilities)
@@ -133,12 +133,7 @@ fn channels_with_profile<'a>(
 
     let entries = channel_entries(inputs);
     if entries.is_empty() {
-        channels.extend(channels_from_profiles(
-            configtx,
-            system_channel,
-            lock,
-            problems,
-        ));
+        channels.extend(infer_channels(configtx, system_channel, lock, problems));
         return channels;
     }
 
@@ -146,7 +141,7 @@ fn channels_with_profile<'a>(
         let name = &entry.name;
         let profile_name = entry.profile.as_ref().unwrap_or(name);
         if let Err(reason) = check_channel_name(name) {
-            let place = place_or(name, &entry.place);
+            let place = place_or_fallback(name, &entry.place);
             problems.push(invalid_name_problem(name, &reason, place));
             continue;
         }
@@ -233,7 +228,7 @@ fn channel_profiles<'a>(
 
 /// Without channels in network.yaml: one for each suitable profile, named after it. If only one
 /// profile has no valid channel name, its channel is `mychannel`.
-fn channels_from_profiles<'a>(
+fn infer_channels<'a>(
     configtx: &'a ConfigTx,
     system_channel: Option<&SystemChannel<'_>>,
     lock: &Lock,

@@ -144,7 +144,7 @@ fn needs_fabric_3(configtx: &ConfigTx) -> bool {
 
 /// Whether Fabric 1.4 has every capability of a channel.
 fn runs_on_fabric_1_4(channel: &WantedChannel<'_>) -> bool {
-    channel.capabilities().all(|(level, name)| {
+    channel.enabled_capabilities().all(|(level, name)| {
         versions::releases_with_capability(level, name).is_some_and(|span| span.since <= (1, 4))
     })
 }

@@ -32,7 +32,7 @@ impl WantedChannel<'_> {
     }
 
     /// The enabled capabilities in all sections of the channel's profile, each with its level.
-    pub(crate) fn capabilities(&self) -> impl Iterator<Item = (CapabilityLevel, &str)> {
+    pub(crate) fn enabled_capabilities(&self) -> impl Iterator<Item = (CapabilityLevel, &str)> {
         let profile = self.profile;
         let orderer_flags = profile
             .orderer
@@ -73,7 +73,7 @@ pub(super) fn is_partner_channel(entry: &ChannelEntry, configtx: &ConfigTx, lock
     entry.profile.is_none()
         && configtx.profiles.get(&entry.name).is_none()
         && check_channel_name(&entry.name).is_ok()
-        && lock.imported_channel(&entry.name).is_some()
+        && lock.current_imported_channel(&entry.name).is_some()
 }
 
 /// Whether a profile can define a system channel: it has `Orderer` and `Consortiums`.

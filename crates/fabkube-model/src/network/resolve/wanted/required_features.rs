@@ -39,7 +39,7 @@ impl RequiredFeatures {
             require(format!("the key `{key}`"), versions::releases_with_key(key));
         }
         for channel in channels {
-            for (level, name) in channel.capabilities() {
+            for (level, name) in channel.enabled_capabilities() {
                 require(
                     format!("the {level:?} capability `{name}`"),
                     versions::releases_with_capability(level, name),

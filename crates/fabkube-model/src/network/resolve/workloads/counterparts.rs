@@ -51,7 +51,7 @@ impl Timer {
 
     /// A value for this timer, as a Go duration, that keeps the ratio of the two defaults when
     /// `counterpart` is set to `nanoseconds`.
-    pub(crate) fn scaled_to_match(self, counterpart: Timer, nanoseconds: i64) -> String {
+    pub(crate) fn duration_in_proportion_to(self, counterpart: Timer, nanoseconds: i64) -> String {
         units::format_go_duration(
             nanoseconds.saturating_mul(self.default_milliseconds)
                 / counterpart.default_milliseconds,
@@ -237,7 +237,7 @@ fn implied_timers(features: &Features, overrides: &Overrides) -> Vec<ImpliedSett
     let scale_to_match = |timer: Timer, cause: Timer| ImpliedSetting {
         cause_key: cause.key,
         key: timer.key,
-        value: FreeForm::Text(timer.scaled_to_match(cause, nanos(cause))),
+        value: FreeForm::Text(timer.duration_in_proportion_to(cause, nanos(cause))),
     };
 
     let mut settings = Vec::new();

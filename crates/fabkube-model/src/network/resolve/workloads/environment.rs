@@ -85,7 +85,7 @@ pub(super) fn for_peer(node: &NodeInputs<'_>, peer: &PeerInputs<'_>) -> Vec<EnvV
     env.set("CORE_PEER_NETWORKID", &cx.network_name);
     env.set("CORE_PEER_ADDRESS", peer.address);
     env.set("CORE_PEER_LISTENADDRESS", listen_address(port::PEER_GRPC));
-    env.push(EnvVar::with_references(
+    env.push(EnvVar::with_variable_references(
         "CORE_PEER_CHAINCODEADDRESS",
         chaincode_address,
     ));

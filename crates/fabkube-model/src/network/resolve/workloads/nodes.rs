@@ -94,7 +94,7 @@ impl NodeBuilder<'_> {
             dialled_hosts: endpoint.dialled_hosts.clone(),
             ports: endpoint.ports.clone(),
             service_ports: endpoint.service_ports.clone(),
-            client_names: shared_service_hosts,
+            shared_service_hosts,
             exposure: self.layout.exposures.node(draft.id).cloned(),
             env: merged.env,
             config: merged.config,
@@ -421,7 +421,7 @@ impl NodeBuilder<'_> {
         match role {
             Role::Peer => pod::Siblings {
                 selector: names::org_selector(&self.org.name, role.as_str()),
-                namespaces: AffinityNamespaces::Namespace,
+                namespaces: AffinityNamespaces::SameAsPod,
             },
             Role::Orderer => pod::Siblings {
                 selector: names::orderers_selector(&self.cx.network_name),

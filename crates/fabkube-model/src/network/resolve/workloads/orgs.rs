@@ -66,11 +66,11 @@ fn build_org(
         labels: names::labels(&cx.network_name, "fabric", "org", Some(&draft.name)),
         secrets: names::org_secrets(&draft.name),
         // Replaced below, because it depends on the finished org.
-        admin_secrets: AdminSecrets::Jobs,
+        admin_secrets: AdminSecrets::OnlyForJobs,
         connection_profile: has_connection_profile.then(|| names::connection_profile(&draft.name)),
         budget: peer_disruption_budget(cx, draft),
         monitoring: monitoring::for_org(cx, draft, &nodes, service.as_ref(), fabric_ca.as_ref()),
-        chaincodes: layout.chaincodes.servers_of(draft.id).to_vec(),
+        chaincode_servers: layout.chaincodes.servers_of(draft.id).to_vec(),
         docker: docker::shared_docker_server(cx, draft, layout.runtimes.for_org(draft.id)),
         cli: cli::build_pod(cx, layout, draft),
         exposure: gateway_exposure.cloned(),
@@ -114,7 +114,7 @@ fn admin_secrets(cx: &Context<'_>, layout: &NetworkLayout<'_>, org: &Org) -> Adm
     {
         AdminSecrets::All
     } else {
-        AdminSecrets::Jobs
+        AdminSecrets::OnlyForJobs
     }
 }
 

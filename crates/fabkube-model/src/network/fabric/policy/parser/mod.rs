@@ -11,7 +11,7 @@ const MAX_DEPTH: usize = 32;
 
 /// Parses the rule of an ImplicitMeta policy, such as `MAJORITY Admins`, with exactly one space.
 /// The error says what is wrong.
-pub(super) fn implicit_meta(text: &str) -> Result<Policy, String> {
+pub(super) fn parse_implicit_meta(text: &str) -> Result<Policy, String> {
     let words: Vec<&str> = text.split(' ').collect();
     let &[keyword, sub_policy] = words.as_slice() else {
         return Err(match text {
@@ -42,7 +42,7 @@ pub(super) fn implicit_meta(text: &str) -> Result<Policy, String> {
 
 /// Parses the rule of a Signature policy, such as `OR('Org1MSP.admin')`. The error says what is
 /// wrong.
-pub(super) fn signature(text: &str) -> Result<Rule, String> {
+pub(super) fn parse_signature_rule(text: &str) -> Result<Rule, String> {
     let mut parser = Parser {
         tokens: tokenize(text)?,
         position: 0,

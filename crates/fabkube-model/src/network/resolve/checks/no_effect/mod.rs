@@ -26,7 +26,7 @@ struct IgnoredSettings {
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     let mut ignored_by_reason = BTreeMap::<_, IgnoredSettings>::new();
     for setting in cx.inputs.values.changed_settings() {
-        let Some((rule, path)) = find_rule(cx, network, &setting) else {
+        let Some((rule, path)) = find_ignoring_rule(cx, network, &setting) else {
             continue;
         };
         let ignored = ignored_by_reason
@@ -56,7 +56,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
 
 /// The rule by which a setting is ignored, and the setting's path in that rule. `None` if a
 /// component uses the setting, or if none inherits it.
-fn find_rule(
+fn find_ignoring_rule(
     cx: &Context<'_>,
     network: &Network,
     setting: &ChangedSetting<'_>,
@@ -73,7 +73,7 @@ fn find_rule(
                 .map(|(org, node)| rules::for_node(cx, org, node));
             rule_if_ignored_by_all(setting, rules_per_node)
         }
-        "defaults" if setting.is_in("podAntiAffinity") => {
+        "defaults" if setting.is_under("podAntiAffinity") => {
             find_anti_affinity_rule(cx, network, setting)
         }
         "couchdb" => {
@@ -101,7 +101,7 @@ fn find_anti_affinity_rule(
     let node_pods = affected_nodes(network, setting)
         .map(|(org, node)| values.node_settings(node.role.as_str(), &org.domain, &node.hostname));
     let chaincode_pods = affected_orgs(network, setting)
-        .filter(|org| !org.chaincodes.is_empty())
+        .filter(|org| !org.chaincode_servers.is_empty())
         .map(|org| values.org_pod_settings(&org.domain, "chaincode"));
 
     let is_network_wide = setting.domain.is_none();
@@ -160,7 +160,7 @@ fn matching_rule(setting: &ChangedSetting<'_>, rules: &[Rule]) -> Option<(Rule, 
         .iter()
         .filter(|rule| rule.is_ignored)
         .find_map(|rule| {
-            let path = rule.paths.iter().find(|path| setting.is_in(path))?;
+            let path = rule.paths.iter().find(|path| setting.is_under(path))?;
             Some((*rule, *path))
         })
 }

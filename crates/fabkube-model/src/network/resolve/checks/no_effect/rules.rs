@@ -163,8 +163,8 @@ fn for_chaincode(
     runtime: RuntimeKind,
     changed: &ChangedSetting<'_>,
 ) -> Vec<Rule> {
-    let settings = cx.inputs.values.chaincode(&org.domain);
-    let has_servers = !org.chaincodes.is_empty();
+    let settings = cx.inputs.values.chaincode_settings(&org.domain);
+    let has_servers = !org.chaincode_servers.is_empty();
     // A chaincode can have `runtime: ccaas` although its org has another runtime.
     let uses_ccaas = runtime == RuntimeKind::Ccaas || has_servers;
     // Orgs can share the namespace of their Jobs, so its LimitRange has the general `resources`.

@@ -22,7 +22,7 @@ pub(crate) fn check(cx: &Context<'_>) {
     } = &cx.inputs.values.settings.network_policies;
     for sources in [clients, monitoring, admins, chaincodes, consenters] {
         for source in sources {
-            cx.check_structure("NetworkPolicyPeer", source);
+            cx.check_kubernetes_structure("NetworkPolicyPeer", source);
         }
     }
 }
@@ -103,7 +103,7 @@ impl<'a> PolicyBuilder<'a> {
         }
         for org in resident_orgs
             .iter()
-            .filter(|org| !org.chaincodes.is_empty())
+            .filter(|org| !org.chaincode_servers.is_empty())
         {
             policies.push(self.chaincode_server_policy(org));
         }
@@ -231,7 +231,11 @@ impl<'a> PolicyBuilder<'a> {
     /// they run.
     fn chaincode_server_policy(&self, org: &Org) -> NetworkPolicy {
         let selector = self.with_instance_label(names::org_selector(&org.name, names::CHAINCODE));
-        let unique_ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
+        let unique_ports: BTreeSet<u16> = org
+            .chaincode_servers
+            .iter()
+            .map(|server| server.port)
+            .collect();
         let peer_pods = self.org_pods(org, Role::Peer.as_str());
         let flow_pods = PodSource {
             namespaces: vec![org.namespace.clone()],

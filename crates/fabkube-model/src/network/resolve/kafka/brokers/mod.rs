@@ -91,7 +91,11 @@ pub(super) fn layout(
             namespace: first_broker.namespace.clone(),
             port: first_broker.port,
             domain: first_broker.domain.clone(),
-            listed_broker_count: Some(count_brokers(cx, &pod.stateful_set, &local_brokers)?),
+            listed_broker_count: Some(count_consecutive_pods(
+                cx,
+                &pod.stateful_set,
+                &local_brokers,
+            )?),
             shared_service: None,
             broker_services: Vec::new(),
             place: first_address.place.clone(),
@@ -405,7 +409,7 @@ fn cluster_mismatch(first: &LocalBroker, second: &LocalBroker) -> Option<Mismatc
 }
 
 /// The number of brokers; `None` if the numbers of their pods have a gap, which is reported.
-fn count_brokers(
+fn count_consecutive_pods(
     cx: &Context<'_>,
     stateful_set: &str,
     brokers: &[(&Spanned<String>, LocalBroker)],

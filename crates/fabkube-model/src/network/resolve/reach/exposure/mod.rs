@@ -37,7 +37,7 @@ pub(crate) struct ExternalAddress {
 enum Owner {
     Node(NodeId),
     /// The Service for all nodes of an org.
-    OrgService(OrgId),
+    Gateway(OrgId),
     FabricCa(OrgId),
 }
 
@@ -87,7 +87,7 @@ fn exposable_targets(
     if org.has_peers() {
         let settings = values.gateway_settings(&org.domain).expose;
         let target = ExposureTarget::for_gateway(cx, org);
-        targets.push((Owner::OrgService(org.id), target, settings));
+        targets.push((Owner::Gateway(org.id), target, settings));
     }
 
     let ca_settings = values.ca_settings(&org.domain);
@@ -126,7 +126,7 @@ impl Exposures {
         };
         for (owner, target, mut exposure) in exposed_targets {
             for exposed_port in &mut exposure.ports {
-                let dir_and_listener = (target.crypto_dir.as_str(), exposed_port.name.as_str());
+                let dir_and_listener = (target.crypto_dir.as_str(), exposed_port.listener.as_str());
                 exposed_port.node_port = assigned_ports.get(&dir_and_listener).copied();
                 // Without a declared port, clients connect to the node port itself.
                 if exposed_port.port == target::PENDING_NODE_PORT {
@@ -148,7 +148,7 @@ impl Exposures {
     /// The exposure of an org's gateway, the Service for all its peers; `None` if it is not
     /// exposed.
     pub(crate) fn gateway(&self, id: OrgId) -> Option<&Exposure> {
-        self.by_owner.get(&Owner::OrgService(id))
+        self.by_owner.get(&Owner::Gateway(id))
     }
 
     /// The exposure of an org's Fabric CA; `None` if the org has none, or it is not exposed.
@@ -162,7 +162,7 @@ impl Exposures {
         for (owner, exposure) in &self.by_owner {
             let Owner::Node(node) = *owner else { continue };
             for port in &exposure.ports {
-                let listener = port.name;
+                let listener = port.listener;
                 if let Some(address) = exposure.address(listener) {
                     addresses.push(ExternalAddress {
                         node,

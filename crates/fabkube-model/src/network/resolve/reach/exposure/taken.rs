@@ -65,7 +65,7 @@ fn collect_name_claims<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> ClaimsByNa
         if !org.nodes.is_empty() {
             for name in cx.service_names(&org_service, &org.namespace) {
                 let claim = NameClaim {
-                    owner: Owner::OrgService(org.id),
+                    owner: Owner::Gateway(org.id),
                     kind: NameKind::Exclusive,
                     description: format!("the Service `{org_service}`"),
                     place: &org.place,
@@ -124,7 +124,7 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
 
 /// The peer behind `owner`, if `owner` is the gateway of an org with exactly one.
 fn only_peer_behind(owner: Owner, orgs: &[OrgDraft]) -> Option<Owner> {
-    let Owner::OrgService(org) = owner else {
+    let Owner::Gateway(org) = owner else {
         return None;
     };
     match orgs[org.index()].nodes.as_slice() {
@@ -154,7 +154,7 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
         .values()
         .flat_map(|exposure| exposure.ports.iter().map(move |port| (exposure, port)));
     for (exposure, port) in exposed_ports {
-        let Some(address) = exposure.address(port.name) else {
+        let Some(address) = exposure.address(port.listener) else {
             continue;
         };
         let is_port_unallocated = address.port == 0;
@@ -200,7 +200,7 @@ fn check_controllers(cx: &Context<'_>, exposures: &Exposures) {
 
 /// The controller that forwards TLS by host name; `None` if each node has its own address.
 fn controller_key(exposure: &Exposure) -> Option<String> {
-    match &exposure.by {
+    match &exposure.exposed_by {
         ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => None,
         ExposedBy::Ingress { class, backend: _ } => {
             Some(format!("Ingress {}", class.as_deref().unwrap_or_default()))

@@ -62,7 +62,7 @@ impl ExposureTarget {
         ordering: &OrderingService,
     ) -> Self {
         let role = node.role.as_str();
-        let selector = names::node_selector(&node.name);
+        let selector = names::pod_selector(&node.name);
         let mut labels = names::node_labels(&cx.network_name, node.role, Some(&org.name));
         labels.extend(selector.clone());
         let exposable_listeners = ports::listeners(cx, node.role, ordering)
@@ -111,7 +111,7 @@ impl ExposureTarget {
             namespace: org.namespace.clone(),
             common_name: Some(org.ca.common_name.clone()),
             labels: names::labels(&cx.network_name, "fabric-ca", names::CA, Some(&org.name)),
-            selector: names::node_selector(&service),
+            selector: names::pod_selector(&service),
             service,
             listeners: vec![(Listener::Https, port::FABRIC_CA)],
             selected_pods: SelectedPods::Ready,
@@ -206,7 +206,7 @@ impl ExposureTarget {
             labels: self.labels.clone(),
             selector: self.selector.clone(),
             ports: self.exposed_ports(cx, &exposed_by, &settings.port),
-            by: exposed_by,
+            exposed_by,
             annotations,
             place,
             host: host.map(|host| host.value),
@@ -255,7 +255,7 @@ impl ExposureTarget {
         exposure: &Exposure,
         settings: &ExposureSettings,
     ) -> Vec<PortRequest> {
-        if !matches!(exposure.by, ExposedBy::NodePort { .. }) {
+        if !matches!(exposure.exposed_by, ExposedBy::NodePort { .. }) {
             return Vec::new();
         }
 
@@ -337,7 +337,7 @@ impl ExposureTarget {
                     _ => default_port,
                 };
                 ExposedPort {
-                    name: listener,
+                    listener,
                     service_port,
                     node_port: None,
                     port,
