@@ -12,7 +12,7 @@ check_channel() {
   if ! is_finished; then
     for_each_chaincode check_chaincode
   # Only an attempt to set them shows whether a BFT channel has its first anchor peers.
-  elif [[ ! -s $work/parts.json ]] && ! has channel.first_anchors; then
+  elif [[ ! -s $scratch/parts.json ]] && ! has channel.first_anchors; then
     touch "$work/$channel.untouched"
   fi
 }
@@ -95,7 +95,7 @@ set_up_channel() {
   if $is_new; then
     await "could not read the configuration" compare_unrecorded
     await "the record could not be written" exclusively announce_configuration
-    [[ ! -s $work/parts.json ]] || await "the configuration was not updated" update_configuration
+    [[ ! -s $scratch/parts.json ]] || await "the configuration was not updated" update_configuration
   fi
   for_each_org channel.first_anchors await "the anchor peers were not set" send_anchor_peers
   for_each_org channel.peer_orgs join_peers
@@ -105,7 +105,7 @@ set_up_channel() {
 # this name could have the same height, so this compares the hash with which the last block names the one
 # before it. A genesis block has none.
 peers_have_newest_block() {
-  local block=$work/newest.block length hash
+  local block=$scratch/newest.block length hash
   fetch_block newest "$block" || return
   # The second byte is the length of the header, which ends with this hash and 34 more bytes.
   printf -v length %d "'$(head --bytes 2 "$block" | tail --bytes 1)"
@@ -150,24 +150,24 @@ submit() {
   return 1
 }
 
-# Writes the configuration to $work/config.json, and the parts that it lacks to $work/parts.json.
+# Writes the configuration to $scratch/config.json, and the parts that it lacks to $scratch/parts.json.
 compare_configuration() {
   local subject found
-  : >"$work/parts.json"
+  : >"$scratch/parts.json"
   if has channel.is_bft; then return; fi
 
-  fetch_block config "$work/config.block"
-  decode_configuration "$work/config.block" >"$work/config.json"
+  fetch_block config "$scratch/config.block"
+  decode_configuration "$scratch/config.block" >"$scratch/config.json"
   check_own_definitions
   with_record 'differing_parts(edited_subjects($record); $config[0])' \
-    --slurpfile config "$work/config.json" >"$work/parts.json"
-  [[ -s $work/parts.json ]] || return 0
+    --slurpfile config "$scratch/config.json" >"$scratch/parts.json"
+  [[ -s $scratch/parts.json ]] || return 0
 
   # The Job that sets a part may know a value that this one does not, so it gets some time.
-  jq -rcS "select(.is_set_here or $waited >= 120) | .subject, .found" "$work/parts.json" |
+  jq -rcS "select(.is_set_here or $waited >= 120) | .subject, .found" "$scratch/parts.json" |
     while read -r subject && read -r found; do check_origin "$subject" "$found"; done
   holds 'channel.is_shared or ([$config[0].channel_group.groups[].groups[]?.values.MSP.value.config.name
-    | values] - [.msp_ids[]] == [])' --slurpfile config "$work/config.json" ||
+    | values] - [.msp_ids[]] == [])' --slurpfile config "$scratch/config.json" ||
     refuse "the channel has a member that your files lack"
 }
 
@@ -188,12 +188,12 @@ compare_unrecorded() {
     # The configuration must be at least as new as this block.
     newest=$(newest_block)
     compare_configuration
-    decode_configuration "$work/$channel.first" >"$work/genesis.json"
+    decode_configuration "$work/$channel.first" >"$scratch/genesis.json"
     conflict=$(get 'channel | first(conflicts($genesis[0]; $config[0]; $parts; $newest))' --argjson newest "$newest" \
-      --slurpfile genesis "$work/genesis.json" --slurpfile config "$work/config.json" --slurpfile parts "$work/parts.json")
+      --slurpfile genesis "$scratch/genesis.json" --slurpfile config "$scratch/config.json" --slurpfile parts "$scratch/parts.json")
     [[ -n $conflict ]] || return 0
     # The Job of another namespace may have a record, and be about to make the edit.
-    if ((waited < 120)) && holds '$parts != [] and all($parts[]; .is_set_here | not)' --slurpfile parts "$work/parts.json"; then
+    if ((waited < 120)) && holds '$parts != [] and all($parts[]; .is_set_here | not)' --slurpfile parts "$scratch/parts.json"; then
       fail "the channel differs from your files in $conflict"
     fi
     refuse_unrecorded "it may be newer than your files in $conflict"
@@ -202,16 +202,16 @@ compare_unrecorded() {
 
 # configtxlator cannot read a BFT channel, so this compares the bytes of its blocks.
 compare_unrecorded_bft() {
-  fetch_block config "$work/config.block"
-  if cmp --silent --bytes 36 "$work/config.block" "$work/$channel.first"; then return; fi
+  fetch_block config "$scratch/config.block"
+  if cmp --silent --bytes 36 "$scratch/config.block" "$work/$channel.first"; then return; fi
   if holds 'channel | (.is_shared | not) and all(.parts[]; .is_set_here)'; then
     refuse_unrecorded "this Job cannot read the updates of a BFT channel"
   fi
 
   # Others may have set their first anchor peers in a new channel, but that removes no certificate.
-  pem_lines "$work/$channel.first" >"$work/genesis.pem"
-  pem_lines "$work/config.block" >"$work/config.pem"
-  if grep --quiet --invert-match --fixed-strings --file "$work/config.pem" "$work/genesis.pem"; then
+  pem_lines "$work/$channel.first" >"$scratch/genesis.pem"
+  pem_lines "$scratch/config.block" >"$scratch/config.pem"
+  if grep --quiet --invert-match --fixed-strings --file "$scratch/config.pem" "$scratch/genesis.pem"; then
     refuse_unrecorded "it has lost a member, a consenter or a certificate since its genesis block"
   fi
 }
@@ -227,12 +227,12 @@ refuse_unrecorded() {
   is_recorded || refuse "the running channel has no record, and $1"
 }
 
-# Stops if $work/config.json defines one of our members of a followed channel differently from the files.
+# Stops if $scratch/config.json defines one of our members of a followed channel differently from the files.
 check_own_definitions() {
   local difference
   has channel.definitions || return 0
   difference=$(with_record 'first(differing_definitions($config[0]; $copy[0] != null))' \
-    --slurpfile config "$work/config.json")
+    --slurpfile config "$scratch/config.json")
   [[ -z $difference ]] || refuse "the channel differs from your files in $difference"
 }
 
@@ -241,21 +241,21 @@ check_own_definitions() {
 update_configuration() {
   local own
   compare_configuration
-  [[ -s $work/parts.json ]] || return 0
-  own=$(jq -rs 'map(select(.is_set_here).subject) | join(", ")' "$work/parts.json")
+  [[ -s $scratch/parts.json ]] || return 0
+  own=$(jq -rs 'map(select(.is_set_here).subject) | join(", ")' "$scratch/parts.json")
   if [[ -n $own ]]; then
     exclusively send_update
     say "$channel: sent an update of $own"
   fi
-  fail "the channel lacks $(jq -rs '.[0].subject' "$work/parts.json")"
+  fail "the channel lacks $(jq -rs '.[0].subject' "$scratch/parts.json")"
 }
 
-# Computes, signs and submits the update for this Job's parts in $work/parts.json, as in Fabric's
+# Computes, signs and submits the update for this Job's parts in $scratch/parts.json, as in Fabric's
 # "Updating a channel configuration".
 send_update() {
   local org='' error=''
   check_no_other_writer
-  cd "$work"
+  cd "$scratch"
   configtxlator proto_encode --type common.Config <config.json >original.pb
   get 'reduce ($parts[] | select(.is_set_here)) as $part ($config[0]; set_part($part))' \
     --slurpfile parts parts.json --slurpfile config config.json |
@@ -316,7 +316,8 @@ check_no_snapshot() {
   local address channels
   has_line "$(fact org.snapshot_peers)" "$1" || return 0
   for address in $(fact org.peers); do
-    channels=$(joined_channels "$address")
+    # A reused list can lack a channel that this Job has just joined.
+    channels=$(peer_at "$address" channel list)
     if has_line "$channels" "$channel"; then
       refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
     fi

@@ -15,6 +15,8 @@ export LC_ALL=C
 lasting='HTTP 40[13]|BAD_REQUEST| is missing: '
 work=$(mktemp -d)
 files=$work/files
+# The temporary files of one step. Channels that are worked on at the same time get different folders.
+scratch=$work
 channel='' org='' chaincode='' waited=0
 
 # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.

@@ -118,6 +118,28 @@ for_each_channel() {
   for channel in $(fact channels); do "$@"; done
 }
 
+# Like `for_each_channel`, with up to four channels at the same time. The first runs alone, because it
+# may be the system channel. No further channel begins once a failure is noticed. The command must not take
+# the Lease: its copies would pass it among themselves, and starve the Jobs of other namespaces.
+for_channels_in_parallel() {
+  local channel='' scratch orgs limit index=0 workers=()
+  # Each channel runs `peer` for all orgs at once, and more than 16 of these only cost memory.
+  mapfile -t orgs <<<"$(fact orgs)"
+  limit=$((${#orgs[@]} <= 4 ? 4 : 16 / ${#orgs[@]}))
+
+  for channel in $(fact channels); do
+    scratch=$work/scratch${#workers[@]}
+    mkdir -p "$scratch"
+    "$@" &
+    workers+=($!)
+    if ((index++ == 0 || ${#workers[@]} >= limit)); then
+      wait_for_all "${workers[@]}" || return
+      workers=()
+    fi
+  done
+  wait_for_all "${workers[@]}"
+}
+
 for_each_chaincode() {
   local chaincode=''
   for chaincode in $(fact channel.chaincodes); do "$@"; done
@@ -125,7 +147,7 @@ for_each_chaincode() {
 
 # Runs a command for some orgs at the same time. Usage: for_each_org PATH_OF_NAMES COMMAND...
 for_each_org() {
-  local org='' worker workers=() status=0 key
+  local org='' workers=() key
   locate_fact "$1"
   # Otherwise, a mistake in an ejected script would skip a step unnoticed.
   [[ -n ${facts[$key]+exists} ]] || stop "network.json has no list \`$1\`: update your copies in templates/job"
@@ -134,6 +156,12 @@ for_each_org() {
     "${@:2}" &
     workers+=($!)
   done
-  for worker in "${workers[@]}"; do wait "$worker" || status=$?; done
+  wait_for_all "${workers[@]}"
+}
+
+# Waits for processes, and fails if one of them has failed. Usage: wait_for_all PID...
+wait_for_all() {
+  local worker status=0
+  for worker; do wait "$worker" || status=$?; done
   return "$status"
 }

@@ -24,7 +24,7 @@ main() {
   check_domain /etc/resolv.conf
   await "the volumes could not be listed" check_owner
   correct_notes
-  await "the records could not be read" exclusively for_each_channel check_record
+  await "the records could not be read" exclusively for_channels_in_parallel check_record
   await "the manifests were not applied" has_manifests
   await "the StatefulSets could not be listed" check_sizes
   await "the nodes with other keys were not restarted" restart_foreign_nodes
@@ -33,7 +33,7 @@ main() {
   # node needs a restart before it answers.
   set_up &
   roll_out $!
-  await "the records could not be written" exclusively for_each_channel record_end
+  await "the records could not be written" exclusively for_channels_in_parallel record_end
   say "done"
 }
 
@@ -41,19 +41,19 @@ main() {
 # before the steps that need each node. Packages, definitions and approvals are read even for untouched
 # channels, because neither the record nor the configuration shows a change of them by hand.
 set_up() {
-  for_each_channel if_recorded check_channel
+  for_channels_in_parallel if_recorded check_channel
   for_each_org orgs await "the volumes were not compared" compare_volumes unmarked
   await "the volumes were not marked" mark_volumes
-  await "the records could not be written" exclusively for_each_channel if_recorded announce_configuration
+  await "the records could not be written" exclusively for_channels_in_parallel if_recorded announce_configuration
   touch "$work/may-restart"
 
   for_each_channel if_recorded if_touched await "the configuration was not updated" update_configuration
-  for_each_channel if_recorded set_up_channel
+  for_channels_in_parallel if_recorded set_up_channel
   # The orderers get all new channels first, so that these elect their leaders at the same time.
-  for_each_channel unless_recorded join_orderers
+  for_channels_in_parallel unless_recorded join_orderers
   for_each_channel unless_recorded set_up_channel
   for_each_org orgs install_packages
-  for_each_channel if_touched await_blocks
+  for_channels_in_parallel if_touched await_blocks
   if has lacks_package; then
     stop "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
   fi

@@ -64,7 +64,7 @@ with_note() {
 correct_notes() {
   local doubtful patches
   doubtful=$(with_claims 'first(doubtful_claims($claims)).metadata.name')
-  patches=$(await "the records could not be read" for_each_channel correction_of record true)
+  patches=$(await "the records could not be read" for_channels_in_parallel correction_of record true)
   [[ -n $doubtful$patches ]] || return 0
 
   # No node answers during a restore, for which `exclusively` stops.

@@ -3,6 +3,7 @@
 use crate::files::Files;
 use crate::network::Network;
 use crate::process::eventually;
+use serde_json::json;
 use std::collections::BTreeSet;
 
 const TIMEOUT: &str = "/groups/Orderer/values/BatchTimeout/value/timeout";
@@ -108,6 +109,32 @@ pub fn long_two_pipes_and_a_change_by_hand() {
     network.apply("").unwrap_err();
     network.apply("--allow-destructive").unwrap();
     network.transact("car");
+}
+
+/// The Job compares the last four channels at the same time.
+pub fn long_channels_get_different_edits() {
+    let channels = ["trade", "two", "three", "four", "five"];
+    let mut files = Files {
+        channels: channels.into(),
+        ..one_peer()
+    };
+    files.chaincode["channels"] = channels.iter().map(|name| json!({"name": name})).collect();
+    let mut network = Network::piped("parallel", files);
+
+    let mut edit = |timeouts: [&str; 5]| {
+        network.files.channel_timeouts = channels
+            .into_iter()
+            .zip(timeouts.map(String::from))
+            .collect();
+        kill_after_step(&network, &mut BTreeSet::new()).unwrap();
+        network.green();
+        for (channel, timeout) in channels.into_iter().zip(timeouts) {
+            let config = network.project.channel_config("", channel);
+            assert_eq!(config.pointer(TIMEOUT).unwrap(), timeout, "{channel}");
+        }
+    };
+    edit(["200ms", "120ms", "130ms", "200ms", "150ms"]);
+    edit(["200ms"; 5]);
 }
 
 /// All Jobs have the same files, so only the cluster can tell them that there is work.

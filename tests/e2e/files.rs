@@ -22,6 +22,8 @@ pub struct Files {
     pub anchor: u32,
     pub channels: Vec<&'static str>,
     pub timeout: String,
+    /// The channels whose `BatchTimeout` is not `timeout`.
+    pub channel_timeouts: BTreeMap<&'static str, String>,
     pub batch_size: u64,
     pub acls: Value,
     /// The application's policy `Endorsement`.
@@ -46,6 +48,7 @@ impl Default for Files {
             anchor: 0,
             channels: vec!["trade"],
             timeout: "200ms".into(),
+            channel_timeouts: BTreeMap::new(),
             batch_size: 100,
             acls: json!({}),
             endorsement: "MAJORITY",
@@ -97,11 +100,14 @@ impl Files {
             .map(|name| json!({"name": name}))
             .collect();
         let network = json!({"network": {"channels": channels, "chaincodes": [self.chaincode]}});
-        let profiles: Value = self
+        let mut profiles: Value = self
             .channels
             .iter()
             .map(|name| (*name, self.profile()))
             .collect();
+        for (channel, timeout) in &self.channel_timeouts {
+            profiles[*channel]["Orderer"]["BatchTimeout"] = timeout.as_str().into();
+        }
 
         for (file, content) in [
             ("values.yaml", values),

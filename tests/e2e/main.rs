@@ -65,6 +65,7 @@ fn main() -> ExitCode {
         trial(editing::long_fewer_orderers_get_the_same_remedy_everywhere),
         trial(editing::long_mistakes_over_a_running_network),
         trial(everyday::long_patch_set_and_revert),
+        trial(faults::long_channels_get_different_edits),
         trial(faults::long_job_killed_after_each_step),
         trial(faults::long_same_files_after_each_surprise),
         trial(faults::long_two_pipes_and_a_change_by_hand),

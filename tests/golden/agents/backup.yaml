@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1618a2d3b3e849cc483a
+    checksum/manifest: sha256-af81ae9c12ef56d99370
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7a6ba33392271ff44144
+    checksum/manifest: sha256-4deeab6bd1d5a65defc8
 spec:
   replicas: 1
   strategy:
@@ -765,7 +765,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c7f6ba82718dd45aa003
+    checksum/manifest: sha256-f61500e22218a23aa9cb
 spec:
   replicas: 1
   strategy:

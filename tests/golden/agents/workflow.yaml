@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-25b58ba42dc271ebfa63
+    checksum/manifest: sha256-50541c33f55afaa74186
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

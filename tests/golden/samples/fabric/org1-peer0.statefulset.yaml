@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-27c2d8d3238efa1d0c8f
+    checksum/manifest: sha256-5d7d7d0966720cca0b40
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -142,7 +142,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "0d85f5d0e4692cdade921a7040d8427a0a8db9babbf3c02060b064dcedfd8371"
+            - "7a512cb57b7df5908a59bdae0cafbcec62c73045d09a759ae41c7c5784f8ed0b"
             - /var/hyperledger/production
             - /var/hyperledger/production/rebuild
             - /var/hyperledger/production/unjoin
@@ -235,7 +235,7 @@ spec:
                   [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
                   shift; eval "$text"
                 - /opt/fabkube/scripts/startup-probe.sh
-                - "04788e76bc54185f7cea4921a9d2e379d15d01a9df129cf7782e6896af1feb6b"
+                - "2affc5650fe00c88f6c1c852c08d28574ece70113bd92d5cdec1418a3f7e097e"
                 - org1-peer0.fabric.svc.cluster.local
                 - "7051"
                 - /var/hyperledger/production
@@ -295,7 +295,7 @@ spec:
                 path: awaited
         - name: fabkube-scripts
           configMap:
-            name: org1-peer-scripts-4713371fc0
+            name: org1-peer-scripts-f29bdaacb6
         - name: msp
           secret:
             secretName: org1-peer0-msp

@@ -335,7 +335,7 @@ data:
       if ! is_finished; then
         for_each_chaincode check_chaincode
       # Only an attempt to set them shows whether a BFT channel has its first anchor peers.
-      elif [[ ! -s $work/parts.json ]] && ! has channel.first_anchors; then
+      elif [[ ! -s $scratch/parts.json ]] && ! has channel.first_anchors; then
         touch "$work/$channel.untouched"
       fi
     }
@@ -418,7 +418,7 @@ data:
       if $is_new; then
         await "could not read the configuration" compare_unrecorded
         await "the record could not be written" exclusively announce_configuration
-        [[ ! -s $work/parts.json ]] || await "the configuration was not updated" update_configuration
+        [[ ! -s $scratch/parts.json ]] || await "the configuration was not updated" update_configuration
       fi
       for_each_org channel.first_anchors await "the anchor peers were not set" send_anchor_peers
       for_each_org channel.peer_orgs join_peers
@@ -428,7 +428,7 @@ data:
     # this name could have the same height, so this compares the hash with which the last block names the one
     # before it. A genesis block has none.
     peers_have_newest_block() {
-      local block=$work/newest.block length hash
+      local block=$scratch/newest.block length hash
       fetch_block newest "$block" || return
       # The second byte is the length of the header, which ends with this hash and 34 more bytes.
       printf -v length %d "'$(head --bytes 2 "$block" | tail --bytes 1)"
@@ -473,24 +473,24 @@ data:
       return 1
     }
 
-    # Writes the configuration to $work/config.json, and the parts that it lacks to $work/parts.json.
+    # Writes the configuration to $scratch/config.json, and the parts that it lacks to $scratch/parts.json.
     compare_configuration() {
       local subject found
-      : >"$work/parts.json"
+      : >"$scratch/parts.json"
       if has channel.is_bft; then return; fi
 
-      fetch_block config "$work/config.block"
-      decode_configuration "$work/config.block" >"$work/config.json"
+      fetch_block config "$scratch/config.block"
+      decode_configuration "$scratch/config.block" >"$scratch/config.json"
       check_own_definitions
       with_record 'differing_parts(edited_subjects($record); $config[0])' \
-        --slurpfile config "$work/config.json" >"$work/parts.json"
-      [[ -s $work/parts.json ]] || return 0
+        --slurpfile config "$scratch/config.json" >"$scratch/parts.json"
+      [[ -s $scratch/parts.json ]] || return 0
 
       # The Job that sets a part may know a value that this one does not, so it gets some time.
-      jq -rcS "select(.is_set_here or $waited >= 120) | .subject, .found" "$work/parts.json" |
+      jq -rcS "select(.is_set_here or $waited >= 120) | .subject, .found" "$scratch/parts.json" |
         while read -r subject && read -r found; do check_origin "$subject" "$found"; done
       holds 'channel.is_shared or ([$config[0].channel_group.groups[].groups[]?.values.MSP.value.config.name
-        | values] - [.msp_ids[]] == [])' --slurpfile config "$work/config.json" ||
+        | values] - [.msp_ids[]] == [])' --slurpfile config "$scratch/config.json" ||
         refuse "the channel has a member that your files lack"
     }
 
@@ -511,12 +511,12 @@ data:
         # The configuration must be at least as new as this block.
         newest=$(newest_block)
         compare_configuration
-        decode_configuration "$work/$channel.first" >"$work/genesis.json"
+        decode_configuration "$work/$channel.first" >"$scratch/genesis.json"
         conflict=$(get 'channel | first(conflicts($genesis[0]; $config[0]; $parts; $newest))' --argjson newest "$newest" \
-          --slurpfile genesis "$work/genesis.json" --slurpfile config "$work/config.json" --slurpfile parts "$work/parts.json")
+          --slurpfile genesis "$scratch/genesis.json" --slurpfile config "$scratch/config.json" --slurpfile parts "$scratch/parts.json")
         [[ -n $conflict ]] || return 0
         # The Job of another namespace may have a record, and be about to make the edit.
-        if ((waited < 120)) && holds '$parts != [] and all($parts[]; .is_set_here | not)' --slurpfile parts "$work/parts.json"; then
+        if ((waited < 120)) && holds '$parts != [] and all($parts[]; .is_set_here | not)' --slurpfile parts "$scratch/parts.json"; then
           fail "the channel differs from your files in $conflict"
         fi
         refuse_unrecorded "it may be newer than your files in $conflict"
@@ -525,16 +525,16 @@ data:
 
     # configtxlator cannot read a BFT channel, so this compares the bytes of its blocks.
     compare_unrecorded_bft() {
-      fetch_block config "$work/config.block"
-      if cmp --silent --bytes 36 "$work/config.block" "$work/$channel.first"; then return; fi
+      fetch_block config "$scratch/config.block"
+      if cmp --silent --bytes 36 "$scratch/config.block" "$work/$channel.first"; then return; fi
       if holds 'channel | (.is_shared | not) and all(.parts[]; .is_set_here)'; then
         refuse_unrecorded "this Job cannot read the updates of a BFT channel"
       fi
 
       # Others may have set their first anchor peers in a new channel, but that removes no certificate.
-      pem_lines "$work/$channel.first" >"$work/genesis.pem"
-      pem_lines "$work/config.block" >"$work/config.pem"
-      if grep --quiet --invert-match --fixed-strings --file "$work/config.pem" "$work/genesis.pem"; then
+      pem_lines "$work/$channel.first" >"$scratch/genesis.pem"
+      pem_lines "$scratch/config.block" >"$scratch/config.pem"
+      if grep --quiet --invert-match --fixed-strings --file "$scratch/config.pem" "$scratch/genesis.pem"; then
         refuse_unrecorded "it has lost a member, a consenter or a certificate since its genesis block"
       fi
     }
@@ -550,12 +550,12 @@ data:
       is_recorded || refuse "the running channel has no record, and $1"
     }
 
-    # Stops if $work/config.json defines one of our members of a followed channel differently from the files.
+    # Stops if $scratch/config.json defines one of our members of a followed channel differently from the files.
     check_own_definitions() {
       local difference
       has channel.definitions || return 0
       difference=$(with_record 'first(differing_definitions($config[0]; $copy[0] != null))' \
-        --slurpfile config "$work/config.json")
+        --slurpfile config "$scratch/config.json")
       [[ -z $difference ]] || refuse "the channel differs from your files in $difference"
     }
 
@@ -564,21 +564,21 @@ data:
     update_configuration() {
       local own
       compare_configuration
-      [[ -s $work/parts.json ]] || return 0
-      own=$(jq -rs 'map(select(.is_set_here).subject) | join(", ")' "$work/parts.json")
+      [[ -s $scratch/parts.json ]] || return 0
+      own=$(jq -rs 'map(select(.is_set_here).subject) | join(", ")' "$scratch/parts.json")
       if [[ -n $own ]]; then
         exclusively send_update
         say "$channel: sent an update of $own"
       fi
-      fail "the channel lacks $(jq -rs '.[0].subject' "$work/parts.json")"
+      fail "the channel lacks $(jq -rs '.[0].subject' "$scratch/parts.json")"
     }
 
-    # Computes, signs and submits the update for this Job's parts in $work/parts.json, as in Fabric's
+    # Computes, signs and submits the update for this Job's parts in $scratch/parts.json, as in Fabric's
     # "Updating a channel configuration".
     send_update() {
       local org='' error=''
       check_no_other_writer
-      cd "$work"
+      cd "$scratch"
       configtxlator proto_encode --type common.Config <config.json >original.pb
       get 'reduce ($parts[] | select(.is_set_here)) as $part ($config[0]; set_part($part))' \
         --slurpfile parts parts.json --slurpfile config config.json |
@@ -639,7 +639,8 @@ data:
       local address channels
       has_line "$(fact org.snapshot_peers)" "$1" || return 0
       for address in $(fact org.peers); do
-        channels=$(joined_channels "$address")
+        # A reused list can lack a channel that this Job has just joined.
+        channels=$(peer_at "$address" channel list)
         if has_line "$channels" "$channel"; then
           refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
         fi
@@ -700,6 +701,8 @@ data:
     lasting='HTTP 40[13]|BAD_REQUEST| is missing: '
     work=$(mktemp -d)
     files=$work/files
+    # The temporary files of one step. Channels that are worked on at the same time get different folders.
+    scratch=$work
     channel='' org='' chaincode='' waited=0
 
     # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
@@ -1045,6 +1048,28 @@ data:
       for channel in $(fact channels); do "$@"; done
     }
 
+    # Like `for_each_channel`, with up to four channels at the same time. The first runs alone, because it
+    # may be the system channel. No further channel begins once a failure is noticed. The command must not take
+    # the Lease: its copies would pass it among themselves, and starve the Jobs of other namespaces.
+    for_channels_in_parallel() {
+      local channel='' scratch orgs limit index=0 workers=()
+      # Each channel runs `peer` for all orgs at once, and more than 16 of these only cost memory.
+      mapfile -t orgs <<<"$(fact orgs)"
+      limit=$((${#orgs[@]} <= 4 ? 4 : 16 / ${#orgs[@]}))
+
+      for channel in $(fact channels); do
+        scratch=$work/scratch${#workers[@]}
+        mkdir -p "$scratch"
+        "$@" &
+        workers+=($!)
+        if ((index++ == 0 || ${#workers[@]} >= limit)); then
+          wait_for_all "${workers[@]}" || return
+          workers=()
+        fi
+      done
+      wait_for_all "${workers[@]}"
+    }
+
     for_each_chaincode() {
       local chaincode=''
       for chaincode in $(fact channel.chaincodes); do "$@"; done
@@ -1052,7 +1077,7 @@ data:
 
     # Runs a command for some orgs at the same time. Usage: for_each_org PATH_OF_NAMES COMMAND...
     for_each_org() {
-      local org='' worker workers=() status=0 key
+      local org='' workers=() key
       locate_fact "$1"
       # Otherwise, a mistake in an ejected script would skip a step unnoticed.
       [[ -n ${facts[$key]+exists} ]] || stop "network.json has no list \`$1\`: update your copies in templates/job"
@@ -1061,7 +1086,13 @@ data:
         "${@:2}" &
         workers+=($!)
       done
-      for worker in "${workers[@]}"; do wait "$worker" || status=$?; done
+      wait_for_all "${workers[@]}"
+    }
+
+    # Waits for processes, and fails if one of them has failed. Usage: wait_for_all PID...
+    wait_for_all() {
+      local worker status=0
+      for worker; do wait "$worker" || status=$?; done
       return "$status"
     }
   _fabric.sh: |
@@ -1326,7 +1357,7 @@ data:
       check_domain /etc/resolv.conf
       await "the volumes could not be listed" check_owner
       correct_notes
-      await "the records could not be read" exclusively for_each_channel check_record
+      await "the records could not be read" exclusively for_channels_in_parallel check_record
       await "the manifests were not applied" has_manifests
       await "the StatefulSets could not be listed" check_sizes
       await "the nodes with other keys were not restarted" restart_foreign_nodes
@@ -1335,7 +1366,7 @@ data:
       # node needs a restart before it answers.
       set_up &
       roll_out $!
-      await "the records could not be written" exclusively for_each_channel record_end
+      await "the records could not be written" exclusively for_channels_in_parallel record_end
       say "done"
     }
 
@@ -1343,19 +1374,19 @@ data:
     # before the steps that need each node. Packages, definitions and approvals are read even for untouched
     # channels, because neither the record nor the configuration shows a change of them by hand.
     set_up() {
-      for_each_channel if_recorded check_channel
+      for_channels_in_parallel if_recorded check_channel
       for_each_org orgs await "the volumes were not compared" compare_volumes unmarked
       await "the volumes were not marked" mark_volumes
-      await "the records could not be written" exclusively for_each_channel if_recorded announce_configuration
+      await "the records could not be written" exclusively for_channels_in_parallel if_recorded announce_configuration
       touch "$work/may-restart"
 
       for_each_channel if_recorded if_touched await "the configuration was not updated" update_configuration
-      for_each_channel if_recorded set_up_channel
+      for_channels_in_parallel if_recorded set_up_channel
       # The orderers get all new channels first, so that these elect their leaders at the same time.
-      for_each_channel unless_recorded join_orderers
+      for_channels_in_parallel unless_recorded join_orderers
       for_each_channel unless_recorded set_up_channel
       for_each_org orgs install_packages
-      for_each_channel if_touched await_blocks
+      for_channels_in_parallel if_touched await_blocks
       if has lacks_package; then
         stop "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
       fi
@@ -2040,7 +2071,7 @@ data:
     correct_notes() {
       local doubtful patches
       doubtful=$(with_claims 'first(doubtful_claims($claims)).metadata.name')
-      patches=$(await "the records could not be read" for_each_channel correction_of record true)
+      patches=$(await "the records could not be read" for_channels_in_parallel correction_of record true)
       [[ -n $doubtful$patches ]] || return 0
 
       # No node answers during a restore, for which `exclusively` stops.

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-5d40b9c17d
+  name: sample-job-96d28175f3
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "c94ef9b71fdd95840aa3d48b3df80cff2782cf68dc8e57d1ce7101dc55bf3f54"
+            - "b5206d884aeb1ef5eb7e68e15e6fba9347c06695677686045426466e2f9d1f53"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d7cb6e7938b37a058e7605fc7e5eadaffd5bcfe17b1470f0d5c0438f557e108a"
+              value: "048e91a2bc39eaad47b9dd2ec900760ef8c5b113f6837ec964ac212b9ccab513"
           resources:
             requests:
               cpu: 50m

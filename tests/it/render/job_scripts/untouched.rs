@@ -88,6 +88,32 @@ fn a_channel_is_touched_after_a_killed_job_and_a_revert_with_jq() {
 
 #[test]
 #[ignore = "needs jq"]
+fn parallel_channels_share_no_folder_and_end_after_a_failure_with_jq() {
+    let job = Job::new();
+    let steps = indoc! {"
+        facts[network.channels]='system a b c d later'
+        step() {
+            echo $channel >$scratch/name
+            sleep 0.1
+            [[ $(<$scratch/name) == $channel ]]
+            echo $channel >>finished
+        }
+        for_channels_in_parallel step
+        sed -n '1p; 6p' finished
+    "};
+    assert_eq!(job.prints(steps), "system\nlater");
+
+    let failing_steps = indoc! {"
+        facts[network.channels]='system a b c d later'
+        step() { touch $channel.begun; [[ $channel != b ]] || stop broken; }
+        for_channels_in_parallel step
+    "};
+    job.stops(failing_steps, "b: broken");
+    assert!(!job.0.join("later.begun").exists());
+}
+
+#[test]
+#[ignore = "needs jq"]
 fn a_list_is_reused_until_its_node_changes_or_a_step_fails_with_jq() {
     let job = Job::new();
     for (event, requests) in [

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: org2-peer-scripts-4713371fc0
+  name: org1-peer-scripts-f29bdaacb6
   namespace: fabric
   labels:
     app.kubernetes.io/component: peer
@@ -11,13 +11,13 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
-    org: org2
+    org: org1
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e7eaa1d802ff1c93990b
+    checksum/manifest: sha256-0af8c7779c25b415b397
 data:
   start.sh: |
     ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
@@ -68,6 +68,7 @@ data:
     fi
     echo "$database" >"$marker"
 
+    [ ! -d "$restored" ] || set -- "$@" catch-up
     for step; do
       case $step in
         catch-up)
@@ -116,8 +117,8 @@ data:
     [ -d "$progress" ] || exit $verdict
 
     read_config() {
-      peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"GetChannelConfig\",\"$channel\"]}" 2>"$progress/.error" |
-        LC_ALL=C tr -c ' -~' '\n' | sed -E 's/.*(-----[A-Z]+ CERTIFICATE-----).*/\1/' >"$progress/.config"
+      peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"$1\",\"$channel\"]}" 2>"$progress/.error" |
+        LC_ALL=C tr -c ' -~' '\n' | sed -E 's/.*(-----[A-Z]+ CERTIFICATE-----).*/\1/; /CERTIFICATE/!s/-----BEGIN //' >"$progress/.config"
     }
 
     orderers() {
@@ -132,7 +133,11 @@ data:
     }
 
     has_caught_up() {
-      read_config
+      read_config GetChannelConfig
+      if grep -q 'Requested function' "$progress/.error"; then
+        read_config GetConfigBlock
+        [ -s "$progress/.config" ] || return 0
+      fi
       ! grep -q 'access denied for' "$progress/.error" || return 0
       for address in $(orderers | sort -u | shuf); do
         newest=$(fetch_newest "$address" | sed -n 's/.*Received block: \([0-9]*\).*/\1/p')
