@@ -110,7 +110,7 @@ fn merge_problems(
 ) {
     let command_options = project_args.command_options(Some(environment));
     for mut problem in problems.iter().cloned() {
-        // The suggested commands must select this environment, which is not known later.
+        // Render the help now, so that its commands select this environment.
         problem.help = problem.help.map(|help| help.text(&command_options).into());
         match merged_problems
             .iter_mut()

@@ -46,13 +46,13 @@ pub(super) struct Options {
 impl Command {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (Self::Channels(options) | Self::Chaincodes { options, .. }) = self;
-        let run_name = options
+        let name_suffix = options
             .run
             .clone()
             .unwrap_or_else(fabkube_model::words::timestamp);
         let flow = Flow {
             only_chaincodes: self.chaincode_filter(),
-            name_suffix: run_name,
+            name_suffix,
             timeout_seconds: options.timeout.as_secs(),
         };
 

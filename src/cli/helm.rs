@@ -39,10 +39,10 @@ fn fabkube_equivalent(helm_word: &str) -> Option<Advice> {
 
 /// The tip for an unknown word on the command line, if a user of Helm would write it.
 fn helm_tip(unknown_word: &str) -> Option<String> {
-    if let Some(replacement) = fabkube_equivalent(unknown_word) {
-        let replacement = replacement.without_options();
+    if let Some(equivalent) = fabkube_equivalent(unknown_word) {
+        let equivalent = equivalent.without_options();
         return Some(format!(
-            "instead of Helm's `{unknown_word}`, use {replacement}"
+            "instead of Helm's `{unknown_word}`, use {equivalent}"
         ));
     }
     if unknown_word.starts_with('-') {

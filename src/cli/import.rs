@@ -92,7 +92,7 @@ impl Args {
                 continue;
             }
 
-            // Reading one byte more than the limit shows that stdin is too large.
+            // Read one byte beyond the limit, so that oversized input is detected later.
             let stdin_limit = party::MAX_FILE_SIZE as u64 + 1;
             let creating_command = "`fabkube export`";
             match given_file::read(&path, stdin_limit, creating_command, problems) {

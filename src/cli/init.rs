@@ -372,7 +372,7 @@ fn missing_files(
         || choices.registry.is_some()
         || choices.database != DatabaseKind::CouchDb;
 
-    // Keep the name and namespace of a locked network, which its keys and volumes may have.
+    // A locked network keeps its name and namespace, because keys and volumes may depend on them.
     let mut choices = choices.clone();
     if fs::named::exists(&project.lock_file())? {
         let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;

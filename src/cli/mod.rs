@@ -320,7 +320,7 @@ fn set_up_and_run(
     if !matches!(command, Command::Init(_)) {
         project_args.find_project();
     }
-    // The reporter depends on the environment, so a failure is reported only after its setup.
+    // Defer this error until the reporter is set up, which needs the selected environment.
     let environment_result = if command.is_about_one_network() {
         project_args.select_environment()
     } else {
@@ -405,7 +405,7 @@ fn override_clock_for_tests() -> anyhow::Result<()> {
 
 /// Prints an error, unless it has been reported, and returns its exit code.
 fn report_error(error: anyhow::Error, reporter: &Reporter) -> Exit {
-    // As a `Stop`, a file error gets its problem or its help below.
+    // Convert a file error to a `Stop`, so that the branches below print its problem or help.
     let error = match error.downcast::<fs::Error>() {
         Ok(error) => Stop::from(error).into(),
         Err(error) => error,

@@ -170,7 +170,7 @@ impl ProjectArgs {
 
     /// Reads the values files that can be read only once: stdin, and pipes such as `<(…)`.
     pub(super) fn read_piped_values(&mut self) -> Result<(), Stop> {
-        // A pipe can be read only once, but a command may load the project several times.
+        // Cache each pipe: it can be read only once, but a command may load the project again.
         for file in &self.values {
             let is_stdin = file.as_os_str() == "-";
             let is_pipe = is_stdin || file.metadata().is_ok_and(|metadata| !metadata.is_file());

@@ -88,31 +88,31 @@ impl Args {
         }
 
         let project = project_args.project();
-        let dir = match &self.output_dir {
+        let opened_dir = match &self.output_dir {
             Some(path) => Some(output::open(&project_args.user_path(path))?),
             None => None,
         };
         let rendering = project_args.run_and_report(|problems| {
-            self.render(&project, dir.as_ref(), project_args, problems)
+            self.render(&project, opened_dir.as_ref(), project_args, problems)
         })?;
 
         if self.secrets == SecretsArg::Store {
             return Ok(terminal::raw_stdout().write_all(rendering.secret_store_entries.as_bytes())?);
         }
-        let (Some(path), Some(dir)) = (&self.output_dir, &dir) else {
+        let (Some(display_path), Some(opened_dir)) = (&self.output_dir, &opened_dir) else {
             return print_manifests(&rendering, project_args);
         };
 
         if self.check {
-            self.check_output_dir(&rendering.objects, path, dir)?;
+            self.check_output_dir(&rendering.objects, display_path, opened_dir)?;
         } else if self.show_only.is_empty() {
-            let next_steps = self.write_output_dir(&rendering, path, dir)?;
+            let next_steps = self.write_output_dir(&rendering, display_path, opened_dir)?;
             project_args.reporter.print_next_steps(&next_steps);
         } else {
-            output::write_manifests(&rendering.objects, dir)?;
+            output::write_manifests(&rendering.objects, opened_dir)?;
             report::line(format!(
                 "wrote only the manifests that `-s` selects to `{}`",
-                path.display()
+                display_path.display()
             ));
             report::line("next: render without `-s` before you deploy this folder");
         }
@@ -147,19 +147,19 @@ impl Args {
     fn write_output_dir(
         &self,
         rendering: &Rendering,
-        path: &Path,
+        display_path: &Path,
         dir: &Dir,
     ) -> anyhow::Result<Vec<Advice>> {
         let outcome = output::write(&rendering.objects, dir, self.secrets.into())?;
         report::line(format!(
             "wrote {} manifests to `{}`",
             outcome.file_count,
-            path.display()
+            display_path.display()
         ));
 
         let mut next_steps = rendering.next_steps.clone();
         if outcome.has_changed && !rendering.has_temporary_keys {
-            let path = command::shell_quoted_path(path.display());
+            let path = command::shell_quoted_path(display_path.display());
             next_steps.push(match self.secrets {
                 SecretsArg::Redact => advice!("commit the folder for reviews"),
                 SecretsArg::Only => command::kubectl(format!("apply -R -f {path}")).into(),
@@ -274,22 +274,22 @@ impl Args {
         let build = pipeline::build(options, network, &templates, problems)?;
 
         let edit_notes = build.notes_on_new_edits();
-        let secrets = SecretsMode::from(self.secrets);
+        let secrets_mode = SecretsMode::from(self.secrets);
         let (
             Generated {
                 network, stores, ..
             },
             mut objects,
-        ) = build.into_manifests(secrets, problems)?;
+        ) = build.into_manifests(secrets_mode, problems)?;
 
         let has_temporary_keys = stores.key_lifetime == KeyLifetime::LostWithCiJob;
-        let written_dir = if self.check { None } else { output_dir };
-        if let Some(dir) = written_dir {
-            output::check_no_unrelated_manifests(&objects, dir, secrets)?;
+        let dir_to_write = if self.check { None } else { output_dir };
+        if let Some(dir) = dir_to_write {
+            output::check_no_unrelated_manifests(&objects, dir, secrets_mode)?;
         }
         self.apply_show_only(&mut objects, problems)?;
-        if let Some(dir) = written_dir
-            && secrets != SecretsMode::Redact
+        if let Some(dir) = dir_to_write
+            && secrets_mode != SecretsMode::Redact
             && !has_temporary_keys
         {
             output::git::ignore_secrets(&objects, dir)?;
@@ -302,7 +302,7 @@ impl Args {
         let is_first_render = stores.old_lock.deployed.is_empty();
         let saved = self.save_stores(stores, &objects, problems)?;
 
-        // Earlier messages say what fabkube is waiting for, so they must appear at once.
+        // Defer messages only from here on, because earlier ones say what fabkube is waiting for.
         let deferred_messages = match output_dir {
             Some(_) => None,
             None => DeferredMessages::start(),
@@ -343,8 +343,8 @@ impl Args {
         }
 
         let secret_store_entries = self.secret_store_entries(&objects, &network);
-        // The program ends soon, and freeing a large network takes time. The keys are still
-        // dropped, and so wiped.
+        // Skip freeing the network, which is slow for a large one, since the program ends soon.
+        // Private keys are held elsewhere, so they are still zeroized on drop.
         std::mem::forget(network);
         Ok(Rendering {
             objects,
@@ -469,7 +469,7 @@ struct Rendering {
 
 /// A line that counts the objects, and those of the main kinds.
 fn summarize(objects: &[Manifest]) -> String {
-    let main_kinds: Vec<String> = ["StatefulSet", "Deployment", "Service", "Secret", "Job"]
+    let kind_counts: Vec<String> = ["StatefulSet", "Deployment", "Service", "Secret", "Job"]
         .into_iter()
         .filter_map(|kind| {
             let number = objects.iter().filter(|object| object.kind == kind).count();
@@ -478,10 +478,10 @@ fn summarize(objects: &[Manifest]) -> String {
         .collect();
 
     let total = count(objects.len(), "object");
-    if main_kinds.is_empty() {
+    if kind_counts.is_empty() {
         format!("rendered {total}")
     } else {
-        format!("rendered {total}, including {}", main_kinds.join(", "))
+        format!("rendered {total}, including {}", kind_counts.join(", "))
     }
 }
 

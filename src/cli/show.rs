@@ -205,7 +205,7 @@ fn namespace_line(namespace: &Namespace, network: &Network) -> String {
     let occupants = match orgs.as_slice() {
         [] if !namespace.external_services.is_empty() => "external nodes".to_owned(),
         [] if is_for_chaincode_jobs => "chaincodes".to_owned(),
-        // Nothing else has a namespace without an org.
+        // The only other namespace without an org is Kafka's.
         [] => "Kafka".to_owned(),
         orgs => orgs.join(", "),
     };
@@ -268,7 +268,7 @@ fn org_line(org: &Org) -> String {
 /// The line of the overview for a node. It lists all ports of the Service, because one can differ
 /// from the default to make room for a port that the user set.
 fn node_line(node: &Node, network: &Network) -> String {
-    // Only `render` saves new node ports, and it may choose other numbers.
+    // Hide node ports that `render` has not saved yet, because it may choose other numbers.
     let is_provisional_node_port = |number| {
         let Some(exposure) = &node.exposure else {
             return false;
@@ -311,23 +311,23 @@ fn exposure_text(exposure: Option<&Exposure>, network: &Network) -> String {
     };
 
     let ports = exposure.ports.iter().map(|exposed_port| {
-        let name = exposed_port.listener.as_str();
+        let listener = exposed_port.listener.as_str();
         let address = exposure.address(exposed_port.listener);
-        // Only `render` saves a new node port, and it may choose another number.
+        // Hide a node port that `render` has not saved yet, because it may choose another number.
         let is_provisional = network.has_unsaved_node_port(exposure, exposed_port);
         if is_provisional {
             let address_has_node_port = exposed_port.node_port == Some(exposed_port.port);
             match address {
                 Some(HostPort { host, .. }) if address_has_node_port => {
-                    format!("{name} {host}, {UNALLOCATED_PORT_NOTE}")
+                    format!("{listener} {host}, {UNALLOCATED_PORT_NOTE}")
                 }
-                Some(address) => format!("{name} {address}, {UNALLOCATED_PORT_NOTE}"),
-                None => format!("{name}, {UNALLOCATED_PORT_NOTE}"),
+                Some(address) => format!("{listener} {address}, {UNALLOCATED_PORT_NOTE}"),
+                None => format!("{listener}, {UNALLOCATED_PORT_NOTE}"),
             }
         } else {
             match address {
-                Some(address) => format!("{name} {address}"),
-                None => format!("{name} port {}", exposed_port.port),
+                Some(address) => format!("{listener} {address}"),
+                None => format!("{listener} port {}", exposed_port.port),
             }
         }
     });

@@ -52,7 +52,7 @@ impl Text {
             .unwrap_or(DEFAULT_TERM_WIDTH);
         let mark_columns = marked_columns(place, line);
 
-        // Escapes are longer than their characters, so they move the mark.
+        // Split the line before escaping it, because escaping shifts the columns.
         let mut chars = line.chars();
         let mut take_escaped =
             |count| guard::printable(&chars.by_ref().take(count).collect::<String>());
@@ -60,8 +60,8 @@ impl Text {
         let marked_text = take_escaped(mark_columns.len());
         let after_mark = take_escaped(usize::MAX);
 
-        // The renderer cuts a line to the width, but not its mark. Apart from a tab, no character
-        // takes more columns than bytes.
+        // The renderer truncates a long line, but never its marked part, so limit that here. With
+        // tabs expanded, a limit in bytes also limits the columns.
         let marked_text = marked_text.replace('\t', "    ");
         let max_mark_length = width.saturating_sub(EXCERPT_MARGIN);
         let mark_length = ceil_char_boundary(&marked_text, max_mark_length);

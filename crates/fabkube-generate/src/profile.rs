@@ -96,7 +96,7 @@ impl ConnectionProfile {
             "orderers": orderer_entries.collect::<Map<_, _>>(),
         });
 
-        // fabric-sdk-go refuses a profile without this, and replaces `{username}` itself.
+        // fabric-sdk-go refuses a profile without `cryptoPath`, and replaces `{username}` itself.
         let users_dir = format!("crypto-config/{}/users", to_slash_path(&org.dir()));
         profile["organizations"][&org.short_name]["cryptoPath"] =
             format!("{users_dir}/{{username}}@{}/msp", org.domain).into();
@@ -133,7 +133,7 @@ impl ConnectionProfile {
             else {
                 continue;
             };
-            // With the channel in the name, another channel cannot replace the orderer's CAs.
+            // Prefix the channel, so that another channel's entry cannot overwrite these TLS CAs.
             let name = format!("{}/{address}", orderer.channel);
             channel_orderers.push(name.as_str().into());
             self.value["orderers"][name] = endpoint_entry(network.tls, address, &orderer.roots.pem);

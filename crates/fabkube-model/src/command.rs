@@ -90,6 +90,7 @@ impl SuggestedCommand {
     /// The command line to paste into a shell, with the user's options from `selection`.
     pub(crate) fn shell_line(&self, selection: &ProjectSelection) -> String {
         let arguments = &self.arguments;
+        // Each option is formatted with a leading space.
         let mut project_options: String = selection
             .options
             .iter()

@@ -47,7 +47,7 @@ impl MergeConflict {
         let mut has_base = false;
         let mut has_complete_conflict = false;
         let mut current_part = Part::Common;
-        // Conflicts between several merge bases are nested, with longer markers.
+        // Only markers as long as the opening one count: nested conflicts have longer markers.
         let mut marker_length = 0;
         for (line_number, line) in (1..).zip(file_text.lines()) {
             let (first_word, label) = line.split_once(' ').unwrap_or((line, ""));

@@ -287,15 +287,15 @@ fn decode_at_each_offset(
     while !rest.is_empty() {
         let (word, after_word) = rest.split_at(base64_prefix_length(rest));
         unwrapped.extend_from_slice(word);
-        // A byte that is neither base64 nor a separator is skipped too.
+        // Always advance, even past a byte that is neither base64 nor a separator.
         let gap_length = separator_length(after_word).max(1);
         rest = after_word.get(gap_length..).unwrap_or_default();
     }
 
-    // Base64 has groups of four characters, and the text may begin within one.
+    // The text may begin inside a four-character base64 group, so try every alignment.
     (0..4).filter_map(move |offset| {
         let mut candidate = unwrapped.get(offset..)?;
-        // A single character at the end does not make a byte.
+        // Drop a lone trailing character, whose six bits cannot be decoded to a byte.
         if candidate.len() % 4 == 1 {
             candidate = &candidate[..candidate.len() - 1];
         }

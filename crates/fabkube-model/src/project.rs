@@ -1,7 +1,7 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
 //! no file.
 
-use crate::fs::UserPath;
+use crate::fs::{self, Dir, UserPath};
 use crate::yaml::SetKind;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -89,6 +89,11 @@ impl Project {
     /// Prepares a path for access, so that it cannot follow this project's links to other places.
     pub fn user_path(&self, path: impl AsRef<Path>) -> UserPath {
         UserPath::new(path, &self.dir)
+    }
+
+    /// Opens the project's top folder, which all its environments share.
+    pub fn open_dir(&self) -> Result<Dir, fs::Error> {
+        Dir::from_user_path(&self.user_path(&self.dir))
     }
 
     /// The paths of the crypto-config.yaml files to read: those from `--crypto-config`, or else the

@@ -68,7 +68,7 @@ impl ClientTls {
             return Err(credentials_error("no TLS root certificate"));
         }
 
-        // ring has no post-quantum key exchange, but the alternative is a second, large C library.
+        // Use ring although it lacks post-quantum key exchange, to avoid a second, large C library.
         #[allow(deprecated)]
         let provider = crypto::ring::default_provider();
         let builder = ClientConfig::builder_with_provider(provider.into())
@@ -197,7 +197,7 @@ impl Endpoint {
             Err(error) if error.is_transient() => {
                 debug!("{host} has failed after {elapsed:.0?}: {error}");
             }
-            // A chaincode's error can quote private data.
+            // The error is not logged, because a chaincode's message can quote private data.
             Err(_) => debug!("{host} has refused after {elapsed:.0?}"),
         }
         result

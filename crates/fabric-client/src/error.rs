@@ -235,11 +235,11 @@ impl Error {
 
             let io_error = error.downcast_ref::<std::io::Error>();
             if io_error.is_some_and(|error| error.kind() == std::io::ErrorKind::UnexpectedEof) {
-                // rustls describes this case only with a link to its manual.
+                // Replace rustls's message, which is little more than a link to its manual.
                 return Self::Connection("it was closed".to_owned());
             }
 
-            // `source` of an I/O error skips the error that it wraps.
+            // Prefer `get_ref`, because `io::Error::source` skips the wrapped error.
             let cause = match io_error.and_then(std::io::Error::get_ref) {
                 Some(wrapped_error) => Some(wrapped_error as &dyn std::error::Error),
                 None => error.source(),
@@ -284,7 +284,7 @@ impl Error {
             .into_iter()
             .filter_map(|wrapper| wrapper.value);
         for detail in details {
-            // fabric `internal/pkg/gateway/apiutils.go`, responseStatus.
+            // The format is from `responseStatus` in Fabric's `internal/pkg/gateway/apiutils.go`.
             if let Some(response) = detail.message.strip_prefix("chaincode response ")
                 && let Some((_status, message)) = response.split_once(", ")
             {
@@ -302,9 +302,9 @@ impl Error {
         match status.code() {
             Code::Unimplemented => Self::Unsupported(text),
             Code::PermissionDenied => Self::Denied(text),
-            // tonic uses these for answers that it cannot decode.
+            // tonic uses these codes for responses that it cannot decode.
             Code::Internal | Code::OutOfRange => Self::Malformed(text),
-            // These do not prove that the request had no effect.
+            // With these codes, the request may have taken effect, so it is not a refusal.
             Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled if !is_text_conclusive => {
                 Self::Unavailable(text)
             }

@@ -56,12 +56,12 @@ impl Grpc {
         R: Message + Default + 'static,
     {
         tracing::debug!("calling {method} at {}", self.endpoint.host);
-        let channel = self
+        let grpc_channel = self
             .lock_channel()
             .get_or_insert_with(|| self.connect())
             .clone();
         let mut client =
-            tonic::client::Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
+            tonic::client::Grpc::new(grpc_channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
         client
             .ready()
             .await
@@ -99,9 +99,9 @@ impl Grpc {
             let endpoint = endpoint.clone();
             async move {
                 let mut stream = BufReader::new(endpoint.connect("h2").await?);
-                // With TLS 1.3, a node rejects a client's certificate after the handshake, and
-                // hyper would lose the reason. A node that accepts it sends its
-                // HTTP/2 settings at once.
+                // With TLS 1.3, a node rejects a client certificate only after the handshake. Wait
+                // for its first bytes here, because hyper would lose that error. A node that
+                // accepts the certificate sends its HTTP/2 settings at once.
                 if endpoint.tls.is_some() {
                     stream
                         .fill_buf()
@@ -111,7 +111,7 @@ impl Grpc {
                 Ok::<_, Error>(TokioIo::new(stream))
             }
         });
-        // The dialer chooses the address, and nodes ignore this one.
+        // The URI is a placeholder: the connector chooses the real address.
         transport::Endpoint::from_static("http://fabric").connect_with_connector_lazy(connector)
     }
 }

@@ -196,7 +196,7 @@ impl BlockTransaction {
         self.signed_bytes = endorsed_action.proposal_response_payload;
 
         let chaincode_action = decode_chaincode_action(&self.signed_bytes)?;
-        // Peers validate this name, but not the one in the input.
+        // Take the name from the action, because peers do not validate the one in the input.
         self.chaincode = chaincode_action.chaincode_id.unwrap_or_default().name;
         self.result = chaincode_action.response.unwrap_or_default().payload;
         self.effects = Effects::decode(&chaincode_action.results)?;
@@ -367,7 +367,7 @@ impl Block {
 
             let envelope = decode(bytes).unwrap_or_default();
             let read_result = transaction.read_envelope(&envelope);
-            // An invalid transaction has no effects that could be missed.
+            // Only valid transactions are flagged, because invalid ones have no effects to miss.
             transaction.is_unreadable =
                 read_result.is_err() && transaction.code == ValidationCode::VALID;
             transactions.push(transaction);

@@ -25,7 +25,7 @@ impl StoredDefinition {
         chaincode: &str,
         get: impl Fn(&StateKey) -> Result<Option<Vec<u8>>, E>,
     ) -> Result<Self, E> {
-        let get_state = |system_chaincode: &str, key: String| {
+        let get_public_state = |system_chaincode: &str, key: String| {
             get(&StateKey {
                 chaincode: system_chaincode.to_owned(),
                 collection: String::new(),
@@ -34,7 +34,7 @@ impl StoredDefinition {
         };
         let lifecycle_field = |name: &str| {
             let key = format!("namespaces/fields/{chaincode}/{name}");
-            let stored_value = get_state("_lifecycle", key)?;
+            let stored_value = get_public_state("_lifecycle", key)?;
             Ok(try_decode::<StateData>(stored_value).map(|data| data.bytes))
         };
 
@@ -44,13 +44,13 @@ impl StoredDefinition {
             (policy, lifecycle_field("Collections")?)
         } else {
             let legacy_definition =
-                try_decode::<ChaincodeData>(get_state("lscc", chaincode.to_owned())?);
+                try_decode::<ChaincodeData>(get_public_state("lscc", chaincode.to_owned())?);
             let policy = legacy_definition.map(|data| ApplicationPolicy {
                 signature_policy: data.policy,
                 channel_config_policy_reference: None,
             });
             let collections_key = format!("{chaincode}~collection");
-            (policy, get_state("lscc", collections_key)?)
+            (policy, get_public_state("lscc", collections_key)?)
         };
 
         let collections =

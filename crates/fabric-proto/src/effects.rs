@@ -296,7 +296,8 @@ impl Operations {
     }
 
     fn into_write(self, key: StateKey) -> Write {
-        // As in Fabric, the flags are a wrapping sum, so repeated operations look like others.
+        // Fabric adds the flags instead of ORing them, so a repeated operation carries into another
+        // flag's bit. `flags` reproduces that.
         let has_any = |flags| self.flags & flags != 0;
         let keeps_metadata = self.flags == 0 || self.flags == Self::PUT;
         let value_update = self.value.map_or(ValueUpdate::Keep, ValueUpdate::Put);

@@ -56,7 +56,7 @@ fn keep_fields_matching_schema(
         };
         let content = bytes.split_off(..content_length)?;
 
-        // Fabric's messages have no groups.
+        // Drop the fields inside protobuf groups, which Fabric's messages never use.
         if open_groups > 0 {
             continue;
         }

@@ -78,7 +78,7 @@ pub fn read(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
 /// `CERTIFICATE` that has no headers.
 pub fn certificates(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
     let mut blocks = read(text)?;
-    // OpenSSL also reads labels such as `TRUSTED CERTIFICATE`.
+    // OpenSSL also reads labels such as `TRUSTED CERTIFICATE`, so they are rejected, not skipped.
     let is_certificate = |block: &Block<'_>| block.label.ends_with("CERTIFICATE");
     if !blocks.iter().any(is_certificate) {
         return Err("it has no `CERTIFICATE` block");
@@ -161,7 +161,7 @@ pub fn write(label: &str, der: &[u8]) -> String {
     text.push_str(&begin);
     let mut line = Zeroizing::new([0; CHARS_PER_LINE]);
     for chunk in der.chunks(DER_BYTES_PER_LINE) {
-        // Neither can fail: a chunk fits into a line, and base64 is ASCII.
+        // The fallbacks are unreachable: a chunk fits into a line, and base64 is valid UTF-8.
         let length = BASE64_STANDARD
             .encode_slice(chunk, line.as_mut_slice())
             .unwrap_or(0);

@@ -27,10 +27,10 @@ impl Args {
             .reporter
             .set_context(selected_context.as_deref());
 
-        let mut warnings = project_args.new_problems();
-        warnings.extend(network.source_warnings());
-        let result = warnings.stop_on_errors();
-        project_args.reporter.report_result(&mut warnings, result)?;
+        let mut problems = project_args.new_problems();
+        problems.extend(network.source_warnings());
+        let result = problems.stop_on_errors();
+        project_args.reporter.report_result(&mut problems, result)?;
 
         let pushes_all_images = network.image_builds().all(|build| build.pushes_to_registry);
         let kube_context = match kubeconfig::resolve_context(selected_context.as_deref()) {

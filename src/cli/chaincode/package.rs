@@ -41,11 +41,11 @@ impl PackageArgs {
             org: self.org.as_deref(),
         };
         let org_packages = commands::build_packages(project, selector, problems)?;
-        let are_all_equal = org_packages
+        let orgs_share_package = org_packages
             .windows(2)
             .all(|pair| pair[0].package == pair[1].package);
-        if are_all_equal && let Some(first_org) = org_packages.first() {
-            // A chaincode's sources may contain test keys.
+        if orgs_share_package && let Some(first_org) = org_packages.first() {
+            // Skip the check for private keys, because a chaincode's sources may contain test keys.
             fs::named::write_new(
                 &output,
                 &first_org.package.bytes,

@@ -62,7 +62,8 @@ impl Sign {
             update.check_roles(&identities, problems)?;
         }
 
-        // If the user has named one signer, `sign` reports a repeated signature.
+        // Skip those who have already signed. A single explicit signer is kept, so that the
+        // repeated signature is reported.
         let has_single_explicit_signer = self.msp_dir.is_some() && identities.len() <= 1;
         if !has_single_explicit_signer {
             identities.retain(|identity| !update.is_signed_by(identity));

@@ -80,7 +80,7 @@ impl Args {
                     command::fabkube(format!("crypto renew --expiring {period}"))
                 )]);
             }
-            // A missing certificate may have expired, too.
+            // Missing certificates also fail the check, because they may have expired.
             if has_expiring_certificates || missing_count > 0 {
                 return Err(Stop::Reported.into());
             }
@@ -153,7 +153,7 @@ fn certificate_table(rows: &[CertificateRow<'_>], format: Format) -> String {
         days_left,
     } in rows
     {
-        // A company's own CA may know the holder by another name.
+        // An external CA may have issued another common name, so show the project's name as well.
         let mut name = certificate.common_name.clone();
         if name != entry.name && entry.role != EntryRole::Ca {
             name += &format!(" ({})", entry.name);

@@ -104,8 +104,8 @@ impl GenerateArgs {
             problems.stop_on_errors()?;
             Ok((orgs, saved))
         })?;
-        let dir = project.crypto_dir();
-        report::list_generated_in(&dir, &saved.additions.keys);
+        let crypto_dir = project.crypto_dir();
+        report::list_generated_in(&crypto_dir, &saved.additions.keys);
 
         let member_count: usize = orgs
             .iter()
@@ -118,7 +118,7 @@ impl GenerateArgs {
         report::line(format!(
             "`{}` is complete for {}, {member_count} nodes and users: generated \
              {generated_count}, kept {kept_count} (including CAs)",
-            dir.display(),
+            crypto_dir.display(),
             count(orgs.len(), "org"),
         ));
         Ok(())

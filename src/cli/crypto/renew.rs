@@ -120,7 +120,7 @@ fn report_renewed(
 
     let mut unlisted_count = 0;
     for (index, renewal) in renewals.iter().enumerate() {
-        // Always list the certificates that lose names.
+        // Certificates that lose SANs are listed even beyond the limit.
         if index < report::MAX_LIST_LINES || !renewal.removed_sans.is_empty() {
             report::line(renewal_message(renewal));
         } else {
@@ -147,12 +147,12 @@ fn reject_members_with_ca(project_args: &ProjectArgs) -> anyhow::Result<()> {
 }
 
 fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advice {
-    // The Job updates neither the MSPs in channels nor the addresses of orderers.
     let changes_msp = |renewal: &Renewed| {
         let is_in_admincerts = renewal.admincerts_count > 0;
         let is_ca = matches!(renewal.holder, CertificateHolder::Authority(_));
         is_in_admincerts || is_ca
     };
+    // Only `apply` updates the MSPs and orderer addresses in channels; the Job does not.
     let needs_apply = selection.adds_missing_roles
         || selection.adds_missing_sans
         || renewals.iter().any(changes_msp);
@@ -213,7 +213,7 @@ fn replace_authorities(
     project_args: &ProjectArgs,
     selection: CaReplacementSelection<'_>,
 ) -> anyhow::Result<()> {
-    let new_cas = project_args.run_and_report(|problems| {
+    let replaced_cas = project_args.run_and_report(|problems| {
         commands::replace_authorities(
             &project_args.project(),
             selection,
@@ -222,7 +222,7 @@ fn replace_authorities(
         )
     })?;
 
-    for ReplacedCa { name, member_count } in &new_cas {
+    for ReplacedCa { name, member_count } in &replaced_cas {
         let keys = count(*member_count, "key");
         report::line(format!(
             "replaced `{name}`, and {keys} that it had certified"
@@ -246,10 +246,10 @@ fn renewal_message(renewal: &Renewed) -> String {
         0 => String::new(),
         folder_count => format!("; added to {}", count(folder_count, "`admincerts` folder")),
     };
-    let gained_clause = names_clause("now names", &abbreviated_names(&renewal.added_sans));
-    let lost_clause = names_clause("no longer names", &quoted_names(&renewal.removed_sans));
+    let added_clause = names_clause("now names", &abbreviated_names(&renewal.added_sans));
+    let removed_clause = names_clause("no longer names", &quoted_names(&renewal.removed_sans));
     let path = renewal.path.display();
-    format!("renewed {path}{copies_clause}{admincerts_clause}{gained_clause}{lost_clause}")
+    format!("renewed {path}{copies_clause}{admincerts_clause}{added_clause}{removed_clause}")
 }
 
 fn quoted_names(names: &[String]) -> Vec<String> {

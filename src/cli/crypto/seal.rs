@@ -47,7 +47,7 @@ impl SealArgs {
             commands::seal(project, audience, problems, &TerminalProgress::new())
         })?;
 
-        let dir = project.crypto_dir();
+        let crypto_dir = project.crypto_dir();
         let newly_sealed_keys = added_keys + resealed_keys;
         let deployers_clause = if self.deployer.is_empty() {
             "without a `--deployer`"
@@ -57,7 +57,7 @@ impl SealArgs {
         report::line(format!(
             "sealed {} in `{}`, {deployers_clause}; {unchanged_keys} were already sealed",
             count(newly_sealed_keys, "key"),
-            dir.join("sealed").display()
+            crypto_dir.join("sealed").display()
         ));
         if resealed_keys > 0 {
             report::line(format!(
@@ -78,7 +78,7 @@ impl SealArgs {
         if newly_sealed_keys > 0 {
             project_args.reporter.print_next_steps(&[advice!(
                 "commit `{}`, `{}` and the genesis blocks",
-                dir.display(),
+                crypto_dir.display(),
                 project.lock_file().display()
             )]);
         }
@@ -103,7 +103,7 @@ fn parse_recipients(
                 let Ok(Some(bytes)) = fs::named::read(&path) else {
                     return Err(invalid_recipient(option, parse_error));
                 };
-                // The user may have named a private key by mistake.
+                // Treat the content as secret, in case the user has named a private key by mistake.
                 let content = SecretBytes::new(bytes);
                 recipients.extend(parse_recipients_file(option, &path, &content)?);
             }
@@ -187,14 +187,15 @@ impl UnsealArgs {
         }
 
         let mut identities = Identities::default();
-        for (name, content) in sources {
-            let ask_passphrase = || terminal::ask_secret(&format!("Passphrase for {name}: "));
+        for (source_name, content) in sources {
+            let ask_passphrase =
+                || terminal::ask_secret(&format!("Passphrase for {source_name}: "));
             let result = match content {
                 Some(content) => identities.add(content.expose(), ask_passphrase),
                 None => Err("it was not found"),
             };
             if let Err(reason) = result {
-                let message = format!("cannot use the identity `{name}`: {reason}");
+                let message = format!("cannot use the identity `{source_name}`: {reason}");
                 let help = format!(
                     "give a file of `age-keygen` or `ssh-keygen` with `-i FILE`, or put its \
                      content into the variable `{IDENTITY_VARIABLE}`"

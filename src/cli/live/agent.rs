@@ -77,11 +77,12 @@ impl Args {
             }
             let loaded_agent = self.load_agent_with_retries(&cluster).await?;
             let configured_domain = &loaded_agent.live.desired.cluster_domain;
-            if let Some(domain) = mismatched_cluster_domain(configured_domain) {
+            if let Some(actual_domain) = mismatched_cluster_domain(configured_domain) {
                 report::error(format!(
-                    "stopped: the cluster has another DNS domain: set `clusterDomain: {domain}` in \
-                     values.yaml. If the network has never run, delete all its ledgers with \
-                     `fabkube destroy --delete-volumes`, and deploy `fabkube render --new-network`"
+                    "stopped: the cluster has another DNS domain: set `clusterDomain: \
+                     {actual_domain}` in values.yaml. If the network has never run, delete all its \
+                     ledgers with `fabkube destroy --delete-volumes`, and deploy \
+                     `fabkube render --new-network`"
                 ));
                 return Err(Exit::REFUSED.into());
             }
@@ -184,7 +185,7 @@ fn job_name() -> String {
 }
 
 async fn become_only_agent(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
-    // The bundle has the name of the Job's account, which is the network's name and a suffix.
+    // The bundle is named like the Job's ServiceAccount: the network's name plus a suffix.
     let account_suffix = names::job_account("");
     let network_name = bundle
         .name
@@ -220,7 +221,7 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
     let time_to_pull_images = Duration::from_secs(600);
     let time_to_restart_nodes = Duration::from_secs(60 * desired.nodes.len() as u64);
     let timeout = time_to_pull_images + time_to_restart_nodes;
-    let retry_command = format!(
+    let delete_job_command = format!(
         "`kubectl -n {} delete job {}`",
         scope.record_namespace(),
         job_name()
@@ -242,7 +243,7 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
         Ending::WaitsForOtherOrgs(_) => ": run `fabkube apply`".to_owned(),
         _ => format!(
             ". Correct your files and apply them, or retry with the same files after \
-             {retry_command}"
+             {delete_job_command}"
         ),
     };
 

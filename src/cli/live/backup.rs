@@ -237,7 +237,7 @@ impl Row {
             heights: index
                 .channel_heights()
                 .iter()
-                .map(|(name, height)| format!("{name}={height}"))
+                .map(|(channel, height)| format!("{channel}={height}"))
                 .collect(),
             name: index.name,
             volume_ids: index.volume_ids,

@@ -145,7 +145,7 @@ impl Args {
                 valid_calls - previous_valid_calls,
                 bench.pending_calls()
             );
-            // A bar that has begun keeps its position, and only gets the new label.
+            // Calling `begin` again updates the label, and keeps the bar's position.
             bar.begin(&label, total_seconds);
             // The first tick is immediate, and pending calls can outlast the duration.
             if (1..=total_seconds).contains(&elapsed_seconds) {

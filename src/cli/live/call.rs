@@ -67,7 +67,7 @@ impl Transient {
         };
 
         let Self(assignment) = self;
-        // A key that begins with `{` is the JSON object that Fabric's `peer` would take.
+        // Reject a leading `{`: the user has passed JSON, as for Fabric's `peer` CLI.
         let (key, value) = assignment
             .split_once('=')
             .filter(|(key, _)| !key.is_empty() && !key.starts_with('{'))
@@ -78,7 +78,7 @@ impl Transient {
 
         match fabkube_model::fs::named::read(&project_args.user_path(file)) {
             Ok(Some(content)) => Ok((key.to_owned(), content)),
-            // The error would quote the name, which may be a secret that begins with `@`.
+            // Drop the error, which quotes the file name: it may be a secret that begins with `@`.
             Ok(None) | Err(_) => Err(report_invalid(&format!(
                 "cannot read the file after `{key}=@`"
             ))),
@@ -214,7 +214,7 @@ impl Call {
                 failure::check_function_exists(&self.name, &self.function, &functions)?;
                 Err(error)
             }
-            // Java's library hides the exception from the caller.
+            // Java's chaincode shim returns this text for an exception, which only the logs show.
             Error::Chaincode(message) if message == "Unexpected error" => {
                 project_args.reporter.print_error(advice!(
                     "error: the chaincode failed: {message}\n  \
@@ -237,7 +237,8 @@ impl Call {
                     command::apply()
                 )))
             }
-            // `status` sees neither a function that hangs nor a chaincode that cannot start.
+            // Also suggest the logs: `status` detects neither a function that hangs nor a chaincode
+            // that cannot start.
             Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_)
                 if is_project_chaincode =>
             {

@@ -91,7 +91,7 @@ fn report_waiting_for_others(
     let is_update = |step: &&Step| matches!(step.action, Action::Update { .. });
     let has_proposals = !waiting_proposals.is_empty();
     if has_proposals {
-        // A proposal knows better than the plan who has signed its update.
+        // For updates, take the missing signers from the proposals, which have the signatures.
         waiting_steps.retain(|step| !is_update(step));
     }
 
@@ -153,7 +153,7 @@ fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration)
             Stop::Reported.into()
         }
         Ending::Ineffective(step) if step.action.kind().changes_object() => {
-            // `reason` says that another program undoes the change.
+            // "That program" refers to `reason`, which says that another program undoes the change.
             let mut help = advice!(
                 "pause that program, and apply again; or let it deploy your current files, and \
                  run {}",
@@ -177,7 +177,7 @@ fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration)
             let no_proposals = [];
             report_waiting_for_others(&plan, &no_proposals, project_args)
         }
-        // More time would not remove an obstacle.
+        // Report the obstacles instead of the timeout, because more time would not remove them.
         Ending::TimedOut(plan, _) if !plan.obstacles.is_empty() => {
             fail_with_problems(project_args, &plan.obstacles)
         }

@@ -127,7 +127,7 @@ impl ClusterAccess {
     }
 
     fn explain_error(error: anyhow::Error, project_args: &ProjectArgs) -> anyhow::Error {
-        // A deploy error can wrap one of the errors below.
+        // Unwrap a deploy error first, because it can contain a cluster error or a node failure.
         let error = match error.downcast::<deploy::Error>() {
             Ok(deploy_error) => super::ending::explain_deploy_error(deploy_error, project_args),
             Err(error) => error,

@@ -45,7 +45,7 @@ impl Args {
             })
         })?;
 
-        // A chaincode can have replicas, or a Job for each peer.
+        // One selector of a chaincode can match several pods: replicas, or a Job for each peer.
         let is_chaincode = network
             .chaincodes
             .iter()
@@ -57,7 +57,7 @@ impl Args {
             follow: self.follow,
             tail: self.tail.or(default_tail),
             print: &|pod, line| {
-                // Fabric's logs have colors, which would be printed as escapes.
+                // Strip Fabric's color codes, which `print` would show as escaped text.
                 let line = anstream::adapter::strip_str(line);
                 if is_single_pod {
                     terminal::print(format!("{line}\n"))
@@ -145,7 +145,7 @@ fn peer_launched_chaincode_selectors<'a>(
     for install in chaincodes.flat_map(|chaincode| &chaincode.installs) {
         let org = network.org(install.org);
         match install.content {
-            // A chaincode server is a workload of its own.
+            // `workload_selectors` covers chaincode servers.
             PackageContent::Service { .. } => {}
             PackageContent::Job { .. } => {
                 if let Some(builder) = org.k8s_builder() {

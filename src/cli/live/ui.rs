@@ -60,8 +60,8 @@ enum CachedTarget {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
-        let mut file_watch = InputWatcher::with_templates(project.templates_dir());
-        file_watch.record_baseline(&project);
+        let mut input_watcher = InputWatcher::with_templates(project.templates_dir());
+        input_watcher.record_baseline(&project);
         let (network, wallets) = live_args::load_network(project_args)?;
 
         self.cluster_args
@@ -83,11 +83,11 @@ impl Args {
                 loop {
                     tokio::select! {
                         () = server.serve(&session.site, &session) => {}
-                        () = wait_for_change(&file_watch) => {}
+                        () = wait_for_change(&input_watcher) => {}
                         () = signals::interrupted() => break,
                     }
 
-                    file_watch.record_baseline(&project_args.project());
+                    input_watcher.record_baseline(&project_args.project());
                     match live_args::load_network(project_args) {
                         Ok((network, wallets)) => {
                             session =
@@ -99,7 +99,7 @@ impl Args {
                     }
                 }
 
-                // The browser needs the launcher page, which is deleted with this folder.
+                // Dropped only now, because this deletes the page that the browser was given.
                 drop(launcher_dir);
                 Ok(())
             })
@@ -162,7 +162,7 @@ impl NetworkMonitor for Session<'_> {
     }
 
     async fn plan(&self) -> Result<PlanText, String> {
-        // An error of the cluster is not kept, so that the next page tries again.
+        // A cluster error is not cached, so the next call tries again.
         let cached_target = self
             .cached_target
             .get_or_try_init(|| self.load_target())
@@ -243,8 +243,8 @@ fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
     Some(dir)
 }
 
-async fn wait_for_change(file_watch: &InputWatcher) {
-    while file_watch.changed_file().is_none() {
+async fn wait_for_change(input_watcher: &InputWatcher) {
+    while input_watcher.changed_file().is_none() {
         tokio::time::sleep(POLL_PERIOD).await;
     }
 }

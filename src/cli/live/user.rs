@@ -190,7 +190,7 @@ impl UserInterface for Terminal<'_> {
         }
 
         self.show(Message::Plan(target, plan));
-        // `--yes` covers new steps, unless they are destructive or add a member.
+        // With `--yes`, only a new step that is destructive or adds a member leads here.
         let is_destructive = !plan.hazard_ids().is_empty();
         let message = if is_destructive {
             "the plan has changed, and has destructive steps"

@@ -48,7 +48,9 @@ impl PackageIds {
                         (old_key.clone(), has_package_changed)
                     } else {
                         let new_key = Lock::deployed_key(&server.namespace, &server.name);
-                        (new_key, is_org_deployed && has_indexes(network, server))
+                        let may_replace_unlisted_server =
+                            is_org_deployed && has_indexes(network, server);
+                        (new_key, may_replace_unlisted_server)
                     };
                 let has_package_id = self.for_server(server).is_some();
 
@@ -146,7 +148,7 @@ pub(crate) fn check_indexes(network: &Network, problems: &mut Problems) -> Resul
                             network.yaml; if the chaincode has no CouchDB indexes, remove `path`";
                 problems.report_at(Code::UnbuildableSources, place, message, help);
             }
-            // Reading the indexes reports the invalid ones.
+            // The indexes are read only to report invalid ones.
             source::read_indexes(dir, problems)?;
         }
     }

@@ -166,7 +166,7 @@ impl ImageBuilder {
 
         let image = &server.image.reference;
         let temp_dir = tempfile::tempdir().map_err(Error::from)?;
-        // BuildKit finds its copy from the last build by the name of the folder.
+        // BuildKit caches a build context by folder name, so each chaincode has its own name.
         let build_dir = temp_dir.path().join(&server.chaincode);
         self.build_image(image, build, &build_dir)?;
 
@@ -241,7 +241,7 @@ impl ImageBuilder {
             command.args(["--build-arg", &format!("{name}={value}")]);
         }
 
-        // Unlike the others, Buildah caches nothing by default.
+        // Unlike the other builders, Buildah caches no layers by default.
         if self.program == "buildah" {
             command.arg("--layers");
         }
@@ -263,20 +263,23 @@ impl ImageBuilder {
     }
 
     /// Runs `command` to its end. If the program fails, returns `error` with the program's output.
-    fn run_or_fail(command: &mut Command, error: Error) -> Result<(), BuildFailure> {
-        let finished = command
+    fn run_or_fail(command: &mut Command, exit_error: Error) -> Result<(), BuildFailure> {
+        let process = command
             .stdin(Stdio::null())
             .output()
             .map_err(|source| Error::Start {
                 program: command.get_program().to_string_lossy().into_owned(),
                 source,
             })?;
-        if finished.status.success() {
+        if process.status.success() {
             return Ok(());
         }
 
         let output =
-            String::from_utf8_lossy(&[finished.stdout, finished.stderr].concat()).into_owned();
-        Err(BuildFailure { error, output })
+            String::from_utf8_lossy(&[process.stdout, process.stderr].concat()).into_owned();
+        Err(BuildFailure {
+            error: exit_error,
+            output,
+        })
     }
 }

@@ -61,7 +61,7 @@ pub(crate) fn pack(
             wrap_with_metadata(code_archive, &install.label, "ccaas", NO_IMPORT_PATH).map(Some)
         }
         PackageContent::Job { image, digest, .. } => {
-            // fabric-builder-k8s `internal/util/files.go`, ImageJSON.
+            // The format is ImageJSON in fabric-builder-k8s `internal/util/files.go`.
             let content = json!({ "name": image, "digest": digest });
             let mut code_archive = Archive::new();
             code_archive.add("image.json", content.to_string().as_bytes())?;

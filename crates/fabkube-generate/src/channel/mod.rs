@@ -39,7 +39,7 @@ pub(crate) use encode::preflight::preflight;
 pub use inspect::content::{ConsenterEntry, SettingContent};
 pub use inspect::inspection::Inspection;
 pub use inspect::msp::{MspContent, MspPart};
-pub(crate) use inspect::summary::format_policy as policy_in_json;
+pub(crate) use inspect::summary::format_policy as format_json_policy;
 pub(crate) use stored::artifacts::{
     Artifacts, ChannelBlock, ensure_genesis_blocks, new_block_for_existing_keys_note, stored_blocks,
 };

@@ -47,7 +47,8 @@ impl DnsNames {
             let is_service_name = services
                 .iter()
                 .any(|service_names| service_names.contains(&host));
-            if is_service_name || dns_names.rewrite_rules.contains_key(&host) {
+            let already_resolves = is_service_name || dns_names.rewrite_rules.contains_key(&host);
+            if already_resolves {
                 continue;
             }
             match services.as_slice() {

@@ -55,7 +55,7 @@ impl CallerOptions<'_> {
         let channel = self.select_channel(network)?;
         let orgs = self.candidate_orgs(network, channel)?;
         let mut candidates = self.matching_users(&orgs, wallets);
-        let Some(&default_user) = candidates.first() else {
+        let Some(&first_match) = candidates.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
             let user_names = orgs
                 .iter()
@@ -72,7 +72,7 @@ impl CallerOptions<'_> {
                     channel: channel.name.clone(),
                     org: candidate.org,
                     user: Arc::clone(credentials),
-                    revocation_note: revocation_note(default_user, candidate.name),
+                    revocation_note: revocation_note(first_match, candidate.name),
                 });
             }
         }

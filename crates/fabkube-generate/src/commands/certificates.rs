@@ -98,8 +98,8 @@ pub fn renew(
         crypto::renew(request, selection, problems, progress)
     })?;
 
-    // The warning below needs the channels, but mistakes in them must not stop a renewal. `check`
-    // and `render` report those, and give the same warning once they are fixed.
+    // Finding keys that count twice requires the channels, but an invalid channel must not fail the
+    // renewal. `check` and `render` report channel errors, and also warn of these keys.
     let mut ignored_problems = Problems::new();
     if let Ok(network) = load::network_for(project, Stage::Deployment, &mut ignored_problems) {
         let store = Store::open(&project.crypto_dir())?;

@@ -38,7 +38,7 @@ pub fn organization_json(
     let mut lock = lock_file::load(project, problems)?;
     let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
 
-    // Without a channel, there is nothing to guess the org's hosts from.
+    // Keep addresses as written: without a channel, the org's deployed hosts cannot be inferred.
     inputs.address_form = AddressForm::AsWritten;
     let org = fabkube_model::network::resolve_standalone_org(
         &inputs,
@@ -84,9 +84,9 @@ pub fn channel_updates(
     let (material, stores) =
         generate::provision_keys(options, &network, Stage::Channels, problems)?;
 
-    let config_from_files =
+    let wanted_config =
         build_wanted_config(options.project, &network, &material, local_parts, problems)?;
-    let target_config = config_from_files.into_target(running_config, problems)?;
+    let target_config = wanted_config.into_target(running_config, problems)?;
     running_config.check_revocations(&target_config, problems);
     let updates = running_config.updates_to(target_config, format, problems)?;
     Ok(ChannelUpdates { updates, stores })

@@ -57,7 +57,7 @@ impl UserOptions<'_> {
             .nodes
             .iter()
             .all(|node| node.tls.certificate.is_valid_for_host(LOCALHOST));
-        let host = if !certs_allow_localhost && let Some(first_peer) = org.nodes.first() {
+        let peer_host = if !certs_allow_localhost && let Some(first_peer) = org.nodes.first() {
             first_peer.host.clone()
         } else {
             LOCALHOST.to_owned()
@@ -72,7 +72,7 @@ impl UserOptions<'_> {
         Ok(LocalUser {
             org: org.id,
             dir: store_dir.join(crypto::user_dir(org, user)),
-            host,
+            host: peer_host,
             orderer_tls_roots,
             network,
         })

@@ -49,8 +49,8 @@ pub fn new_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<N
     let mut network = load::network_for(options.project, Stage::Channels, problems)?;
     let channel = require_one_genesis_channel(&network, problems)?.clone();
 
-    // If all orgs have their MSPs, the block needs only these and the consenters. Otherwise, the
-    // keys of peers and users are generated too.
+    // The block needs only the orgs' MSPs and the consenters' certificates, so keys of peers and
+    // users are generated only if some org has no MSP yet.
     let store = Store::open(&options.project.crypto_dir())?;
     let mut all_msps_exist = true;
     for org in &network.orgs {

@@ -111,11 +111,11 @@ fn select_installs<'c>(
         return Ok(selected_installs);
     }
 
-    // This error replaces the warning that nobody installs the chaincode.
+    // Drop the warning that nobody installs the chaincode, because the error below replaces it.
     problems.retain(|problem| {
-        let is_replaced =
+        let is_unused_warning =
             problem.code == Code::UnusedChaincode && problem.places.contains(&chaincode.place);
-        !is_replaced
+        !is_unused_warning
     });
 
     let message = match org_name {

@@ -85,10 +85,10 @@ pub fn import(
         ..lock.clone()
     };
     let old_network = resolve_network(&lock_without_external_nodes, problems)?;
-    let own_configtx_orgs = local_org_definitions(&inputs, &lock, &old_network);
+    let local_configtx_orgs = local_org_definitions(&inputs, &lock, &old_network);
     let local_state = LocalState {
         network: &old_network,
-        own_configtx_orgs: &own_configtx_orgs,
+        own_configtx_orgs: &local_configtx_orgs,
         lock: &lock,
         key_store: &key_store,
         block_store: &block_store,
@@ -118,13 +118,13 @@ pub fn import(
         lock.save(&project.lock_file())?;
     }
 
-    let is_exposed = old_network.nodes().any(|node| node.exposure.is_some());
+    let has_exposed_nodes = old_network.nodes().any(|node| node.exposure.is_some());
     Ok(Imported {
         network_yaml_hint: network_yaml_hint(&import, &inputs, &old_network),
         import,
         written_paths,
         configtx_entries,
-        is_exposed,
+        is_exposed: has_exposed_nodes,
     })
 }
 
@@ -152,7 +152,7 @@ fn attribute_to_imported_files(mut problem: Problem, files: &[PartyFile]) -> Pro
 /// Describes how to list the imported channels in network.yaml. A list replaces the channels that
 /// come from the profiles, so a new one must contain those too.
 fn network_yaml_hint(import: &Import, inputs: &Inputs, network: &Network) -> Option<String> {
-    // YAML would read some names, such as `null` and `on`, as other types.
+    // Quote names such as `null` and `on`, which YAML would not read as strings.
     let yaml_scalar = |name: &str| yaml::to_text(&name.into()).trim_end().to_owned();
     let unlisted_channels: Vec<_> = import
         .unlisted_channels()
@@ -163,8 +163,8 @@ fn network_yaml_hint(import: &Import, inputs: &Inputs, network: &Network) -> Opt
     }
 
     let network_section = inputs.network.as_ref().map(|file| &file.content.network);
-    let lists_channels = network_section.is_some_and(|section| !section.channels.is_empty());
-    if lists_channels {
+    let has_channel_list = network_section.is_some_and(|section| !section.channels.is_empty());
+    if has_channel_list {
         return Some(format!(
             "add `{}` to `channels`",
             unlisted_channels.join("` and `")

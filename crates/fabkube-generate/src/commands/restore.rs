@@ -42,8 +42,8 @@ pub fn restore(
     }
     current_network_archive.remove_unfinished_marker()?;
 
-    // Keys that were replaced later are in other folders. Opening the store puts each one back
-    // beside its certificate.
+    // Private keys that were replaced after archiving are in other archives. Reopening the store
+    // puts each key back beside its certificate.
     drop(store_guard);
     crypto::open_key_store(&project.crypto_dir())?;
     Ok(current_network_archive.dir_name)

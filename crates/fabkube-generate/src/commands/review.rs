@@ -29,7 +29,7 @@ pub fn check(
         network, stores, ..
     } = generated;
 
-    // These count as unsaved too, because `--frozen` does not copy certificates into MSP folders.
+    // `--frozen` does not copy certificates into MSP folders, so staged copies count as unsaved.
     let certificate_copies = stores
         .keys
         .staged_paths()

@@ -53,7 +53,7 @@ pub fn store_channel_transactions(
     let network = load::network_for(project, Stage::Channels, problems)?;
     let channels = channels_created_by_transaction(&network, project);
     if channels.is_empty() {
-        // This reports why no channel qualifies.
+        // Called only for its error, which explains why no channel qualifies.
         require_one_transaction_channel(&network, project, problems)?;
         return Ok(Vec::new());
     }

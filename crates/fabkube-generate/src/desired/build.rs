@@ -135,7 +135,7 @@ fn desired_workloads(
     let scaled_down_servers = scaled_down_chaincode_servers(network);
     workloads.retain(|workload| !scaled_down_servers.contains(&workload.key));
 
-    // A patch can replace any image, so an empty one says that it is unknown.
+    // A patch can replace any image, so clear them all, which marks them as unknown.
     if network.patches.iter().any(|patch| patch.may_set_images) {
         for workload in &mut workloads {
             workload.image.clear();
@@ -197,12 +197,12 @@ fn desired_channel(
     let has_external_consenter = consenters
         .iter()
         .any(|consenter| consenter.local_node_id().is_none());
-    let belongs_to_other_party = channel.followed.is_some();
+    let is_followed = channel.followed.is_some();
     let has_bft_profile = matches!(channel.config.consensus(), Some(Consensus::Bft { .. }));
-    let is_imported_as_bft = channel
+    let follows_bft_channel = channel
         .followed
         .as_ref()
-        .is_some_and(|imported| imported.bft);
+        .is_some_and(|followed| followed.bft);
 
     DesiredChannel {
         name: channel.name.clone(),
@@ -213,8 +213,8 @@ fn desired_channel(
             .collect(),
         chaincodes,
         created_by: channel.created_by,
-        is_bft: has_bft_profile || is_imported_as_bft,
-        has_other_consenters: belongs_to_other_party || has_external_consenter,
+        is_bft: has_bft_profile || follows_bft_channel,
+        has_other_consenters: is_followed || has_external_consenter,
         external_msp_ids: channel.external_msp_ids(),
         orgs_without_anchors: channel
             .config
@@ -282,7 +282,7 @@ fn desired_port(network: &Network, node: &Node, port: &Port) -> Option<DesiredPo
     let listener = port.name;
     let security = match listener {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
-        // With a separate client CA, the node would refuse the certificates of its own org.
+        // A separate client CA would reject the org's certificates, so connect without one.
         Listener::Operations if node.operations.client_ca_secret().is_some() => Security::Tls,
         Listener::Grpc if network.tls == Tls::Off => Security::Plain,
         // The admin port requires a client certificate, even in a network without TLS.
@@ -338,7 +338,7 @@ fn desired_chaincode(
         chaincode,
         channel_settings,
     } = chaincode_in_channel;
-    let orgs = channel_settings.orgs.iter().map(|org| network.org(*org));
+    let orgs = channel_settings.orgs.iter().map(|&id| network.org(id));
     let servers = orgs
         .clone()
         .flat_map(|org| &org.chaincode_servers)

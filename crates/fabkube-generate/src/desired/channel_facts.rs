@@ -47,7 +47,7 @@ impl Bundle {
                 facts.followed.insert(name.clone());
             }
 
-            // The genesis artifact of such a channel is the transaction, not a block.
+            // A channel that is created by a transaction has no genesis block to read.
             if channel.created_by == CreatedBy::Transaction {
                 continue;
             }

@@ -66,7 +66,7 @@ impl Digests {
         digests.add("the first block", &digest(genesis_artifact));
 
         if channel.created_by == CreatedBy::Transaction {
-            // The transaction is regenerated from the files, so it has no fixed identity.
+            // The transaction is regenerated from the files, so a constant serves as its identity.
             digests.add("identity of the first block", PRESENT);
         }
 
@@ -108,26 +108,26 @@ impl Digests {
     }
 
     fn add_members(&mut self, channel: &DesiredChannel, desired: &Desired) {
-        // Peers count by their org, because scripts can join more peers of an org.
+        // Record only the peers' orgs, because the Job's scripts can join more peers of an org.
         let peer_msp_ids: BTreeSet<_> = desired
             .nodes_of(channel)
             .filter(|node| node.role == Role::Peer)
             .map(|peer| &peer.msp_id)
             .collect();
-        let orderers: BTreeSet<_> = desired
+        let orderer_names: BTreeSet<_> = desired
             .orderers_of(channel)
             .map(|orderer| &orderer.common_name)
             .collect();
-        let members: BTreeSet<_> = peer_msp_ids.union(&orderers).collect();
+        let members: BTreeSet<_> = peer_msp_ids.union(&orderer_names).collect();
 
         self.add("the members", &serde_json::json!(members).to_string());
-        // The identity is the part that scripts cannot change.
+        // An "identity" digest covers what the scripts cannot change: here, the orderers.
         self.add(
             "identity of the members",
-            &serde_json::json!(orderers).to_string(),
+            &serde_json::json!(orderer_names).to_string(),
         );
 
-        for msp_id in peer_msp_ids.difference(&orderers) {
+        for msp_id in peer_msp_ids.difference(&orderer_names) {
             self.add(&format!("peers of {msp_id}"), PRESENT);
         }
     }
@@ -146,7 +146,8 @@ impl Digests {
                 .collect();
             let retired_count = revocations.len() + org.retired_cas.len();
             let subject = sanitize_subject(&format!("retired keys of {}", org.msp_id));
-            // The count is not hashed: it only grows, so scripts can tell older files from an edit.
+            // The count only grows. It stays unhashed, so that the Job's scripts can recognize
+            // outdated project files by their lower count.
             self.add_unhashed(subject, retired_count.to_string());
         }
     }

@@ -116,30 +116,32 @@ impl ProjectFacts {
 /// The project's members of a channel that it shares with other companies. Empty for any other
 /// channel.
 fn own_orgs(network: &Network, channel: &Channel, wallets: &[Wallet]) -> Vec<OwnOrg> {
-    let members: Vec<_> = channel
+    let channel_orgs: Vec<_> = channel
         .config
         .orgs()
-        .map(|(_group_path, member)| member)
+        .map(|(_group_path, channel_org)| channel_org)
         .collect();
-    let has_external_member = members.iter().any(|member| member.local_org_id().is_none());
+    let has_external_org = channel_orgs
+        .iter()
+        .any(|channel_org| channel_org.local_org_id().is_none());
     let belongs_to_other_party = channel.followed.is_some();
-    let is_shared = belongs_to_other_party || has_external_member;
+    let is_shared = belongs_to_other_party || has_external_org;
     if !is_shared {
         return Vec::new();
     }
 
     let mut own_orgs = Vec::new();
     for (org, wallet) in network.orgs.iter().zip(wallets) {
-        let org_members: Vec<_> = members
+        let org_definitions: Vec<_> = channel_orgs
             .iter()
             .copied()
-            .filter(|member| member.local_org_id() == Some(org.id))
+            .filter(|channel_org| channel_org.local_org_id() == Some(org.id))
             .collect();
         let has_msp = !wallet.msp.cacerts.is_empty();
-        if !org_members.is_empty() && has_msp {
+        if !org_definitions.is_empty() && has_msp {
             own_orgs.push(OwnOrg::new(
                 &org.msp_id,
-                &org_members,
+                &org_definitions,
                 wallet.msp.clone(),
                 wallet.former_msps.clone(),
             ));

@@ -29,7 +29,7 @@ impl SettingDigests {
 
         let mut by_workload = BTreeMap::new();
         for workload in &desired.workloads {
-            // The manifests of operators contain the checksum of the bundle instead.
+            // Skip operators, whose manifests contain the checksum of the whole bundle.
             if !workload.is_operator()
                 && let Some(object) = workload_objects.get(&workload.key)
             {

@@ -58,7 +58,7 @@ pub fn svg(graph: &Graph) -> String {
         escape_xml(&graph.title)
     );
 
-    // Lines first, so that organizations cover them.
+    // Draw the lanes first, so that the org boxes cover their lines.
     for (index, lane) in graph.channels.iter().enumerate() {
         text += &layout.draw_lane(index, lane);
     }

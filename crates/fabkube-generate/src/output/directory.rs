@@ -54,7 +54,7 @@ pub fn manifests_by_path(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
 /// among them.
 fn manifest_path(object: &Manifest, occurrence: usize) -> PathBuf {
     let kind = object.kind.to_lowercase();
-    // Each Job replaces the one before, so its file lacks the digest at the end of its name.
+    // Drop the digest from a Job's name, so that each new Job overwrites the previous one's file.
     let is_job = object.template == "job/job.yaml.j2";
     let name = match object.name.rsplit_once('-') {
         Some((stem, _digest)) if is_job => stem,
@@ -127,8 +127,10 @@ pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Erro
             FileMode::Public
         };
         let text = yaml_document(object);
-        let is_up_to_date = || read_text(dir, path).is_ok_and(|old_text| old_text == text);
-        has_changed = has_changed || !is_up_to_date();
+        if !has_changed {
+            let is_up_to_date = read_text(dir, path).is_ok_and(|old_text| old_text == text);
+            has_changed = !is_up_to_date;
+        }
         dir.write(path, text.as_bytes(), mode)?;
     }
     Ok(has_changed)

@@ -34,7 +34,8 @@ fn check_secrets_are_untracked(secret_paths: &BTreeSet<PathBuf>, dir: &Dir) -> R
                     `git status` work, or choose an `--output-dir` outside of the repository";
         Problem::new(Code::TrackedSecrets, error.to_string()).help(help)
     })?;
-    // On macOS and Windows, a name in another case is the same file.
+
+    // Compare in lowercase, because paths are case-insensitive on macOS and Windows.
     let is_secret = |file: &Path| {
         let lowercase_path = fs::to_slash_path(file).to_lowercase();
         secret_paths.contains(Path::new(&lowercase_path))

@@ -40,8 +40,8 @@ impl BlockToImport {
 
         let content =
             channel::read_config_block(&bytes).map_err(|reason| invalid_block(&reason))?;
-        if let Some(defect) = content.rejection_reason() {
-            return Err(invalid_block(defect));
+        if let Some(reason) = content.rejection_reason() {
+            return Err(invalid_block(reason));
         }
         if !content.can_peers_join() {
             return Err(invalid_block(
@@ -175,11 +175,11 @@ impl BlockToImport {
             previous_block.channel
         );
         let changes: Vec<_> = changes.into_iter().collect();
-        let help = trust::confirm_checksum_help(&self.fingerprint);
+        let confirmation_help = trust::confirm_checksum_help(&self.fingerprint);
         Some(
             Problem::new(Code::NewTrust, message)
                 .at(&self.place)
-                .help(format!("{help}:\n{}", changes.join("\n"))),
+                .help(format!("{confirmation_help}:\n{}", changes.join("\n"))),
         )
     }
 
@@ -262,7 +262,7 @@ fn describe_removed_orderers(
             continue;
         }
         let mut line = format!("no orderer at {} any more", address.escape_debug());
-        // The address of our own node is never redirected.
+        // Peers get an address override for a removed orderer, unless it is one of our nodes.
         let is_own_node = address
             .parse()
             .is_ok_and(|address| local.network.node_at(&address).is_some());
@@ -318,19 +318,19 @@ impl ChannelChanges {
         let mut changed_channels = BTreeMap::new();
         let mut block_places = BTreeMap::new();
         for block in genesis_blocks {
-            let name = &block.received.content.channel;
+            let channel_name = &block.received.content.channel;
             let channel_blocks =
-                ChannelBlocks::for_genesis(&block.received, stored_channels.get(name));
-            changed_channels.insert(name.clone(), channel_blocks);
-            block_places.insert(name.clone(), block.place.clone());
+                ChannelBlocks::for_genesis(&block.received, stored_channels.get(channel_name));
+            changed_channels.insert(channel_name.clone(), channel_blocks);
+            block_places.insert(channel_name.clone(), block.place.clone());
         }
 
         later_blocks.sort_by_key(|block| block.received.content.number);
         for block in later_blocks {
-            let name = &block.received.content.channel;
+            let channel_name = &block.received.content.channel;
             let Some(mut channel_blocks) = changed_channels
-                .get(name)
-                .or(stored_channels.get(name))
+                .get(channel_name)
+                .or(stored_channels.get(channel_name))
                 .cloned()
             else {
                 block.report_missing_genesis_block(problems);
@@ -339,35 +339,35 @@ impl ChannelChanges {
 
             block.check_as_successor(&channel_blocks.newest_config.content, local, problems)?;
             channel_blocks.newest_config = block.received.clone();
-            changed_channels.insert(name.clone(), channel_blocks);
-            block_places.insert(name.clone(), block.place);
+            changed_channels.insert(channel_name.clone(), channel_blocks);
+            block_places.insert(channel_name.clone(), block.place);
         }
 
-        for (name, channel_blocks) in &changed_channels {
+        for (channel_name, channel_blocks) in &changed_channels {
             let newest_config = &channel_blocks.newest_config.content;
             if first_blocks::is_run_by_others(newest_config, local)?
                 && let Some(problem) = newest_config.address_clash_problem(local.network)
             {
-                problems.push(problem.at_places(block_places.get(name).cloned()));
+                problems.push(problem.at_places(block_places.get(channel_name).cloned()));
             }
         }
 
         // A channel that network.yaml no longer lists cannot cause a conflict.
         let mut active_channels = stored_channels;
-        active_channels.retain(|name, _| local.network.channel(name).is_some());
+        active_channels.retain(|channel_name, _| local.network.channel(channel_name).is_some());
         let history_before = orderer_history(&active_channels, local);
         active_channels.extend(changed_channels.clone());
         let history_after = orderer_history(&active_channels, local);
         report_first_lost_override(&history_before, &history_after, &block_places, problems);
 
-        let unlisted = changed_channels
+        let unlisted_names = changed_channels
             .keys()
-            .filter(|name| local.network.channel(name).is_none())
+            .filter(|channel_name| local.network.channel(channel_name).is_none())
             .cloned()
             .collect();
         Ok(Self {
             changed: changed_channels,
-            unlisted,
+            unlisted: unlisted_names,
             orderer_history: history_after,
         })
     }

@@ -40,7 +40,7 @@ fn first_msp_id(yaml: &str) -> Option<&str> {
 /// anchors must not be reused.
 pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
     let Organization { msp_id, nodes, .. } = organization;
-    let is_orderer = organization.kind() == Some(OrgKind::Orderer);
+    let is_orderer_org = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());
     let anchor = unused_anchor(msp_id, configtx);
     let mut text = format!(
@@ -49,13 +49,14 @@ pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
         policy_lines(organization)
     );
 
-    if is_orderer {
+    if is_orderer_org {
         text.push_str("    OrdererEndpoints:\n");
         for node in nodes {
             text.push_str(&format!("      - {}:{}\n", node.host, node.port));
         }
-        // The JSON of `configtxgen -printOrg` lacks the certificates of consenters.
-        if organization.configtxgen_org.is_none() {
+        // The JSON of `configtxgen -printOrg` lacks the certificates that consenter entries need.
+        let is_from_print_org = organization.configtxgen_org.is_some();
+        if !is_from_print_org {
             text.push_str(&consenter_lines(organization, &dir));
         }
     } else if let Some(anchor_peer) = nodes.first() {
@@ -74,10 +75,10 @@ fn consenter_lines(organization: &Organization, dir: &str) -> String {
         name, host, port, ..
     } in nodes
     {
-        let certificate = format!("{dir}/orderers/{name}/tls/server.crt");
+        let cert_path = format!("{dir}/orderers/{name}/tls/server.crt");
         text.push_str(&format!(
             "      - Host: {host}\n        Port: {port}\n        \
-             ClientTLSCert: {certificate}\n        ServerTLSCert: {certificate}\n        \
+             ClientTLSCert: {cert_path}\n        ServerTLSCert: {cert_path}\n        \
              # BFT also needs an ID and: {{MSPID: {msp_id}, Identity: \
              {dir}/orderers/{name}/msp/signcerts/{name}-cert.pem}}\n"
         ));
@@ -102,8 +103,8 @@ fn policy_lines(organization: &Organization) -> String {
     let policy_line = |name: &str, kind: &str, rule: &str| {
         format!("      {name}: {{Type: {kind}, Rule: {}}}\n", json!(rule))
     };
-    if let Some(printed_org) = &organization.configtxgen_org {
-        return printed_org
+    if let Some(configtxgen_org) = &organization.configtxgen_org {
+        return configtxgen_org
             .policies
             .iter()
             .map(|(name, policy)| {

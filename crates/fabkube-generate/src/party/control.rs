@@ -58,34 +58,34 @@ pub(super) fn foreign_rights_problems(
 
 /// The organizations of this party, as its files define them for a channel.
 fn read_own_orgs(channel_name: &str, local: LocalState<'_>) -> Result<Vec<OwnOrg>, Stop> {
-    let channel_members: Vec<_> = local
+    let channel_orgs: Vec<_> = local
         .network
         .channel(channel_name)
         .into_iter()
         .flat_map(|channel| channel.config.orgs())
-        .map(|(_group_path, member)| member)
+        .map(|(_group_path, definition)| definition)
         .collect();
 
     let mut own_orgs = Vec::new();
     for org in &local.network.orgs {
-        let mut org_members: Vec<_> = channel_members
+        let mut org_definitions: Vec<_> = channel_orgs
             .iter()
             .copied()
-            .filter(|member| member.local_org_id() == Some(org.id))
+            .filter(|definition| definition.local_org_id() == Some(org.id))
             .collect();
-        // If the channel does not list the org, its entry in configtx.yaml stands in.
-        if org_members.is_empty()
+        // If the channel does not list the org, fall back to its entry in configtx.yaml.
+        if org_definitions.is_empty()
             && let Some(configtx_org) = local
                 .own_configtx_orgs
                 .iter()
-                .find(|member| member.local_org_id() == Some(org.id))
+                .find(|definition| definition.local_org_id() == Some(org.id))
         {
-            org_members.push(configtx_org);
+            org_definitions.push(configtx_org);
         }
 
         let msp = MspFolder::read_unchecked(local.key_store, &org.dir().join("msp"))?;
         let former_msps = archived_msps(local.key_store, org)?;
-        own_orgs.push(OwnOrg::new(&org.msp_id, &org_members, msp, former_msps));
+        own_orgs.push(OwnOrg::new(&org.msp_id, &org_definitions, msp, former_msps));
     }
     Ok(own_orgs)
 }

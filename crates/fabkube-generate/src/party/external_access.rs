@@ -164,7 +164,7 @@ impl ExternalAccess {
             (ExposedBy::LoadBalancer { .. }, Some(MachineAddress::HostSuffix(_))) => {
                 address_on_machine(port.service_port)
             }
-            // Nodes that are exposed in these ways are dialled by the hosts that channels contain.
+            // These nodes need no separate address: the host in the channel config reaches them.
             (
                 ExposedBy::LoadBalancer { .. }
                 | ExposedBy::Ingress { .. }

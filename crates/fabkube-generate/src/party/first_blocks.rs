@@ -129,7 +129,8 @@ pub(super) fn root_ca_problems(
 
     let mut problems = Vec::new();
     for org in &block.org_roots {
-        // Anybody can claim a former CA, so [`trust::unknown_keys_problem`] still asks the user.
+        // Former CAs pass this check. Anybody can claim one, so `trust::unknown_keys_problem` still
+        // asks the user to confirm it.
         let former_cas = claimed_and_archived_cas(&org.msp_id, local, imported_orgs)?;
         let known_msps = trust::known_msp_folders(&org.msp_id, local, imported_orgs)?;
         let mismatched_ca_kind = known_msps
@@ -183,8 +184,8 @@ pub(super) fn missing_own_orgs_problem(
     block: &BlockContent,
     local: LocalState<'_>,
 ) -> Option<Problem> {
-    let is_in_block = |id: &str| block.org_roots.iter().any(|org| org.msp_id == id);
-    let mut expected_ids: BTreeSet<&str> = local
+    let is_in_block = |msp_id: &str| block.org_roots.iter().any(|org| org.msp_id == msp_id);
+    let mut expected_msp_ids: BTreeSet<&str> = local
         .network
         .channel(&block.channel)
         .into_iter()
@@ -195,23 +196,23 @@ pub(super) fn missing_own_orgs_problem(
 
     let own_orgs = &local.network.orgs;
     let block_has_own_org = own_orgs.iter().any(|org| is_in_block(&org.msp_id));
-    if expected_ids.is_empty() && !block_has_own_org {
-        expected_ids = own_msp_ids_needing_membership(block, local);
+    if expected_msp_ids.is_empty() && !block_has_own_org {
+        expected_msp_ids = own_msp_ids_needing_membership(block, local);
     }
 
-    let missing_ids: Vec<&str> = expected_ids
+    let missing_msp_ids: Vec<&str> = expected_msp_ids
         .into_iter()
-        .filter(|id| !is_in_block(id))
+        .filter(|msp_id| !is_in_block(msp_id))
         .collect();
     let is_already_imported = local.lock.channels.contains_key(&block.channel);
-    if missing_ids.is_empty() || is_already_imported {
+    if missing_msp_ids.is_empty() || is_already_imported {
         return None;
     }
 
     let message = format!(
         "the genesis block of `{}` does not contain your `{}`",
         block.channel,
-        missing_ids.join("`, `")
+        missing_msp_ids.join("`, `")
     );
     let help = "if you join a running channel, a member has to add you, and you need to do nothing \
                 more; if you should be a founder, ask for a new block before you apply";
@@ -229,7 +230,7 @@ fn own_msp_ids_needing_membership<'a>(
         .iter()
         .map(|org| org.msp_id.as_str())
         .partition(|id| block.may_share_msp_id(id, local.network));
-    // A company with peers needs no place for its own orderers in the channels of others.
+    // If the company has peers, its orderer orgs need not be members of another party's channel.
     if other_ids.is_empty() {
         orderer_ids
     } else {

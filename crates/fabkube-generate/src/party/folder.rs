@@ -38,7 +38,7 @@ impl OrgFolderUpdate {
         let dir = organization.dir();
         let stored_msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;
         let mut files_before = super::public_msp_files(&stored_msp);
-        // The JSON of configtxgen says nothing about the certificates of consenters.
+        // configtxgen's JSON has no consenter certificates, so importing it keeps the stored ones.
         if organization.configtxgen_org.is_none() {
             files_before.extend(consenter_files(local.key_store, &dir)?);
         }
@@ -188,14 +188,14 @@ fn msp_from_files(files: &Files) -> MspFolder {
 /// The stored certificates of an organization's orderers, at the paths that `export` uses.
 fn consenter_files(key_store: &Store, dir: &Path) -> Result<Files, Stop> {
     let mut files = Files::new();
-    for node in key_store.list(&dir.join("orderers"))? {
-        let is_hidden = node.starts_with('.');
+    for orderer in key_store.list(&dir.join("orderers"))? {
+        let is_hidden = orderer.starts_with('.');
         if is_hidden {
             continue;
         }
         for path in [
-            format!("orderers/{node}/tls/server.crt"),
-            format!("orderers/{node}/msp/signcerts/{node}-cert.pem"),
+            format!("orderers/{orderer}/tls/server.crt"),
+            format!("orderers/{orderer}/msp/signcerts/{orderer}-cert.pem"),
         ] {
             if let Some(bytes) = key_store.read(&dir.join(&path))? {
                 files.insert(path, super::lossy_string(&bytes));
@@ -222,7 +222,7 @@ fn with_stored_revocations(sent_files: &Files, stored_files: &Files) -> Files {
     files.retain(|path, _| path.starts_with(CRL_DIR));
     for (path, text) in sent_files {
         let mut path = path.clone();
-        // A sent list must not overwrite a stored one, so it gets another name.
+        // A sent CRL must not overwrite a stored one, so it gets another name.
         while files
             .get(&path)
             .is_some_and(|stored_text| stored_text != text)
@@ -273,20 +273,20 @@ fn msp_dir_mismatch_problem(
     local: LocalState<'_>,
 ) -> Option<Problem> {
     let msp_id = &organization.msp_id;
-    let folder = local.key_store.path(&organization.dir().join("msp"));
-    let folder = folder.display();
-    let (members_in_folder, members_elsewhere): (Vec<_>, Vec<_>) =
-        external_members(local.network).partition(|(_, dir)| organization.has_msp_dir(dir));
-    let is_read_from_folder = members_in_folder
+    let import_dir = local.key_store.path(&organization.dir().join("msp"));
+    let import_dir = import_dir.display();
+    let (members_in_import_dir, members_elsewhere): (Vec<_>, Vec<_>) =
+        external_members(local.network).partition(|(_, msp_dir)| organization.has_msp_dir(msp_dir));
+    let is_read_from_import_dir = members_in_import_dir
         .iter()
         .any(|(member, _)| member.msp_id == *msp_id);
-    if is_read_from_folder {
+    if is_read_from_import_dir {
         return None;
     }
 
-    if let Some((occupant, _)) = members_in_folder.first() {
+    if let Some((occupant, _)) = members_in_import_dir.first() {
         let message = format!(
-            "`{msp_id}` would replace the certificates of `{}` in `{folder}`",
+            "`{msp_id}` would replace the certificates of `{}` in `{import_dir}`",
             occupant.msp_id
         );
         let help = "each organization needs its own domain: use another `--domain` for a JSON \
@@ -305,7 +305,7 @@ fn msp_dir_mismatch_problem(
         .find(|(member, _)| member.msp_id == *msp_id)?;
     let message = format!(
         "this import does not change whom your channels trust, because configtx.yaml reads \
-         `{msp_id}` from another folder than `{folder}`"
+         `{msp_id}` from another folder than `{import_dir}`"
     );
     Some(
         Problem::new(Code::UnusedImport, message)
@@ -339,7 +339,7 @@ pub(super) fn former_ca_fingerprints(
         }
     }
 
-    // What is stored for an imported org is about to be replaced, so it counts as former too.
+    // The import is about to replace an org's stored CAs, so they count as former CAs too.
     let mut fingerprints = Vec::new();
     for dir in imported_dirs.iter().chain(&archive_dirs) {
         let msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;

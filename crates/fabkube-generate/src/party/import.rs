@@ -71,7 +71,7 @@ impl Import {
         lock.channels.extend(self.channel_locks.clone());
         self.channels.record_in_lock(lock);
 
-        // The addresses in the JSON of configtxgen only go into the printed entry.
+        // Addresses from configtxgen's JSON are only printed for configtx.yaml, and never locked.
         let exported_orgs = self
             .organizations
             .iter()
@@ -117,8 +117,8 @@ impl Import {
             block_store.dir().check_can_create_files()?;
         }
 
-        for folder in &self.folders {
-            if let Some(notice) = folder.save(key_store, &mut written_paths)? {
+        for update in &self.folders {
+            if let Some(notice) = update.save(key_store, &mut written_paths)? {
                 self.messages.push(notice);
             }
         }
@@ -197,7 +197,7 @@ impl Import {
         let Some(new_lock_entry) = self.channel_locks.get(&disambiguated_block.channel) else {
             return Ok(Vec::new());
         };
-        // Members may have replaced their CAs since this party has accepted the block.
+        // Do not check an accepted block again: its members may have replaced their CAs since.
         let is_already_accepted = local
             .lock
             .channels
@@ -240,20 +240,21 @@ impl Import {
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
-        let mut known_ids: Vec<&str> = local.network.msp_ids().collect();
+        let mut known_msp_ids: Vec<&str> = local.network.msp_ids().collect();
         for organization in &self.organizations {
             let msp_id = organization.msp_id.as_str();
-            for warning in lookalike_msp_id_warnings([msp_id], known_ids.iter().copied()) {
+            for warning in lookalike_msp_id_warnings([msp_id], known_msp_ids.iter().copied()) {
                 problems.push(warning.at(&organization.place));
             }
-            known_ids.push(msp_id);
+            known_msp_ids.push(msp_id);
         }
 
         for block in genesis_blocks {
             let content = &block.received.content;
-            let msp_ids = content.org_roots.iter().map(|org| org.msp_id.as_str());
+            let block_msp_ids = content.org_roots.iter().map(|org| org.msp_id.as_str());
             let at_block = |problem: Problem| problem.at(&block.place);
-            let lookalike_warnings = lookalike_msp_id_warnings(msp_ids, known_ids.iter().copied());
+            let lookalike_warnings =
+                lookalike_msp_id_warnings(block_msp_ids, known_msp_ids.iter().copied());
             let disambiguated = first_blocks::disambiguate_orderer_msp_ids(content, local)?;
 
             problems.extend(lookalike_warnings.into_iter().map(at_block));
@@ -324,10 +325,10 @@ impl Import {
         if let Some(duplicate) = self.organizations.iter().find(|org| org.dir() == dir) {
             check_duplicate_is_identical(&organization, duplicate, problems);
         } else {
-            let folder = OrgFolderUpdate::plan(&organization, local, problems)?;
+            let update = OrgFolderUpdate::plan(&organization, local, problems)?;
             self.messages
-                .extend(folder.describe_changes(&organization.msp_id));
-            self.folders.push(folder);
+                .extend(update.describe_changes(&organization.msp_id));
+            self.folders.push(update);
         }
         self.organizations.push(organization);
         Ok(())
@@ -361,7 +362,7 @@ impl Import {
             return Ok(());
         }
 
-        // The genesis block of a channel never changes, not even for renewed certificates.
+        // A genesis block never changes, even after renewals, so any difference is a conflict.
         let file = PathBuf::from(file);
         let stored_bytes = local.block_store.read(&file)?;
         let earlier_import_bytes = self.genesis_files.insert(file.clone(), bytes.clone());

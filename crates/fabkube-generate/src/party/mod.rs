@@ -207,7 +207,7 @@ fn export_organization(
         if node.role != Role::Orderer {
             continue;
         }
-        // Others need these certificates to name the orderer as a consenter in configtx.yaml.
+        // Other parties need these certificates to list the orderer as a consenter.
         let name = &node.common_name;
         files.insert(
             format!("orderers/{name}/tls/server.crt"),
@@ -253,21 +253,21 @@ fn export_node(
         Recipients::InThisCluster => return in_cluster_address(node).map(party_node),
         Recipients::InOtherClusters(external_access) => external_access,
     };
-    // Hosts that are set in `expose` resolve everywhere.
+    // Hosts that are set in `expose` resolve everywhere, so they need no redirect.
     if let Some(exposure) = &node.exposure
         && let Some(address) = exposure.address(Listener::Grpc)
     {
         return Some(party_node(address));
     }
 
-    let address = in_cluster_address(node)?;
+    let internal_address = in_cluster_address(node)?;
     let real_address = external_access.address_of(node);
-    let has_ip_address = real_address
+    let is_real_address_ip = real_address
         .as_ref()
         .is_some_and(|real_address| real_address.host.parse::<IpAddr>().is_ok());
     // If external DNS resolves the node's name, only an IP address is worth adding.
-    if has_same_address_outside(network, node, &address) && !has_ip_address {
-        return Some(party_node(address));
+    if has_same_address_outside(network, node, &internal_address) && !is_real_address_ip {
+        return Some(party_node(internal_address));
     }
     let Some(real_address) = real_address else {
         problems.push(not_exposed_problem(network, node));
@@ -275,7 +275,7 @@ fn export_node(
     };
 
     let external_node = ExternalNode {
-        address,
+        address: internal_address,
         real_address,
     };
     check_can_be_redirected(network, node, &external_node, problems);

@@ -56,15 +56,11 @@ impl Organization {
         self.nodes
             .iter()
             .map(|node| {
-                let address = node.address().to_string();
-                let at = node.real_address.clone();
-                (
-                    node.name.clone(),
-                    ExternalNodeLock {
-                        address,
-                        real_address: at,
-                    },
-                )
+                let locked_node = ExternalNodeLock {
+                    address: node.address().to_string(),
+                    real_address: node.real_address.clone(),
+                };
+                (node.name.clone(), locked_node)
             })
             .collect()
     }

@@ -35,9 +35,9 @@ impl KnownNode<'_> {
         let cannot_share_host = match (self.real_address, other.real_address) {
             // Several nodes can share a host, with different ports.
             (None, None) => address.port == other_address.port,
-            // A real address applies to all ports of a host.
+            // Redirecting a host to a real address affects all its ports, and so the other node.
             (None, Some(_)) | (Some(_), None) => true,
-            // If two such hosts cannot both be redirected, that is reported elsewhere (FK0916).
+            // Conflicts between two redirects are reported elsewhere (FK0916).
             (Some(_), Some(_)) => false,
         };
         if cannot_share_host && normalize_host(&address.host) == normalize_host(&other_address.host)
@@ -76,7 +76,7 @@ fn collect_known_nodes<'a>(
     }
 
     for (org_key, nodes) in &lock.external_nodes {
-        // Only an organization's new addresses count, because its nodes may have exchanged them.
+        // Ignore the old addresses of an imported org, because its nodes may have swapped them.
         let is_being_imported = imported_orgs
             .iter()
             .any(|org| lock::folder_key(&org.dir()) == *org_key);
@@ -115,12 +115,12 @@ pub(super) fn check(
 ) {
     let mut known_nodes = collect_known_nodes(imported_orgs, network, lock);
     for organization in imported_orgs {
-        let dir = organization.dir();
+        let org_dir = organization.dir();
         let org_nodes: Vec<KnownNode<'_>> = organization
             .nodes
             .iter()
             .map(|node| KnownNode {
-                org_dir: dir.clone(),
+                org_dir: org_dir.clone(),
                 name: &node.name,
                 address: Some(node.address()),
                 real_address: node.real_address.as_deref(),
@@ -130,7 +130,7 @@ pub(super) fn check(
         for node in &org_nodes {
             let conflict = known_nodes
                 .iter()
-                .filter(|other_node| other_node.org_dir != dir)
+                .filter(|other_node| other_node.org_dir != org_dir)
                 .find_map(|other_node| {
                     let shared_detail = node.describe_conflict(other_node)?;
                     Some((other_node, shared_detail))

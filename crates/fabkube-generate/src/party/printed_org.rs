@@ -204,7 +204,7 @@ fn read_policies(policies_json: &Value) -> Result<BTreeMap<String, Policy>, Stri
 
 /// A policy from its JSON; `None` if configtx.yaml cannot express it.
 fn parse_policy(policy: &Value) -> Option<Policy> {
-    // A rule could repeat a huge name until the memory is full.
+    // A rule can refer to an identity many times, so formatting a huge one could exhaust memory.
     let has_huge_identity = array_or_empty(&policy["value"]["identities"])
         .iter()
         .any(|identity| identity.to_string().len() >= IDENTITY_LENGTH_LIMIT);
@@ -220,7 +220,7 @@ fn parse_policy(policy: &Value) -> Option<Policy> {
         Some(POLICY_IMPLICIT_META) => "ImplicitMeta",
         _ => return None,
     };
-    Policy::parse(type_name, &channel::policy_in_json(policy)).ok()
+    Policy::parse(type_name, &channel::format_json_policy(policy)).ok()
 }
 
 /// The PEM in a field of bytes; empty if the field is not set.

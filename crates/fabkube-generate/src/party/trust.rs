@@ -17,27 +17,27 @@ pub(super) fn known_msp_folders(
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
 ) -> Result<Vec<MspFolder>, Stop> {
-    let mut msp_folders: Vec<_> = imported_orgs
+    let mut msps: Vec<_> = imported_orgs
         .iter()
         .filter(|org| org.msp_id == msp_id)
         .map(|org| org.msp())
         .collect();
     for org in local.network.orgs.iter().filter(|org| org.msp_id == msp_id) {
-        let dir = org.dir().join("msp");
-        msp_folders.push(MspFolder::read_unchecked(local.key_store, &dir)?);
+        let msp_dir = org.dir().join("msp");
+        msps.push(MspFolder::read_unchecked(local.key_store, &msp_dir)?);
     }
 
-    let is_replaced_by_import = |dir| imported_orgs.iter().any(|org| org.has_msp_dir(dir));
-    for (member, dir) in external_members(local.network) {
-        if member.msp_id == msp_id && !is_replaced_by_import(dir) {
+    let is_replaced_by_import = |msp_dir| imported_orgs.iter().any(|org| org.has_msp_dir(msp_dir));
+    for (member, msp_dir) in external_members(local.network) {
+        if member.msp_id == msp_id && !is_replaced_by_import(msp_dir) {
             let mut ignored_problems = Problems::new();
-            msp_folders.push(MspFolder::read_external(dir, &mut ignored_problems)?);
+            msps.push(MspFolder::read_external(msp_dir, &mut ignored_problems)?);
         }
     }
 
-    let exists = |folder: &MspFolder| !folder.cacerts.is_empty();
-    msp_folders.retain(exists);
-    Ok(msp_folders)
+    let exists = |msp: &MspFolder| !msp.cacerts.is_empty();
+    msps.retain(exists);
+    Ok(msps)
 }
 
 /// Reports new CAs, administrators, NodeOUs and addresses of an organization that this party knows,
@@ -75,7 +75,8 @@ pub(super) fn check_organization(
         }
 
         if !new_msp.has_same_ous(known_msp) {
-            // The fingerprint must be one that the sender's `export` prints.
+            // The user can only confirm a fingerprint that the sender's `export` prints, so without
+            // an OU config, ask for that of a key.
             let item_to_confirm = new_msp
                 .trusted_ou_config()
                 .or_else(|| new_msp.trusted_keys().into_iter().next());

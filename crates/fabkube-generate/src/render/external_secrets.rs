@@ -47,7 +47,7 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
             |key: &str| names::KEEP_ANNOTATIONS.iter().any(|(name, _)| *name == key);
         entries.retain(|key, _| !is_keep_annotation(key));
     }
-    // The External Secrets Operator reads the store again when this changes.
+    // The External Secrets Operator reads the store again when this annotation changes.
     annotations["checksum/data"] = json!(hex::encode(Sha256::digest(secret.text())));
 
     let external_secret = json!({
@@ -60,7 +60,7 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
         "spec": {
             "secretStoreRef": { "name": settings.store, "kind": settings.kind },
             "target": { "template": { "type": fields["type"], "metadata": { "labels": labels } } },
-            // The defaults of older versions are explicit, or Argo CD would always see a change.
+            // Spell out the defaults that older CRDs fill in, or Argo CD would always see drift.
             "dataFrom": [{ "extract": {
                 "key": remote_key(secret, settings), "decodingStrategy": "Base64",
                 "conversionStrategy": "Default", "metadataPolicy": "None",

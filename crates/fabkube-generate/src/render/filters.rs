@@ -34,7 +34,7 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
         return Ok(out.write_str(&json)?);
     }
 
-    // JSON allows some characters that YAML refuses or reads as line ends.
+    // Escape the characters that JSON allows, but that YAML rejects or reads as line breaks.
     let mut written_up_to = 0;
     for (offset, c) in json.char_indices().filter(|(_, c)| !yaml::is_printable(*c)) {
         out.write_str(&json[written_up_to..offset])?;
@@ -130,7 +130,7 @@ fn escape_property(text: &str, special_chars: &[char]) -> String {
             '\t' => escaped.push_str("\\t"),
             ' ' if index == 0 => escaped.push_str("\\ "),
             c if special_chars.contains(&c) => escaped.extend(['\\', c]),
-            // Java reads these files as Latin-1, and skips a leading form feed.
+            // These need escapes because Java reads Latin-1, and skips a leading form feed.
             c if !c.is_ascii() || c.is_control() => {
                 for code_unit in c.encode_utf16(&mut [0; 2]) {
                     escaped.push_str(&format!("\\u{code_unit:04x}"));

@@ -9,8 +9,9 @@ use fabkube_model::yaml::Value;
 /// As with kubectl, such objects stay until `fabkube apply` or `destroy` deletes them. The Job is
 /// annotated so that controllers may replace it.
 pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
-    // Deleting a namespace deletes its claims. Those of StatefulSets need no annotations: they have
-    // no owner, and only the labels of the selector. Secrets are often not in git at all.
+    // A Namespace counts because deleting it deletes its claims, and a Secret because it is often
+    // not in git. The claims that StatefulSets create need no protection from pruning, because they
+    // have no owner, and only the selector's labels.
     let holds_irreplaceable_data = matches!(
         object["kind"].as_str(),
         Some("Namespace" | "PersistentVolumeClaim" | "Secret")
@@ -27,8 +28,9 @@ pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
             annotate(object, key, value);
         }
     } else if template_name == "job/job.yaml.j2" {
-        // An overlay can change the immutable pod without changing the Job's name. Argo CD can only
-        // force a client-side apply, and `Replace=true` would restart the Job with every sync.
+        // An overlay can change the immutable pod template without renaming the Job, so force its
+        // recreation. Argo CD can only force a client-side apply, and `Replace=true` would restart
+        // the Job with every sync.
         annotate(
             object,
             names::ARGO_CD_OPTIONS,

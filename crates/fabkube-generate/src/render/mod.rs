@@ -126,7 +126,7 @@ impl<'a> Renderer<'a> {
 /// placeholder that would never get its value.
 fn misplaced_key_problem(object: &Object, scope: &Scope) -> Option<Problem> {
     let manifest = &object.manifest;
-    // Chaincode packages can contain test keys, and their files were checked one by one.
+    // Do not scan chaincode packages: they were checked when read, and may hold test keys.
     let may_contain_package = !object.supplied_files.is_empty();
     let has_literal_key =
         !may_contain_package && guard::contains_private_key(manifest.text().as_bytes());
@@ -168,7 +168,7 @@ fn duplicate_object_problem(object: &Manifest, earlier_object: &Manifest) -> Pro
         return Problem::new(Code::DuplicateObject, message).help(help);
     }
 
-    // The folder of a template has the name of its variable.
+    // A scope's template folder and its main variable have the same name.
     let scope_variable = ScopeKind::for_template(&object.template)
         .unwrap_or(ScopeKind::Network)
         .folder();

@@ -31,7 +31,7 @@ pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Proble
             if defined_volumes.contains(volume_name) {
                 continue;
             }
-            // Nodes can share a setting, which is reported only once.
+            // Several nodes can get a mount from the same setting, so report it only once.
             let mount = (volume_name, &mounted_volume.place);
             if reported_mounts.contains(&mount) {
                 continue;

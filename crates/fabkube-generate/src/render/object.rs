@@ -47,7 +47,7 @@ impl Object {
         supplied: &SuppliedValues,
         salt: &[u8],
     ) -> Result<Self, String> {
-        // kubectl would unpack it, but its Secrets would not be recognized here.
+        // Reject a `List`: kubectl would apply its items, but Secrets among them would be missed.
         if fields["items"].is_sequence() {
             return Err("it is a list; write each item as a document, after `---`".to_owned());
         }
@@ -69,11 +69,11 @@ impl Object {
         };
 
         let manifest = Manifest::new(&fields, template.name.clone(), template.place())?;
-        let mut redundant_values = supplied
+        let mut omitted_when_redacted = supplied
             .omitted_when_redacted
             .for_object(&manifest.kind, manifest.text());
         if let TemplateOrigin::BuiltIn(_) = template.origin {
-            redundant_values.mark_config_checksum(&fields);
+            omitted_when_redacted.mark_config_checksum(&fields);
         }
         Ok(Self {
             checksum: checksum(&manifest),
@@ -81,7 +81,7 @@ impl Object {
             is_for_jobs: false,
             secret_data,
             supplied_files,
-            omitted_when_redacted: redundant_values,
+            omitted_when_redacted,
             required_pod_security: None,
         })
     }

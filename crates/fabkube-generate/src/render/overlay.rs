@@ -16,7 +16,7 @@ pub(super) fn overlay(base: &mut Value, overrides: Value) {
                 if let Some((_, base_value)) = base_entry {
                     overlay(base_value, value);
                 } else {
-                    // A new map can also have one key in two spellings, which this merges.
+                    // Overlay the value on an empty map, to merge keys that differ only in case.
                     let mut new_value = Value::Mapping(Mapping::new());
                     overlay(&mut new_value, value);
                     base.insert(key, new_value);

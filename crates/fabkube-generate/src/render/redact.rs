@@ -52,7 +52,7 @@ fn shorten_files(config_map: &mut Value, supplied_files: &[String]) {
     for file_name in supplied_files {
         let was_text_file = text_files.shift_remove(file_name).is_some();
         if was_text_file {
-            // The note is not base64, so in `binaryData` it keeps anyone from applying the object.
+            // The note is invalid base64, so Kubernetes refuses to apply the redacted object.
             binary_files.insert(file_name.as_str().into(), REPETITION_NOTE.into());
         } else if let Some(Value::String(encoded)) = binary_files.get_mut(file_name) {
             *encoded = describe_file(encoded);
@@ -76,7 +76,7 @@ fn describe_file(encoded: &str) -> String {
     let is_unprintable = |c: char| c.is_control() && !c.is_whitespace();
     match str::from_utf8(&bytes) {
         Ok(text) if !text.contains(is_unprintable) => {
-            // A redacted value must not be valid base64, as `Org1` is, or it could be applied.
+            // Label text that is also valid base64, such as `Org1`, so that it cannot be applied.
             let looks_like_base64 = text
                 .chars()
                 .all(|c| c.is_ascii_alphanumeric() || "+/=\r\n".contains(c));

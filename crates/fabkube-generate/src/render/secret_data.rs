@@ -153,7 +153,7 @@ impl SecretValue {
         let redacted = match used_placeholders[..] {
             [] => redacted_digest,
             [placeholder] if placeholder == plain_text => placeholder.to_owned(),
-            // A reviewer must see where keys go.
+            // List the placeholders, so that a reviewer sees which private keys the value contains.
             _ => format!(
                 "{redacted_digest}, which contains {}",
                 used_placeholders.join(", ")

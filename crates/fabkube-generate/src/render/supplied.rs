@@ -79,7 +79,7 @@ impl SuppliedValues {
         let is_yaml = Path::new(file)
             .extension()
             .is_some_and(|extension| extension == "yaml");
-        // In YAML, a value may need quotes that its placeholder does not.
+        // Parse YAML before filling it, because a value may need quotes that its placeholder lacks.
         if is_yaml
             && let Ok(mut documents) = yaml::parse_documents(text)
             && let [document] = documents.as_mut_slice()

@@ -183,9 +183,9 @@ impl Templates {
             name.ends_with(TEMPLATE_EXTENSION)
                 || ScopeKind::ALL.iter().any(|kind| kind.folder() == name)
         });
-        // Helm charts share files through links, on which `walk` fails.
-        let is_unreadable = || dir.walk(root).is_err();
-        let is_for_other_tool = !has_fabkube_templates && is_unreadable();
+        // `walk` fails on the symlinks that Helm charts use, which must not stop a project that has
+        // no templates for fabkube.
+        let is_for_other_tool = !has_fabkube_templates && dir.walk(root).is_err();
         if is_for_other_tool {
             return Ok(Self::built_in());
         }
@@ -213,7 +213,7 @@ impl Templates {
             let Some(text) = read_template_text(dir, &relative_path, problems)? else {
                 continue;
             };
-            // In fabkube's own repository, the folder has the built-in templates.
+            // Skip unchanged copies of built-in templates, as in fabkube's own repository.
             let equals_built_in = templates
                 .get(&name)
                 .is_some_and(|built_in| built_in.text == text);
@@ -309,16 +309,17 @@ impl Templates {
 
 /// Warns of folders with templates that are almost called `templates`.
 fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
-    let Ok(dir) = fs::Dir::from_user_path(&project.user_path(&project.dir)) else {
+    let Ok(project_dir) = project.open_dir() else {
         return;
     };
     let is_template = |file: &PathBuf| fs::to_slash_path(file).ends_with(TEMPLATE_EXTENSION);
-    let has_templates = |folder: &Path| {
-        dir.walk(folder)
+    let has_templates = |subdir: &Path| {
+        project_dir
+            .walk(subdir)
             .is_ok_and(|files| files.iter().any(is_template))
     };
 
-    for name in dir.list(fs::Dir::itself()).unwrap_or_default() {
+    for name in project_dir.list(fs::Dir::itself()).unwrap_or_default() {
         let is_misspelled = name != "templates" && resembles(&name, "templates");
         if is_misspelled && has_templates(name.as_ref()) {
             problems.push(misnamed_problem(

@@ -35,7 +35,7 @@ impl Part {
         }
 
         let part = match (name, parsed_argument) {
-            // The clock counts faster than any run, so a later run repeats no number.
+            // Start at the current time in microseconds, so that a later run repeats no number.
             ("counter", None) => Some(Self::Counter {
                 first: microseconds(UNIX_EPOCH.elapsed().unwrap_or_default()),
             }),

@@ -247,19 +247,20 @@ fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause,
     let completed_calls = tally.total_latency.len() as f64;
     let lacks_gateway_metrics = endorsements.count < completed_calls / 2.0;
     if lacks_gateway_metrics {
-        // Only an obvious cause can be named.
+        // Without metrics, only the batch timeout can be detected, and only if it dominates.
         if estimated_batch_seconds > mean_call_seconds / 2.0 {
             return vec![(BottleneckCause::BatchTimeout, estimated_batch_seconds)];
         }
         return Vec::new();
     }
 
-    // Endorsers can work side by side, so their times can add up to more than the gateway's.
+    // Endorsers run in parallel, so cap the sum of their times at the gateway's time.
     let total_proposal_seconds = evidence.histogram_seconds("endorser_proposal_duration");
     let endorse_seconds = total_proposal_seconds.min(endorsements.seconds) / endorsements.count;
     let state_read_seconds = endorse_seconds * database_share_of_proposals(tally, evidence);
 
-    // A block also waits for those before it, which are slow for the same reasons.
+    // The commit wait includes queueing behind earlier blocks. Those are slow for the same reasons,
+    // so the database's share applies to that time too.
     let commit_wait_seconds = evidence.gateway_requests("CommitStatus").mean_seconds();
     let batch_seconds = estimated_batch_seconds.min(commit_wait_seconds);
     let state_write_seconds =

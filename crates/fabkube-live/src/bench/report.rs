@@ -132,7 +132,7 @@ fn latency_buckets(histogram: &Histogram<u64>) -> Vec<LatencyBucket> {
                 calls: 0,
             });
         }
-        // Values come in ascending order.
+        // Values come in ascending order, so this one belongs in the last bucket.
         if let Some(bucket) = buckets.last_mut() {
             bucket.calls += recorded.count_at_value();
         }

@@ -60,6 +60,7 @@ impl Cluster {
                 let is_admission_refusal = ADMISSION_REFUSALS
                     .iter()
                     .any(|phrase| reason.contains(phrase));
+                // The running pods of an existing workload already count against the quota.
                 let is_new_and_over_quota =
                     existence == Existence::New && reason.contains(QUOTA_EXCEEDED);
                 (is_admission_refusal || is_new_and_over_quota).then(|| reason.to_owned())
@@ -76,7 +77,7 @@ impl Cluster {
 fn dry_run_pod(name: &str, workload_spec: &Value) -> Value {
     let template = &workload_spec["template"];
     let mut pod_spec = template["spec"].as_object().cloned().unwrap_or_default();
-    // The ServiceAccount and the claims may not exist yet.
+    // The ServiceAccount and the claims may not exist yet, so the pod must not refer to them.
     pod_spec.remove("serviceAccountName");
     let mut volumes: Vec<_> = array_items(&template["spec"]["volumes"]).cloned().collect();
     for claim in array_items(&workload_spec["volumeClaimTemplates"]) {

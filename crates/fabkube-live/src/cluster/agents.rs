@@ -32,7 +32,7 @@ impl Cluster {
                 break;
             };
             text.extend(part.data.into_values());
-            // Parts of a larger, older bundle may follow.
+            // Stop as soon as the checksum matches: parts of a larger, older bundle may follow.
             if digest(text.as_bytes()) == checksum {
                 return Ok(Some(text));
             }
@@ -64,7 +64,7 @@ impl Cluster {
         message: &str,
     ) -> Result<(), Error> {
         let Key { namespace, name } = deployment;
-        // `kubectl describe` finds Events by the UID.
+        // Fetch the Deployment's UID, which `kubectl describe` uses to find its Events.
         let request = resource_api("apps/v1", "Deployment", namespace)
             .get_metadata(name, &GetParams::default());
         let live_deployment: Value = self.send(request).await?;

@@ -44,14 +44,14 @@ impl Cluster {
         let new_templates = &manifests.by_key[stateful_set]["spec"]["volumeClaimTemplates"];
 
         for new_template in array_items(new_templates) {
-            let name = name_of(new_template);
-            let old_template = array_items(old_templates).find(|old| name_of(old) == name);
+            let template_name = name_of(new_template);
+            let old_template = array_items(old_templates).find(|old| name_of(old) == template_name);
             let changed_labels = label_changes(old_template.unwrap_or(&Value::Null), new_template);
             if changed_labels.is_empty() {
                 continue;
             }
 
-            let claim = stateful_set.key.claim_for_template(name);
+            let claim = stateful_set.key.claim_for_template(template_name);
             match self
                 .patch_claim_metadata(&claim, json!({"labels": changed_labels}))
                 .await

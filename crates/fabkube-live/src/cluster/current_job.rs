@@ -49,7 +49,7 @@ impl Cluster {
         job: &objects::Job,
         find_failure_reason: fn(&[objects::Pod]) -> Option<&str>,
     ) -> Result<JobState, Error> {
-        // An earlier Job with the same name may have left pods.
+        // Select by UID, because an earlier Job with the same name may have left pods.
         let selector = format!("batch.kubernetes.io/controller-uid={}", job.metadata.uid);
         let list_params = ListParams::default().labels(&selector);
         let path = resource_api("v1", "Pod", namespace).url_path;

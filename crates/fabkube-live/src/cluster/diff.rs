@@ -49,7 +49,7 @@ impl FieldChange<'_> {
             return format!("{path} (removed)");
         }
 
-        // Users put passwords into variables and arguments.
+        // These fields can contain passwords, so their values are not shown.
         let sensitive_fields = ["env", "args", "command", "data", "annotations"];
         let may_be_secret = kind == "Secret"
             || path
@@ -90,7 +90,7 @@ fn collect_changes<'a>(
         return;
     }
 
-    // Some annotations are ignored, so they are compared one by one even if one side has none.
+    // Descend into annotations even if one side has none, so that ignored keys are skipped.
     if path == "metadata.annotations" || (old.is_object() && new.is_object()) {
         let keys: BTreeSet<_> = [old, new]
             .into_iter()
@@ -190,7 +190,7 @@ fn collect_leftovers<'a>(
         let is_leaf = managed_children
             .as_object()
             .is_none_or(serde_json::Map::is_empty);
-        // Other managers can own the rest of a map.
+        // A map is never reported as a whole, because other field managers may own some keys.
         let is_wholly_managed = is_leaf || is_list_item;
         if manifest_value.is_none() && is_wholly_managed {
             leftovers.push(FieldChange {

@@ -50,7 +50,7 @@ impl ScriptExit {
         };
 
         let message = status.message.unwrap_or_default();
-        // This is the exit code after SIGKILL, which all processes get when their pod stops.
+        // The message ends with the exit code. 137 means SIGKILL, which is sent when a pod stops.
         let was_killed = message.ends_with(" 137");
         if status.status.as_deref() == Some("Success") {
             Self::Succeeded
@@ -144,6 +144,8 @@ impl<'a, T> Stream<'a, T> {
     }
 
     async fn wait_for_exit(&mut self) -> Result<(), Error> {
+        const MAX_MESSAGE_CHARS: usize = 500;
+
         let pod = self.script.pod;
         let exit = timeout(STALL_TIMEOUT, self.exit.clone())
             .await
@@ -157,7 +159,7 @@ impl<'a, T> Stream<'a, T> {
                 )))
             }
             ScriptExit::RuntimeError(message) => Err(Error::Conflict(format!(
-                "cannot run a command in `{pod}`: {message:.500}"
+                "cannot run a command in `{pod}`: {message:.MAX_MESSAGE_CHARS$}"
             ))),
             ScriptExit::ConnectionLost => Err(Error::Disconnected(pod.clone())),
         }

@@ -45,7 +45,7 @@ impl Cluster {
         let stored_entries = self.history_texts(network, namespace).await?;
         let is_config_map_missing = stored_entries.is_none();
         if is_config_map_missing {
-            // The merge patch below cannot create the ConfigMap, but writing any key does.
+            // The merge patch below needs an existing ConfigMap, so create it with a dummy key.
             self.write_bookkeeping_config_map(network, &config_map, "network", &network)
                 .await?;
         }

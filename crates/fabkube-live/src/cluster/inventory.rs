@@ -143,7 +143,7 @@ impl Cluster {
         // Only the objects without a manifest are left.
         for (object, live) in live_objects {
             let component = label_value(&live, names::COMPONENT_LABEL).to_owned();
-            // Controllers copy labels to the objects that they own.
+            // An owned object is not extra: its controller has only copied the labels to it.
             let has_owner = !live["metadata"]["ownerReferences"].is_null();
             let is_deleting = !live["metadata"]["deletionTimestamp"].is_null();
             let is_extra = !has_owner
@@ -182,10 +182,10 @@ impl Cluster {
             _ => return Ok(state),
         };
 
-        // The namespace's new labels may admit other pods.
         let is_namespace_changing = matches!(namespace_state, Some(ObjectState::Changed(_)));
         let manifest = &manifests.by_key[object];
         match self.pod_refusal_reason(object, manifest, existence).await? {
+            // The dry run saw the old Pod Security labels; the new ones may admit the pod.
             Some(reason) if is_namespace_changing && reason.contains(POD_SECURITY_VIOLATION) => {
                 Ok(state)
             }
@@ -356,8 +356,9 @@ impl Cluster {
             .compare_by_dry_run(manifests, object, manifest, &live)
             .await?;
         Ok(match state {
-            // fabkube's apply would undo an overlay, and Helm refuses to change fields of others.
             ObjectState::Changed(change) => ObjectState::Changed(ObjectChange {
+                // An object that another tool applies counts as unowned: applying it would undo a
+                // Kustomize overlay, or take over fields that Helm then refuses to change.
                 is_unowned: owner == Owner::Unknown || applier.is_some(),
                 applier,
                 last_writer: last_writer(&live).map(str::to_owned),
@@ -373,7 +374,7 @@ impl Cluster {
         manifests: &Manifests,
         object: &ObjectKey,
     ) -> Result<ObjectState, Error> {
-        // Kubernetes checks a binding against its Role, which does not exist yet.
+        // Skip the dry run, which would fail if the binding's Role does not exist yet.
         if object.kind == "RoleBinding" {
             return Ok(ObjectState::Missing);
         }
@@ -401,7 +402,7 @@ impl Cluster {
         let last_applied = tools::last_applied(live);
         let mut removed_fields = diff::changed_fields(&last_applied, manifest);
         removed_fields.retain(|field| field.new.is_null());
-        // A field that only the live object has may be a default, except below `data`.
+        // Ignore fields that only the live object has: outside `data`, they may be defaults.
         let mut changed_fields = diff::changed_fields(live, manifest);
         changed_fields.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
 
@@ -421,14 +422,14 @@ impl Cluster {
 
         let DryRunInput {
             dry_run_manifest,
-            outdated_claim_templates: changed_claim_templates,
+            outdated_claim_templates,
         } = keep_live_claim_templates(live, manifest);
         let dry_run = match self
             .server_side_apply(manifests, object, &dry_run_manifest, WriteMode::DryRun)
             .await
         {
-            // Until the object is adopted, the fields that kubectl has set stay beside the new
-            // ones.
+            // An apply keeps the fields that kubectl owns, which can clash with the new ones.
+            // Adoption will remove them, so validate the manifest as a replacement instead.
             Err(Error::Rejected(_)) if is_managed_by_kubectl => {
                 // The result of a replacement does not show what an apply would change.
                 self.dry_run_replace(manifests, object, &dry_run_manifest)
@@ -443,7 +444,7 @@ impl Cluster {
         };
         if let Some(patched_object) = &patched_object {
             // The dry run shows all changes except those of claim templates.
-            if changed_claim_templates.is_some() {
+            if outdated_claim_templates.is_some() {
                 changed_fields.retain(|field| field.path.contains(CLAIM_TEMPLATES));
             } else {
                 changed_fields.clear();
@@ -466,7 +467,7 @@ impl Cluster {
         }
         Ok(ObjectState::Changed(ObjectChange {
             fields,
-            outdated_claim_templates: changed_claim_templates,
+            outdated_claim_templates,
             ..ObjectChange::default()
         }))
     }
@@ -517,7 +518,7 @@ fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
     }
 
     input.dry_run_manifest["spec"][CLAIM_TEMPLATES] = old_claims.clone().into();
-    // The new pod template may mount volumes that the old templates lack.
+    // If the names differ, keep the live pod template too: the new one may mount missing claims.
     let old_names: Vec<_> = old_claims
         .iter()
         .map(|claim| name_of(claim).to_owned())

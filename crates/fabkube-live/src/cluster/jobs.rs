@@ -77,11 +77,12 @@ impl Cluster {
     ) -> Result<bool, Error> {
         let namespace = &this_job.namespace;
         let backoff = Backoff::new(CURRENT_JOB_TIMEOUT);
-        // The list comes first: a newer Job is created only after the ConfigMap has its name.
+        // List the Jobs before checking that this one is current, so that a newer Job cannot be
+        // in the list and get deleted.
         let jobs: Vec<Value> = self.list_jobs(network, namespace).await?;
         while self.current_job_name(network, namespace).await?.as_ref() != Some(&this_job.name) {
             if !backoff.wait_for_retry().await {
-                // The ConfigMap has not named this Job in time, so the Job is outdated.
+                // This Job has not become the current one in time, so it is outdated.
                 self.delete_job(namespace, &this_job.name).await?;
                 return Ok(false);
             }

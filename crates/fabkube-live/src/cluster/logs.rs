@@ -48,7 +48,7 @@ struct ContainerRun {
 impl ContainerRun {
     /// The latest run of a pod's main container; `None` if the container has no log yet.
     fn from_pod(namespace: &str, pod: &objects::Pod) -> Option<Self> {
-        // kubectl reads this too. Service meshes set it when they put their container first.
+        // Like kubectl, prefer the annotated container: a service mesh may put its sidecar first.
         let default_container = pod
             .metadata
             .annotations
@@ -141,7 +141,7 @@ impl Cluster {
                 }
             };
 
-            // The log of a run that has crashed since the start was already printed.
+            // Drop the crash time, or `print_log` would print the crashed run's log again.
             for run in latest_runs
                 .into_iter()
                 .map(ContainerRun::without_crash_time)
@@ -165,7 +165,7 @@ impl Cluster {
             .map(|selector| selector.namespace)
             .collect();
         for namespace in namespaces {
-            // This selects more than fabkube's own pods, because peers can start chaincodes.
+            // Don't select by `managed-by`, which would miss the chaincode pods that peers start.
             let list_params = ListParams::default().labels("app.kubernetes.io/component");
             let path = resource_api("v1", "Pod", namespace).url_path;
             for pod in self.list::<objects::Pod>(path, &list_params).await? {
@@ -260,7 +260,7 @@ const RESTART_NOTICE: &str = "starting the orderer again";
 /// Selects the lines that explain a crash from the end of a container's log: the first line of a Go
 /// panic or of a Node or Java exception, or else the last three lines.
 fn cause_of_crash(log: &[String]) -> Vec<String> {
-    // A panic before a restart would make a mended Raft log look damaged, and hide the real cause.
+    // Search only after the last restart: the cause of an earlier panic may be repaired.
     let restart_index = log.iter().rposition(|line| line.ends_with(RESTART_NOTICE));
     let last_run = &log[restart_index.unwrap_or(0)..];
     let is_crash_line = |line: &&String| {
@@ -298,7 +298,7 @@ impl Cluster {
         );
         // The most recent crash comes first.
         runs.sort_by(|left, right| right.crashed_at.cmp(&left.crashed_at));
-        // Until its restart, the crashed run is the current one.
+        // Try the current runs first: a crashed run stays current until its container restarts.
         let current_runs = runs.iter().map(|run| (run, WhichRun::Current));
         let last_crashed_run = runs.first().map(|run| (run, WhichRun::Previous));
 

@@ -164,7 +164,7 @@ impl Manifests {
         }
 
         for (object, manifest) in &self.by_key {
-            // Pods read some Secrets through variables, such as CouchDB's password.
+            // Include unmounted Secrets too: pods read some, such as CouchDB's, through `env`.
             let owning_workload = Key::new(&object.key.namespace, label_value(manifest, "app"));
             let is_workload_secret =
                 object.kind == "Secret" && workloads.contains(&&owning_workload);

@@ -409,19 +409,24 @@ impl Cluster {
     }
 
     fn convert_error(&self, error: kube::Error) -> Error {
+        let truncate = |text: &str, max_chars| text.chars().take(max_chars).collect::<String>();
         match error {
             kube::Error::Api(status) => match status.code {
                 401 => Error::Login(status.message),
                 403 => Error::Forbidden(status.message),
-                404 => Error::NotFound(format!("{:.200}", status.message.trim())),
+                404 => Error::NotFound(truncate(status.message.trim(), 200)),
                 409 => Error::Conflict(status.message),
-                400 | 422 => Error::Rejected(format!("{:.500}", status.message)),
-                code @ (429 | 500..) => {
-                    Error::Unavailable(format!("{:.200} (status {code})", status.message))
+                400 | 422 => Error::Rejected(truncate(&status.message, 500)),
+                code => {
+                    let message = format!("{} (status {code})", truncate(&status.message, 200));
+                    if matches!(code, 429 | 500..) {
+                        Error::Unavailable(message)
+                    } else {
+                        unexpected_error(message)
+                    }
                 }
-                code => unexpected_error(format!("{:.200} (status {code})", status.message)),
             },
-            // Tokens are renewed within the client's stack of services.
+            // kube refreshes tokens in a middleware, so a failed refresh is a `Service` error.
             kube::Error::Service(error) if error.is::<AuthError>() => login_error(&*error),
             kube::Error::Auth(error) => login_error(&error),
             error => {

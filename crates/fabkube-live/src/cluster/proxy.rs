@@ -70,7 +70,7 @@ fn bypasses_proxy(server: &Uri, no_proxy: &str) -> bool {
         return true;
     }
 
-    // Unlike Go, the matcher knows neither ports nor `*.example.com`.
+    // kubectl accepts ports and a leading `*` in `NO_PROXY`, but `Matcher` does not, so strip them.
     let port_suffix = format!(":{}", server.port_u16().unwrap_or(443));
     let normalized_entries: Vec<_> = entries
         .map(|entry| entry.strip_suffix(&port_suffix).unwrap_or(entry))

@@ -81,7 +81,7 @@ impl Bookkeeping {
         let is_in_use = |config_map_name: &str| {
             match self.genesis_hashes.get(config_map_name) {
                 Some(hashes) if !hashes.is_empty() => {
-                    hashes.split(' ').any(|hash| hashes_in_use.contains(hash))
+                    split_genesis_hashes(hashes).any(|hash| hashes_in_use.contains(hash))
                 }
                 // Without hashes, nothing shows that the ConfigMap is from an abandoned network.
                 _ => true,
@@ -104,6 +104,10 @@ fn joined_genesis_hashes(desired: &Desired) -> String {
         .map(String::as_str)
         .collect();
     hashes.join(" ")
+}
+
+fn split_genesis_hashes(joined_hashes: &str) -> impl Iterator<Item = &str> {
+    joined_hashes.split(' ')
 }
 
 /// Parses the JSON under the key `file` of a ConfigMap; `None` if it is missing, damaged, or from a
@@ -142,13 +146,13 @@ impl Cluster {
             }
 
             if config_map.data.contains_key(SIGNATURES_FILE) {
-                // If the signatures cannot be read, their agent signs again.
+                // Unreadable signatures are ignored, because the agent will sign again.
                 let signatures = parse_json_entry(&config_map, SIGNATURES_FILE).unwrap_or_default();
                 bookkeeping.signatures.push((network, signatures));
             } else if let Some(text) = config_map.data.get(DIGESTS_FILE) {
                 bookkeeping.digests.insert(key, Digests::parse(text));
             } else if config_map.data.contains_key(STOPPED_FILE) {
-                // A damaged marker only leaves the nodes stopped until `apply` starts them.
+                // An unreadable marker is ignored: at worst, the nodes stay stopped until `apply`.
                 let stopped_workloads: BTreeMap<String, Revision> =
                     parse_json_entry(&config_map, STOPPED_FILE).unwrap_or_default();
                 for (name, revision) in stopped_workloads {
@@ -157,7 +161,7 @@ impl Cluster {
                         .insert(Key::new(namespace, &name), revision);
                 }
             } else if config_map.data.contains_key(RECORD_FILE) {
-                // The channel becomes part of the name of a ConfigMap that fabkube deletes.
+                // Validate the channel name, because it determines which ConfigMap is deleted.
                 let record = parse_json_entry::<Record>(&config_map, RECORD_FILE)
                     .filter(|record| check_channel_name(&record.channel).is_ok())
                     .map(Record::without_unusable_digests)
@@ -230,7 +234,7 @@ impl Cluster {
                 names::digests_config_map(&desired.name, &channel.name),
             ] {
                 if let Some(hashes) = recorded_hashes.get(&config_map_name)
-                    && hashes.split(' ').any(|hash| wrong_hashes.contains(hash))
+                    && split_genesis_hashes(hashes).any(|hash| wrong_hashes.contains(hash))
                 {
                     let request =
                         config_maps.patch(&config_map_name, &PatchParams::default(), &patch);
@@ -303,7 +307,7 @@ impl Cluster {
         newly_stopped: &BTreeMap<&str, Revision>,
     ) -> Result<(), Error> {
         let key = Key::new(namespace, &names::stop_marker(network));
-        // Other nodes that a killed backup has stopped keep their entries.
+        // Keep the existing entries: an interrupted backup may have left other nodes stopped.
         let already_stopped = self.read_bookkeeping(namespace).await?.stopped_by_backup;
         let mut revisions: BTreeMap<_, _> = already_stopped
             .iter()

@@ -28,7 +28,7 @@ pub(super) fn candidate_network_names(live: &Value) -> [&str; 2] {
     let is_tracked_by_argo_label = field_managers(live)
         .any(|entry| entry["manager"] == "argocd-controller")
         && live["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
-    // Argo CD then overwrites the network label with the name of its application.
+    // Argo CD's label tracking overwrites the network label with the name of the Application.
     let preferred_label = if is_tracked_by_argo_label {
         PART_OF
     } else {
@@ -87,7 +87,7 @@ pub(super) fn is_manual_copy(live: &Value) -> bool {
 
     let has_applied_manifest = !applied_manifest.is_null();
     if has_applied_manifest {
-        // No manifest has these, but the output of `kubectl get` does.
+        // An applied manifest with another object's UID or creation time came from `kubectl get`.
         return differs_from_applied("uid") || differs_from_applied("creationTimestamp");
     }
 
@@ -127,7 +127,7 @@ pub(super) enum AppliedManifest {
 /// The manifest as another tool has applied it to the `live` object. `None` unless a tool has
 /// replaced a label of the object, or applied an overlay of exactly this manifest.
 pub(super) fn as_applied_by_tool(manifest: &Value, live: &Value) -> Option<AppliedManifest> {
-    // Argo CD can put the name of its application into this label.
+    // Argo CD can overwrite the network label with the name of its Application.
     let live_network = label_value(live, NETWORK_LABEL);
     let is_relabelled =
         !live_network.is_empty() && live_network != label_value(manifest, NETWORK_LABEL);

@@ -36,7 +36,7 @@ impl Cluster {
             tokio::select! {
                 accepted = tunnel.listener.accept() => match accepted {
                     Ok((client, _)) => connections.push(self.forward_connection(client, &tunnel)),
-                    // The process has probably run out of file descriptors.
+                    // Back off, because the process has probably run out of file descriptors.
                     Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
                 },
                 Some(result) = connections.next() => {

@@ -156,7 +156,7 @@ impl StatefulSet {
         let container = owning_container(pod_spec, volume);
         let network = label_value(&self.object["spec"]["template"], NETWORK_LABEL);
         let no_org = None;
-        // The script reads this as `$0`.
+        // `EXIT_WHEN_IDLE_SCRIPT` receives the timeout as `$0`.
         let idle_seconds = idle_timeout.as_secs().to_string();
 
         json!({
@@ -273,9 +273,10 @@ impl Cluster {
             )));
         }
 
-        // With `generateName`, a repeated request would start a second pod.
+        // Choose the name here: with `generateName`, a retried request would start a second pod.
+        let name_prefix: String = claim.chars().take(50).collect();
         let random_suffix = OsRng.next_u32();
-        let pod = Key::new(namespace, &format!("{claim:.50}-{random_suffix:08x}"));
+        let pod = Key::new(namespace, &format!("{name_prefix}-{random_suffix:08x}"));
         let manifest = stateful_set
             .helper_pod_manifest(&pod.name, volume, claim, idle_timeout)
             .to_string()

@@ -133,7 +133,7 @@ impl Cluster {
         let mut pods = Vec::new();
         let mut still_serves_old_image = false;
         for live_pod in namespace_pods {
-            // Evicted pods of a Deployment stay after they are replaced, also on a dead machine.
+            // Skip pods that linger after their replacement: evicted, or stuck on a dead machine.
             let is_abandoned = is_deployment
                 && live_pod.metadata.deletion_timestamp.is_some()
                 && live_pod.is_machine_down();
@@ -147,7 +147,7 @@ impl Cluster {
                 (Some(pod_tag), Some(template_tag)) => pod_tag != template_tag,
                 _ => false,
             };
-            // A Deployment is replacing this pod. It only matters while it answers.
+            // A pod that its Deployment is replacing counts only while it still serves requests.
             if is_deployment && has_outdated_tag {
                 if !live_pod.is_ready() {
                     continue;
@@ -197,7 +197,7 @@ impl Cluster {
             pod.details.extend(self.crash_lines(&key, container).await);
         }
 
-        // Before Kubernetes 1.32, only an event has the registry's answer between two attempts.
+        // Before Kubernetes 1.32, `ImagePullBackOff` omits the pull error, so read it from Events.
         if matches!(pod.state, PodState::NoImage { .. }) {
             let selector = format!("involvedObject.uid={},reason=Failed", pod.uid);
             let events = self.list_events(namespace, &pod.name, &selector).await;
@@ -229,7 +229,7 @@ impl Cluster {
         live_pod: &objects::Pod,
         pod: &mut ObservedPod,
     ) {
-        // The scheduler keeps this message until it tries again, so only the claims are reliable.
+        // The scheduler's message can be stale, so discard it and check the claims themselves.
         if pod.mentions(&["unbound immediate PersistentVolumeClaims"]) {
             pod.state = PodState::Starting;
             pod.details = Vec::new();
@@ -246,7 +246,7 @@ impl Cluster {
                 continue;
             };
 
-            // Events outlive an earlier claim with the same name.
+            // Select by UID, because an earlier claim with the same name may have left Events.
             let selector = format!("involvedObject.uid={}", pending_claim.metadata.uid);
             let events = self.list_events(namespace, claim_name, &selector).await;
             let Some(event) = most_relevant_claim_event(&events) else {
@@ -337,14 +337,14 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
     let main_container = spec.template.spec.main_container();
     let package_id_variable = main_container
         .and_then(|container| container.env.iter().find(|env| env.name == "CHAINCODE_ID"));
-    // Argo CD can replace the network's label, except in the pod template.
+    // Prefer the pod template's network label, because Argo CD can overwrite the workload's.
     let network = spec
         .template
         .metadata
         .labels
         .get(NETWORK_LABEL)
         .map_or(metadata.label(NETWORK_LABEL), String::as_str);
-    // The pods of a StatefulSet say themselves whether they are outdated.
+    // A StatefulSet's rollout is tracked per pod instead, in `ObservedPod::is_outdated`.
     let is_rolling_out = workload.is_deployment()
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
 

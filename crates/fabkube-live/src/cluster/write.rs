@@ -125,7 +125,7 @@ impl Cluster {
     /// Deletes a StatefulSet while its pods keep running, and creates it again from its manifest.
     /// This changes fields that are immutable.
     pub async fn recreate(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
-        // This comes first, because only the old StatefulSet shows which labels to remove.
+        // Relabel first, because only the old StatefulSet shows which labels to remove.
         self.relabel_claims(manifests, object).await?;
 
         let api = manifests.api_for(object);
@@ -235,7 +235,7 @@ impl Cluster {
                 .delete_by_selector(workflows, network_selector(network))
                 .await
             {
-                // Most clusters lack Argo Workflows. A Workflow that stays shows as remaining pods.
+                // Argo Workflows is optional. If a Workflow survives, its pods are reported later.
                 Err(Error::NotFound(_) | Error::Forbidden(_)) => {}
                 result => result?,
             }
@@ -267,7 +267,7 @@ impl Cluster {
                 return Ok(());
             };
 
-            // No controller deletes a pod that has no owner.
+            // Delete pods without an owner here, because no controller will.
             for pod in &remaining_pods {
                 let metadata = &pod.metadata;
                 let is_orphan = metadata.owner_references.is_empty();

@@ -30,7 +30,7 @@ pub async fn plan(
     }
 
     loop {
-        let (plan, _unbuilt_servers) = target.plan().await?;
+        let (plan, _chaincodes_to_build) = target.plan().await?;
         // If this stage of a CA rotation has nothing to do, the next one is planned instead.
         if plan.is_empty() && target.advance_ca_stage()? {
             continue;
@@ -165,7 +165,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
     /// the rights that others still have over our organizations.
     async fn apply_stage(&mut self) -> Result<Vec<Problem>, Error> {
         let user = self.user;
-        let (mut plan, unbuilt_servers) = self.target.plan().await?;
+        let (mut plan, chaincodes_to_build) = self.target.plan().await?;
         if plan.is_empty() && self.target.is_replacing_ca() {
             return Ok(plan.foreign_rights_problems);
         }
@@ -176,9 +176,12 @@ impl<U: UserInterface> ApplyRun<'_, U> {
 
         self.save_generated_files(&plan)?;
         if !plan.is_empty() {
-            user.build_images(unbuilt_servers, self.target.live.cluster.context.clone())
-                .await?;
-            // The keys, blocks and images now exist, so only the loop's steps are left.
+            user.build_images(
+                chaincodes_to_build,
+                self.target.live.cluster.context.clone(),
+            )
+            .await?;
+            // Drop the steps that were just done: generating keys and blocks, and building images.
             plan.steps.retain(|step| step.action != Action::OutsideLoop);
         }
 

@@ -62,10 +62,10 @@ impl BackupSession {
         if matches!(access, BackupAccess::Create | BackupAccess::Restore) {
             check_admin_keys_present(input.scope(), &wallets)?;
         }
-        let key = match commands::backup_key(&options.project, &network) {
+        let backup_key = match commands::backup_key(&options.project, &network) {
             // A backup whose key is lost can still be deleted.
             Err(_) if access == BackupAccess::Delete => None,
-            key => key?,
+            backup_key => backup_key?,
         };
 
         let mut location = network.agents.backups.store.clone();
@@ -83,7 +83,7 @@ impl BackupSession {
             }
             _ => BackupStore::open(&location, &input.desired, &cluster).await?,
         };
-        store.key = key;
+        store.key = backup_key;
 
         Ok(Self {
             live: cluster.map(|cluster| Live::for_plans(&input, wallets, cluster)),
@@ -128,8 +128,9 @@ impl BackupSession {
     /// Generates the project's key for backups. Fails if the store already has a complete backup:
     /// the key was then probably lost, as can happen after each run in CI.
     async fn generate_first_key(&self, user: &impl UserInterface) -> Result<BackupKey, Error> {
-        if let Some(name) = self.first_complete_backup().await? {
-            let message = format!("the project has no key for backups, but `{name}` is encrypted");
+        if let Some(backup_name) = self.first_complete_backup().await? {
+            let message =
+                format!("the project has no key for backups, but `{backup_name}` is encrypted");
             let help = advice!(
                 "get `backup.key` and `backup.pub` from whoever has saved it; if it is of another \
                  network, {} generates a key for this one",
@@ -197,7 +198,7 @@ impl BackupSession {
         }
 
         let index = self.readable_index(name).await?;
-        // A backup writes its index last.
+        // A backup writes its index last, so one without an index may still be running.
         let may_be_under_way = index.is_none();
         let is_offline = self.live.is_err();
         if may_be_under_way && is_offline {
@@ -232,7 +233,7 @@ impl BackupSession {
                 return Err(cluster::Error::UnfinishedRestore(name.to_owned()).into());
             }
             if may_be_under_way {
-                // A running backup holds the Leases.
+                // Take the Leases, to wait for a backup that is still running.
                 let ignore_wait = |_holder: &str| {};
                 cluster
                     .with_leases(&namespaces, user.timeout(), ignore_wait, deletion)
@@ -258,17 +259,16 @@ impl BackupSession {
             .map(|key| KeyedHash::for_pool(key, &self.input.desired.name));
         let backup_pool = match index {
             Some(index) => index.pool,
-            // An incomplete backup does not say where its parts are.
+            // An incomplete backup has no index to name its pool, so assume the project's.
             None => project_pool,
         };
-        // A backup of format 2 has no pool.
+        // Backups in format version 2 share no parts, so there is nothing to free.
         let Some(pool) = backup_pool else {
             return Ok(());
         };
 
         let folder = pool_folder(pool);
-        let is_foreign_pool = Some(pool) != project_pool;
-        if is_foreign_pool {
+        if project_pool != Some(pool) {
             user.note(&format!(
                 "note: its parts stay in `{folder}`, because they belong to another key or \
                  network; delete that folder after the last backup whose index.json names `{pool}`"
@@ -369,30 +369,32 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
         .into())
 }
 
-/// Does the work of the backup CronJob: saves a backup with the keys in `secret`, and deletes the
+/// Does the work of the backup CronJob: saves a backup with the keys in `secret_ref`, and deletes the
 /// scheduled backups of its series except the newest `keep_count`.
 pub async fn run_scheduled_backup(
     loaded: &LoadedAgent,
-    secret: &Key,
+    secret_ref: &Key,
     location: &settings::BackupLocation,
     keep_count: usize,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
     let LoadedAgent { input, live, .. } = loaded;
-    let mut secret_data = live.cluster.read_secret(secret).await?;
+    let mut secret_data = live.cluster.read_secret(secret_ref).await?;
     let recipient = secret_data.remove(settings::RECIPIENT).unwrap_or_default();
     let hmac_key = secret_data.remove(settings::HMAC_KEY).unwrap_or_default();
     let key = BackupKey::for_writing(&recipient, &hmac_key)
-        .ok_or_else(|| backup::Error::Store(format!("the Secret `{secret}` has no key")))?;
+        .ok_or_else(|| backup::Error::Store(format!("the Secret `{secret_ref}` has no key")))?;
 
+    // `open` takes a `Result` because the CLI can use some stores without a cluster.
     let connection = Ok(live.cluster.clone());
     let mut store = BackupStore::open(location, &live.desired, &connection).await?;
     store.key = Some(key);
     check_backup_key(live, &store).await?;
 
-    // Networks can share a store, and even a name.
-    let prefix = format!("{SCHEDULED_PREFIX}{:.6}-", digest(&recipient));
-    // The CronJob of a drill in another cluster can start in the same second.
+    // Networks can share a store and even a name, so the key tells their backups apart.
+    let short_key_digest: String = digest(&recipient).chars().take(6).collect();
+    let prefix = format!("{SCHEDULED_PREFIX}{short_key_digest}-");
+    // Avoid a name clash with a copy of this CronJob in another cluster, as in a restore drill.
     let random_suffix = OsRng.next_u32() & 0xffff;
     let name = format!("{prefix}{}-{random_suffix:04x}", timestamp());
 
@@ -404,8 +406,8 @@ pub async fn run_scheduled_backup(
             check_no_flaws(&index)?;
             prune_result
         }
-        // The store may be full of what failed runs have left. After any other failure, the next
-        // run is better off reusing that.
+        // A store error can mean that the store is full, so delete incomplete backups. After other
+        // errors they are kept, so that the next run can reuse their uploaded parts.
         Err(error @ Error::Backup(backup::Error::Store(_))) => {
             // Only a new backup shows which series is current, so all complete ones stay.
             let keep_all = usize::MAX;

@@ -111,7 +111,7 @@ pub(super) async fn sign_and_submit_or_save(
     let Some(review) = into_review_if_open(state, &proposal, user)? else {
         return Ok(None);
     };
-    // The channel may have changed since the review.
+    // Check again, because the channel may have changed since the user's review.
     check_not_fatal(&proposal, &review)?;
 
     let Some(missing_signers) = review.missing_signers() else {
@@ -146,7 +146,7 @@ fn own_signers_among(
         .intersection(&target.live.limits.signers)
         .cloned()
         .collect();
-    // Another company's orderers can have the same MSP ID as ours.
+    // Exclude external MSP IDs: another company's orderers can have the same ID as ours.
     if let Some(channel) = target.live.desired.channel(channel_name) {
         own_signers.retain(|msp_id| !channel.external_msp_ids.contains(msp_id));
     }

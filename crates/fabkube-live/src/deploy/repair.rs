@@ -47,7 +47,7 @@ async fn repair_until_healthy(
     let input = Rc::clone(&target.input);
     let mut applied_cures = Vec::new();
     let mut previous_failure = None;
-    // The user may know of damage that nothing shows, such as a changed value in CouchDB.
+    // Cure a selected node even if it looks healthy: some damage, as in CouchDB, is undetectable.
     let mut suspected_node = selected_node;
     loop {
         target.live.check_no_unfinished_restore().await?;
@@ -56,7 +56,7 @@ async fn repair_until_healthy(
         if !plan.refusals.is_empty() {
             return Err(Error::Refused(plan.refusals));
         }
-        // A crashing pod shows no damage while it starts again.
+        // Reuse the last diagnosis, because a crash-looping pod shows no damage while it restarts.
         if let Some(Ending::Refused(last_plan)) = &previous_failure {
             plan.damage.clone_from(&last_plan.damage);
         }

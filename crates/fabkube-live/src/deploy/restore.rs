@@ -69,7 +69,7 @@ impl BackupSession {
                 .get(&stateful_set.key)
                 .is_some_and(|workload| workload.image != stateful_set.image)
         });
-        // Manifests are only updated if necessary: that needs the keys of nodes, and more rights.
+        // Avoid updating manifests, which needs the nodes' private keys and more RBAC permissions.
         let must_update_manifests = !adjustments.retired_keys.is_empty() || has_changed_image;
         let needs_full_build =
             deploys_missing_workloads || must_update_manifests || adjustments.accepts_old_keys;
@@ -108,23 +108,23 @@ impl BackupSession {
             unusable_copies,
         };
         let journal = CommandState::new(RunKind::Restore, &self.options.project).journal;
-        let restored_part = new_volume_run()
+        let restored_subset = new_volume_run()
             .restore(&restoration, &journal, user.interrupted())
             .await?;
         drop(progress);
         user.note(&format!("restored `{name}`"));
-        warn_of_forgotten_revocations(&index, &restored_part.targets, user);
+        warn_of_forgotten_revocations(&index, &restored_subset.targets, user);
 
         if adjustments.accepts_old_keys
             && let Some(mut full_build) = full_build
         {
-            // An older backup needs an older key, which is not meant for new ones.
+            // The project may hold an old backup key just for this restore, so don't record it.
             full_build.input.facts.backup_key = None;
             let target = DeployTarget::new(full_build, live.cluster.clone());
             return replace_old_keys(&target, user).await;
         }
 
-        self.wait_for_catch_up(live, &restored_part, user).await?;
+        self.wait_for_catch_up(live, &restored_subset, user).await?;
         advise_apply(applied_by, user);
         Ok(())
     }
@@ -132,14 +132,14 @@ impl BackupSession {
     async fn wait_for_catch_up(
         &self,
         live: &Live,
-        restored_part: &RestorablePart<'_>,
+        restored_subset: &RestorablePart<'_>,
         user: &impl UserInterface,
     ) -> Result<(), BackupError> {
         let progress = user.copy_progress();
         let volume_run = VolumeRun::new(live, &self.store, user.timeout(), &progress);
         let result = run_until(
             user.interrupted(),
-            Box::pin(volume_run.wait_for_catch_up(restored_part)),
+            Box::pin(volume_run.wait_for_catch_up(restored_subset)),
         )
         .await
         .unwrap_or(Err(BackupError::Interrupted));

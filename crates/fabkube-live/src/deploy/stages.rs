@@ -104,7 +104,7 @@ impl DeployTarget {
                     }
                 }
                 RotationStage::Switch => {
-                    // The last stage drops the old CA, and has no entry.
+                    // The last stage, which drops the old CA, is represented by having no rotation.
                     rotations.remove(&lock_key);
                 }
             }

@@ -8,7 +8,6 @@ use crate::reconcile::Plan;
 use crate::reconcile::history::{RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending, RunState};
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::fs::Dir;
 use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
 use std::cell::Cell;
@@ -30,9 +29,7 @@ impl CommandState {
     /// The state at the start of a command. The journal gets the project's git commit, if it has
     /// one.
     pub(super) fn new(command: RunKind, project: &Project) -> Self {
-        let commit = Dir::from_user_path(&project.user_path(&project.dir))
-            .ok()
-            .and_then(|dir| dir.head_commit());
+        let commit = project.open_dir().ok().and_then(|dir| dir.head_commit());
         Self {
             journal: Journal::new(command, commit),
             run_state: RunState::default(),

@@ -80,8 +80,8 @@ impl DeployTarget {
             }
         }
 
-        let unbuilt_servers: Vec<_> = self.unbuilt_servers(&observed).cloned().collect();
-        let images: BTreeSet<_> = unbuilt_servers
+        let chaincodes_to_build: Vec<_> = self.unbuilt_servers(&observed).cloned().collect();
+        let images: BTreeSet<_> = chaincodes_to_build
             .iter()
             .map(|server| &server.image.reference)
             .collect();
@@ -93,7 +93,7 @@ impl DeployTarget {
                 image,
             ));
         }
-        Ok((plan, unbuilt_servers))
+        Ok((plan, chaincodes_to_build))
     }
 
     /// The problem to report if a certificate is not valid yet by the cluster's clock. It names the

@@ -241,8 +241,8 @@ impl AgentLoop {
     }
 
     async fn reconcile_forever(&self) -> Infallible {
-        // If the user switches back to Jobs, a finished Job would not run again, and so would not
-        // delete the operator.
+        // Delete finished Jobs, so that switching back from the operator to Jobs starts a new Job,
+        // which then deletes the operator.
         while let Err(error) = self.live.delete_jobs(OutdatedJobs::Finished).await {
             self.log_if_stalled(EventReason::Waiting, vec![error.to_string()]);
             sleep(SHORT_PAUSE).await;
@@ -342,7 +342,7 @@ impl AgentLoop {
                 journal: &self.journal,
                 needs_domain_check: Cell::new(false),
             },
-            // An agent's plans hold back what needs consent.
+            // Full consent is safe, because an agent's plan already blocks destructive steps.
             consent: &Consent::All,
             timeout,
             started_at: Instant::now(),
@@ -377,7 +377,7 @@ impl AgentLoop {
                     Some(pause) => pause,
                     None => return ending,
                 },
-                // By now, kubectl would have applied this pod's Role.
+                // The Role can be applied after the pod starts, but not this late, so give up.
                 Err(cluster::Error::Forbidden(reason)) if is_forbidden_too_long => {
                     let help = "apply the manifests again, which contain this pod's Role";
                     let problem = Problem::new(Code::ObjectRejected, reason).help(help);
@@ -519,11 +519,11 @@ impl AgentLoop {
             return;
         }
 
-        // The operator runs for months, and each round can have new messages.
+        // Limit memory use, because the operator runs for months.
         if logged_lines.len() >= MAX_REMEMBERED_LINES {
             logged_lines.clear();
         }
-        // After any other line, being in sync is news again.
+        // Forget the `InSync` line, so that it is logged again when the network is back in sync.
         logged_lines.retain(|logged_line| logged_line.reason != EventReason::InSync);
         logged_lines.push(line.clone());
 

@@ -89,7 +89,7 @@ impl<'a> Bench<'a> {
         let mut call_number = 0;
         loop {
             match bench.endorse_or_evaluate(&gateway.peer, call_number).await {
-                // The chaincode may reject only the arguments of some calls.
+                // Try the next call, because the chaincode may accept other arguments.
                 Err(Error::Chaincode(_)) if call_number + 1 < TRIAL_CALLS => call_number += 1,
                 Err(Error::NoEndorsers(_)) if created_at.elapsed() < TIME_TO_DISCOVER => {
                     sleep(POLL_PERIOD).await;
@@ -217,7 +217,7 @@ impl<'a> Bench<'a> {
                 Err(error) if is_refusal(&error) || error.exceeded_limit().is_some() => {
                     return Err(error);
                 }
-                // After any other error, an orderer may have the transaction.
+                // After any other error the transaction may still commit, so wait for it.
                 result => result.err(),
             };
             until_submitted = due_at.elapsed();
@@ -298,7 +298,7 @@ impl<'a> Bench<'a> {
             () = self.wait_until_stalled() => {}
         }
 
-        // The peer may be frozen, while another one has the block.
+        // Reconnect and ask once more: this peer may be frozen while another has the block.
         self.reconnect(&gateway).await;
         let peer = self.gateway.lock().await.peer.clone();
         match timeout(LAST_CHECK_TIMEOUT, peer.commit_status(transaction)).await {

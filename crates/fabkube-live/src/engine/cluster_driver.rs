@@ -44,7 +44,7 @@ impl Driver for ClusterDriver<'_> {
                 .is_some_and(|observed_node| observed_node.ledgers.is_ok())
         });
         let has_deployed_channels = !observed.inventory.digests.is_empty();
-        // A deployed channel proves that the domain is right. The check needs a running node.
+        // Check the cluster's DNS domain once, unless a deployed channel already proves it right.
         let is_domain_unproven = !has_deployed_channels && self.needs_domain_check.get();
         if is_domain_unproven && let Some(node) = running_node {
             self.needs_domain_check.set(false);

@@ -135,7 +135,7 @@ impl<O: Driver> Run<'_, O> {
                 Err(_) if self.time_left(state).is_zero() => {
                     return Ok(Transition::End(state.timed_out()));
                 }
-                // A node has caught up meanwhile, which has extended the time limit.
+                // The deadline was extended because a lagging node made progress, so keep going.
                 Err(_) => {}
             }
         }
@@ -169,7 +169,7 @@ impl<O: Driver> Run<'_, O> {
                 if is_full_observation {
                     return Ok(Transition::End(Ending::Done));
                 }
-                // Only a complete observation, after all steps, can show that nothing is left.
+                // Confirm the empty plan with a full observation, once all steps have ended.
                 let ended_steps = running_steps.collect_ended_steps().await;
                 self.record_and_report_attempts(&ended_steps, state);
                 continue;

@@ -112,7 +112,7 @@ impl Live {
             other_network_problem,
         };
 
-        // Leave out the namespaces of partners, where this project has only redirections.
+        // Skip other companies' namespaces, where this project has only redirecting Services.
         let mut ownable_namespaces = scope.project_namespaces();
         let no_component = "";
         ownable_namespaces
@@ -136,7 +136,7 @@ impl Live {
             .map(|object| object.key.namespace.clone())
             .collect();
 
-        // Another project with the same name may have left only its volumes and its records.
+        // Leave the bookkeeping alone if it may belong to another project with the same name.
         let owns_all_records = inventory
             .records
             .values()
@@ -170,7 +170,7 @@ impl Live {
         let no_volumes_to_resize = &[];
         for namespace in namespaces {
             for (key, claim) in self.cluster.claims(namespace, no_volumes_to_resize).await? {
-                // The claim for backups may have copied labels, and must outlive the ledgers.
+                // Never delete the claim that stores backups, even if it has the network's labels.
                 if self.project.backup_claim.as_ref() == Some(&key.name) {
                     continue;
                 }
@@ -230,7 +230,7 @@ impl Live {
 
         let delete_network = async {
             cluster.delete_jobs(network_name, &namespaces).await?;
-            // A run that held the Lease before may have added objects.
+            // List again, because the previous holder of the Lease may have added objects.
             let mut objects: BTreeSet<_> = self
                 .find_deletable_objects()
                 .await?
@@ -248,7 +248,7 @@ impl Live {
             }
 
             if volume_fate == VolumeFate::Delete {
-                // The network's records protect its volumes, so they are deleted last.
+                // Delete the bookkeeping last, because it protects any volumes that remain.
                 self.delete_all(teardown.claims.iter()).await?;
                 for namespace in &namespaces {
                     cluster.delete_bookkeeping(network_name, namespace).await?;

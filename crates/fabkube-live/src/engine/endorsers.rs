@@ -108,13 +108,13 @@ impl Caller {
         let mut layouts = match peer.endorsers(&self.channel, &invocation.chaincode).await {
             Ok(layouts) => layouts,
             Err(error) => {
-                // Discovery's error hides an unknown chaincode, so prefer that of a direct call.
+                // Prefer the error of a direct call, which says if the chaincode is unknown.
                 peer.endorse(proposal).await.map_err(at_node(node))?;
                 return Err(NodeFailure::new(node, error));
             }
         };
 
-        // Transient data reaches as few other orgs as possible.
+        // Prefer the layouts with the fewest other orgs, to limit who sees transient data.
         layouts.sort_by_key(|layout| count_other_orgs(layout, node));
         if !invocation.transient.is_empty() {
             let must_choose_among_other_orgs =

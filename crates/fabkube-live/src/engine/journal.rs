@@ -46,15 +46,15 @@ impl Journal {
         let mut changes = self.changes.borrow_mut();
         let Some((_, subjects)) = changes
             .iter_mut()
-            .find(|(noted_title, _)| noted_title == title)
+            .find(|(existing_title, _)| existing_title == title)
         else {
             changes.push((title.to_owned(), vec![subject.to_owned()]));
             return;
         };
-        let is_noted = subjects
+        let is_duplicate = subjects
             .iter()
-            .any(|noted_subject| noted_subject == subject);
-        if !is_noted {
+            .any(|existing_subject| existing_subject == subject);
+        if !is_duplicate {
             subjects.push(subject.to_owned());
         }
     }
@@ -138,7 +138,8 @@ impl Journal {
             return;
         }
 
-        // Even a failed write may store the entry. The next write then needs the same time.
+        // Remember the time first: a failed write may still store the entry, and the next write
+        // must then overwrite it.
         self.last_entry.replace(Some(HistoryEntry {
             outcome: RunOutcome::Unfinished,
             ..entry.clone()

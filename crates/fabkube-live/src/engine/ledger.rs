@@ -120,7 +120,7 @@ impl Caller {
                 }
             };
 
-            // A node refuses to start beyond its next block.
+            // A node rejects a start block above its height.
             let first_block = remaining_blocks.start.min(source.height);
             let mut blocks = source.blocks.follow(first_block);
             while !remaining_blocks.is_empty()
@@ -137,7 +137,7 @@ impl Caller {
                     Err(Error::NotFound(_)) if missing_block.is_none() => {
                         missing_block = Some(BlockPosition::Number(remaining_blocks.start));
                     }
-                    // The channel is idle, or the node is frozen. The next round finds out.
+                    // The channel is idle, or the node is frozen. Reconnecting shows which.
                     Err(Error::Timeout(_)) if remaining_blocks.start >= source.height => {}
                     Err(error)
                         if error.is_transient() && last_answer_at.elapsed() < RECONNECT_TIMEOUT =>

@@ -419,7 +419,7 @@ impl Live {
             );
             // The dot at the end prevents DNS from searching other domains.
             let address = format!("{host}.:{}", port.service_port);
-            // An address is itself a dialer, which connects by TCP.
+            // `String` implements `Dialer` by opening a TCP connection to that address.
             Arc::new(address)
         } else {
             self.cluster

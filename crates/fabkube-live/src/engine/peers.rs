@@ -149,7 +149,7 @@ impl BlockSource for Peers {
             }
         }
 
-        // If that peer has failed, others deliver the remaining blocks.
+        // If the current peer has failed, other nodes deliver the remaining blocks.
         self.caller.follow_blocks(remaining_blocks, on_block).await
     }
 }

@@ -61,7 +61,7 @@ impl Caller {
             Err(error @ (Error::Chaincode(_) | Error::Crashed(_) | Error::Timeout(_))) => {
                 Err(error)
             }
-            // The peer's gateway tries other peers, but does not pass on the writes.
+            // Fall back to the gateway service, which tries other peers but reports no writes.
             Err(endorse_error) => match peer.evaluate(&proposal).await {
                 Ok(result) => Ok(Reply {
                     result,
@@ -151,10 +151,10 @@ impl Caller {
         &self,
         timeout: Duration,
     ) -> Result<Gateway<'_>, NodeFailure> {
-        let needed_block = None;
+        let no_needed_block = None;
         let SourceNode {
             node, height, peer, ..
-        } = self.best_source(needed_block).await?;
+        } = self.best_source(no_needed_block).await?;
         let peer = peer.ok_or_else(|| {
             NodeFailure::new(
                 node,
@@ -186,7 +186,8 @@ impl Caller {
             let start_block = initial_height.min(gateway.height);
             match peer.wait_for_commit(transaction, start_block).await {
                 Err(error) if error.is_transient() && Instant::now() < deadline => {}
-                // Blame the channel: the peer may work, while the orderers have lost their quorum.
+                // Name the channel instead of the peer, because the cause may be that the
+                // orderers have lost their quorum.
                 Err(Error::Timeout(_)) => {
                     return Err(NodeFailure {
                         node: self.channel.clone(),

@@ -110,7 +110,7 @@ impl ChannelActivity {
         for group in groups {
             activity.total += group.count;
 
-            // Older groups count toward the first period.
+            // A group from before the first period is added to that period.
             let period_number = clamped_time(group) / period_secs;
             let index = usize::try_from(period_number - first_period).unwrap_or(0);
             if let Some(period) = activity.periods.get_mut(index) {

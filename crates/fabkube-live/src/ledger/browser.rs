@@ -75,8 +75,8 @@ impl LocatedTransaction {
             .writes
             .iter()
             .map(|write| {
-                let value = index.value_before(&write.key, self.transaction.height)?;
-                Ok(value.map(|value| Value::for_key(&write.key, &value)))
+                let old_bytes = index.value_before(&write.key, self.transaction.height)?;
+                Ok(old_bytes.map(|bytes| Value::for_key(&write.key, &bytes)))
             })
             .collect()
     }
@@ -123,10 +123,11 @@ impl<S: BlockSource> LedgerBrowser<S> {
         match candidates.as_slice() {
             [] => Err(self.unknown_transaction_error(reference).await),
             [summary] => self.transaction_at(summary.height, progress).await,
-            summaries => {
-                let short_ids = summaries
+            _ => {
+                let max_id_chars = 16;
+                let short_ids = candidates
                     .iter()
-                    .map(|summary| format!("{:.16}", summary.id));
+                    .map(|summary| format!("{:.max_id_chars$}", summary.id));
                 let max_listed = 3;
                 Err(Error::NotFound(format!(
                     "several transactions begin with `{reference}`: {}",
@@ -182,29 +183,29 @@ impl<S: BlockSource> LedgerBrowser<S> {
         located: LocatedTransaction,
         progress: &dyn Progress,
     ) -> Result<TransactionDetails, Error> {
-        let config = self
+        let old_config = self
             .config_before(&located.block)
             .await?
             .unwrap_or_default();
-        // The previous values are optional, so the index is not built for them.
+        // Show the overwritten values only if the index exists: they don't justify building it.
         let has_index = self.cache.exists(&self.index_file_name()).unwrap_or(false);
         let index_path = self.cache.real_path().join(self.index_file_name());
         // The blocking task must own its inputs, so it hands them back.
-        let (mut details, located, config) = run_blocking(move || {
-            let mut details = TransactionDetails::new(&located.transaction, &config);
+        let (mut details, located, old_config) = run_blocking(move || {
+            let mut details = TransactionDetails::new(&located.transaction, &old_config);
             if has_index && let Ok(old_values) = located.values_before(&index_path) {
                 for (write, old_value) in details.writes.iter_mut().zip(old_values) {
                     write.before = Some(old_value);
                 }
             }
-            (details, located, config)
+            (details, located, old_config)
         })
         .await;
 
         let block = located.block;
         let transaction = &located.transaction;
         if transaction.is_config
-            && let Some(old_group) = &config.channel_group
+            && let Some(old_group) = &old_config.channel_group
             && let Ok(new_config) = block.config()
             && let Some(new_group) = &new_config.channel_group
         {
@@ -218,10 +219,11 @@ impl<S: BlockSource> LedgerBrowser<S> {
             ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {
                 details.explanation = Some(self.explain_conflict(block, transaction).await?);
             }
-            // This needs the index, because any older transaction may have set a key's own policy.
+            // Any older transaction may have set a key-level policy, so the index is needed.
             ValidationCode::ENDORSEMENT_POLICY_FAILURE => {
-                let explain =
-                    |index: &LedgerIndex| policy::explain(transaction, &details, &config, index);
+                let explain = |index: &LedgerIndex| {
+                    policy::explain(transaction, &details, &old_config, index)
+                };
                 details.explanation = Some(self.with_index(progress, explain).await?);
             }
             ValidationCode::DUPLICATE_TXID => {
@@ -248,7 +250,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         }
 
         let oldest_block = loser.height.block.saturating_sub(SEARCH_DEPTH);
-        let mut searched_blocks = 0;
+        let mut searched_block_count = 0;
         for number in (oldest_block..loser.height.block).rev() {
             if search.has_no_suspects_left() {
                 break;
@@ -260,9 +262,9 @@ impl<S: BlockSource> LedgerBrowser<S> {
             if let Some(explanation) = search.search_block(&transactions) {
                 return Ok(explanation);
             }
-            searched_blocks += 1;
+            searched_block_count += 1;
         }
-        Ok(search.fallback_explanation(searched_blocks))
+        Ok(search.fallback_explanation(searched_block_count))
     }
 
     /// The configuration by which a block was validated, if it is known.
@@ -273,7 +275,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         let Ok(last_config_number) = block.last_config_number() else {
             return Ok(None);
         };
-        // A config block names itself as the last one.
+        // The last-config field of a config block points to itself, so ask the previous block.
         let is_config_block = last_config_number == block.number();
         let config_block_number = if is_config_block {
             self.last_config_number(block.number() - 1).await?
@@ -287,7 +289,8 @@ impl<S: BlockSource> LedgerBrowser<S> {
             return Ok(config_block.config().ok());
         }
 
-        // Peers that began from a snapshot lack that block, but it may still be in force.
+        // A peer that joined from a snapshot may lack the config block. Use the peer's current
+        // config instead, unless it has changed since that block.
         let current_config = self.source.config().await?;
         let newest_block = self.source.height().await?.saturating_sub(1);
         let is_in_force = self.last_config_number(newest_block).await? == Some(config_block_number);
@@ -364,11 +367,12 @@ impl<S: BlockSource> LedgerBrowser<S> {
         Ok(index)
     }
 
-    /// Fetches `missing_blocks` and appends them to the index, which begins at `index_start`.
+    /// Fetches `missing_blocks` and appends them to the index, which begins at
+    /// `first_indexed_block`.
     async fn index_in_batches(
         &self,
         missing_blocks: Range<u64>,
-        index_start: u64,
+        first_indexed_block: u64,
         progress: &dyn Progress,
     ) -> Result<(), Error> {
         let mut batch = Vec::new();
@@ -379,7 +383,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             batch_bytes += block.size();
             batch.push(block);
             if batch_bytes > BATCH_BYTES || saved_at.elapsed() > BATCH_TIME {
-                self.append_to_index(std::mem::take(&mut batch), index_start)
+                self.append_to_index(std::mem::take(&mut batch), first_indexed_block)
                     .await?;
                 batch_bytes = 0;
                 saved_at = Instant::now();
@@ -387,7 +391,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             Ok(())
         };
         self.source.stream(missing_blocks, add_block).await?;
-        self.append_to_index(batch, index_start).await
+        self.append_to_index(batch, first_indexed_block).await
     }
 
     /// Checks that the peers have the last block of the index, and none before its first.

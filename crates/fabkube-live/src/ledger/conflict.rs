@@ -83,7 +83,7 @@ impl<'a> ConflictSearch<'a> {
             (None, ValueUpdate::Put(_)) => true,
             // Within a block, even the deletion of a missing key is a conflict.
             (None, ValueUpdate::Delete) => write_height.block == self.loser.height.block,
-            // A change of metadata does not show whether the key exists, so it stays a suspect.
+            // A metadata write does not show whether the key exists, so check older writes.
             (None, ValueUpdate::Keep) => return None,
         };
         if !is_stale {
@@ -97,9 +97,11 @@ impl<'a> ConflictSearch<'a> {
             (None, _) => "created",
             (Some(_), _) => "changed",
         };
-        let name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
+        let key_name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
         Some(Explanation::new(
-            format!("it read `{name}`, and another transaction {verb} that key before the commit"),
+            format!(
+                "it read `{key_name}`, and another transaction {verb} that key before the commit"
+            ),
             "repeat the call; if this is frequent, let concurrent calls write different keys",
         ))
     }
@@ -113,7 +115,7 @@ impl<'a> ConflictSearch<'a> {
         };
         let changes_results = |range: &RangeRead| match write.update {
             ValueUpdate::Put(_) => true,
-            // These cannot add a key, so they only affect one that the query has returned.
+            // Neither update can add a key, so it matters only if the query returned the key.
             ValueUpdate::Delete | ValueUpdate::Keep => !is_missing_from_results(range),
         };
         let range = self
@@ -130,10 +132,10 @@ impl<'a> ConflictSearch<'a> {
             "wrote"
         };
 
-        let name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
+        let key_name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
         Some(Explanation::new(
             format!(
-                "it read {}, and another transaction {verb} `{name}` before the commit",
+                "it read {}, and another transaction {verb} `{key_name}` before the commit",
                 describe_range(range)
             ),
             "repeat the call; if this is frequent, read a smaller range in calls that write",

@@ -65,22 +65,22 @@ impl PeerAnswer {
             let version = read.version.map_or("missing".to_owned(), |version| {
                 format!("block {}, position {}", version.block, version.index)
             });
-            let name = LedgerKey::new(&read.key).name_relative_to(chaincode);
-            let subject = format!("the version of `{name}`");
+            let key_name = LedgerKey::new(&read.key).name_relative_to(chaincode);
+            let subject = format!("the version of `{key_name}`");
             values.insert(subject, Value::new(version.as_bytes()));
         }
 
         for write in &self.effects.writes {
-            let name = LedgerKey::new(&write.key).name_relative_to(chaincode);
+            let key_name = LedgerKey::new(&write.key).name_relative_to(chaincode);
             let value = match &write.update {
                 ValueUpdate::Put(value) => Value::for_key(&write.key, value),
                 ValueUpdate::Delete => Value::new(b"(deleted)"),
                 ValueUpdate::Keep => Value::new(b"(unchanged)"),
             };
-            values.insert(format!("the write of `{name}`"), value);
+            values.insert(format!("the write of `{key_name}`"), value);
             if let Some(policy) = &write.policy {
                 let policy_value = Value::new(policy_text(policy).as_bytes());
-                values.insert(format!("the policy of `{name}`"), policy_value);
+                values.insert(format!("the policy of `{key_name}`"), policy_value);
             }
         }
         values
@@ -92,20 +92,21 @@ impl Disagreement {
     pub fn new(chaincode: &str, answers: &[PeerAnswer]) -> Self {
         let values_by_peer: Vec<_> = answers
             .iter()
-            .map(|answer| answer.values_by_subject(chaincode))
+            .map(|answer| (answer.peer.as_str(), answer.values_by_subject(chaincode)))
             .collect();
         let subjects: BTreeSet<_> = values_by_peer
             .iter()
-            .flat_map(BTreeMap::keys)
+            .flat_map(|(_, values)| values.keys())
             .cloned()
             .collect();
+
         let mut differences = Vec::new();
         for subject in subjects {
-            let subject_values: Vec<_> = values_by_peer
+            let peer_values: Vec<_> = values_by_peer
                 .iter()
-                .map(|peer_values| peer_values.get(&subject))
+                .map(|(peer, values)| (*peer, values.get(&subject)))
                 .collect();
-            let sides = group_peers_by_value(answers, &subject_values);
+            let sides = group_peers_by_value(&peer_values);
             if sides.len() > 1 {
                 differences.push(AnswerDifference { subject, sides });
             }
@@ -121,22 +122,20 @@ impl Disagreement {
 }
 
 /// Groups peers by their value. Long values are shown from shortly before their first difference.
-fn group_peers_by_value(
-    answers: &[PeerAnswer],
-    value_per_answer: &[Option<&Value>],
-) -> Vec<AgreeingPeers> {
+fn group_peers_by_value(peer_values: &[(&str, Option<&Value>)]) -> Vec<AgreeingPeers> {
     let mut groups: Vec<(Option<&Value>, Vec<String>)> = Vec::new();
-    for (answer, value) in answers.iter().zip(value_per_answer) {
+    for &(peer, value) in peer_values {
         match groups
             .iter_mut()
-            .find(|(group_value, _)| group_value == value)
+            .find(|(group_value, _)| *group_value == value)
         {
-            Some((_, peers)) => peers.push(answer.peer.clone()),
-            None => groups.push((*value, vec![answer.peer.clone()])),
+            Some((_, peers)) => peers.push(peer.to_owned()),
+            None => groups.push((value, vec![peer.to_owned()])),
         }
     }
 
-    let skipped_chars = skippable_prefix_chars(value_per_answer);
+    let values = peer_values.iter().filter_map(|&(_, value)| value);
+    let skipped_chars = skippable_prefix_chars(values);
     groups
         .into_iter()
         .map(|(value, peers)| AgreeingPeers {
@@ -150,8 +149,8 @@ fn group_peers_by_value(
 }
 
 /// How many leading characters to omit so that excerpts show the values' first difference.
-fn skippable_prefix_chars(values: &[Option<&Value>]) -> usize {
-    let texts: Vec<_> = values.iter().flatten().map(|value| &value.text).collect();
+fn skippable_prefix_chars<'a>(values: impl Iterator<Item = &'a Value>) -> usize {
+    let texts: Vec<_> = values.map(|value| &value.text).collect();
     let first_difference = texts
         .windows(2)
         .filter_map(|pair| {
@@ -182,7 +181,7 @@ fn likely_cause(
     answers: &[PeerAnswer],
     differences: &[AnswerDifference],
 ) -> (&'static str, Advice) {
-    let not_deterministic = (
+    let nondeterminism_cause = (
         "the chaincode is not deterministic",
         advice!(
             "remove its use of clocks, random numbers, host names and the order of maps; \
@@ -203,7 +202,7 @@ fn likely_cause(
     });
 
     if answers.iter().any(|answer| !answer.is_repeatable) {
-        not_deterministic
+        nondeterminism_cause
     } else if read_versions_differ {
         (
             "a peer is behind the others, or has forked",
@@ -231,7 +230,7 @@ fn likely_cause(
             ),
         )
     } else {
-        not_deterministic
+        nondeterminism_cause
     }
 }
 

@@ -133,7 +133,7 @@ impl KeySelection {
             vec![self.composite_prefix(), self.key_text.clone().into_bytes()]
         };
 
-        // A prefix already selects all keys of any longer one.
+        // Drop each prefix that extends another one, or its keys would be selected twice.
         prefixes.sort();
         prefixes.dedup_by(|later, earlier| later.starts_with(earlier));
         prefixes

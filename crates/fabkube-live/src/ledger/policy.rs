@@ -51,7 +51,7 @@ pub(super) fn explain(
     }
 
     let called_chaincode = &transaction.chaincode;
-    let chaincode_wide_key = StateKey {
+    let empty_key = StateKey {
         chaincode: called_chaincode.clone(),
         ..StateKey::default()
     };
@@ -62,10 +62,10 @@ pub(super) fn explain(
         .take(MAX_EXAMINED_KEYS)
         .map(|write| &write.key)
         .collect();
-    // The policy of the called chaincode applies even if it has written nothing.
+    // The called chaincode's policy applies even without writes, so check it with an empty key.
     let writes_to_called_chaincode = keys.iter().any(|key| key.chaincode == *called_chaincode);
     if !writes_to_called_chaincode {
-        keys.push(&chaincode_wide_key);
+        keys.push(&empty_key);
     }
 
     for key in keys {
@@ -111,9 +111,9 @@ fn explain_key_policy(
     };
 
     let ledger_key = LedgerKey::new(key);
-    let name = ledger_key.name_relative_to(&transaction.chaincode);
+    let key_name = ledger_key.name_relative_to(&transaction.chaincode);
     if policy_change.height.block == transaction.height.block {
-        let message = format!("the endorsement policy of `{name}` changed in the same block");
+        let message = format!("the endorsement policy of `{key_name}` changed in the same block");
         return Ok(Some(Explanation {
             key: Some(ledger_key),
             winner: Some(index.summary(policy_change.height)?),
@@ -125,7 +125,7 @@ fn explain_key_policy(
     let Some(rule) = key_policy.as_ref().and_then(signature_rule) else {
         return explain_inherited_policy(key, transaction, endorsers, config, index);
     };
-    let explanation = explain_unmet_rule(endorsers, &format!("the key `{name}`"), &rule);
+    let explanation = explain_unmet_rule(endorsers, &format!("the key `{key_name}`"), &rule);
     Ok(explanation.map(|explanation| Explanation {
         key: Some(ledger_key),
         ..explanation
@@ -170,6 +170,7 @@ fn explain_inherited_policy(
 /// Explains which endorsements `rule` lacks; `None` if it is satisfied. `endorsers` has the MSP ID
 /// of each endorser, and `policy_owner` names what the rule belongs to.
 fn explain_unmet_rule(endorsers: &[&str], policy_owner: &str, rule: &Rule) -> Option<Explanation> {
+    // `None` means that the endorsers satisfy the rule, so there is nothing to explain.
     let missing_principals = rule.principals_missing_after(PrincipalRole::Peer, endorsers)?;
     let missing_names: BTreeSet<_> = missing_principals.iter().map(ToString::to_string).collect();
     let message = format!(

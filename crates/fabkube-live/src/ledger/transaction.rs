@@ -79,7 +79,7 @@ impl TransactionDetails {
     /// Describes a transaction without searching the ledger. `config` is the channel configuration
     /// before its block, with which signatures are verified.
     pub(super) fn new(transaction: &BlockTransaction, config: &Config) -> Self {
-        let (signers, claimed_signers) = transaction
+        let (verified_signers, unverified_signers) = transaction
             .signatures
             .iter()
             .zip(verify_signatures(transaction, config))
@@ -87,7 +87,7 @@ impl TransactionDetails {
             .partition(|signer| signer.signature == Verdict::Valid);
 
         let effects = &transaction.effects;
-        // Peers add a read of the chaincode's definition to each call.
+        // Peers add a read of the chaincode's definition to each call. Hide that read.
         let chaincode_reads = effects.reads.iter().filter(|read| {
             let is_lifecycle_key = matches!(read.key.chaincode.as_str(), "_lifecycle" | "lscc");
             let is_added_by_peer = is_lifecycle_key && read.key.chaincode != transaction.chaincode;
@@ -103,8 +103,8 @@ impl TransactionDetails {
                 .map(|argument| Value::new(argument))
                 .collect(),
             result: (!transaction.result.is_empty()).then(|| Value::new(&transaction.result)),
-            signers,
-            claimed_signers,
+            signers: verified_signers,
+            claimed_signers: unverified_signers,
             reads: chaincode_reads
                 .map(|read| KeyRead {
                     key: LedgerKey::new(&read.key),

@@ -41,10 +41,10 @@ impl Consent {
         let shown_hazards = shown_plan.hazard_ids();
         let shown_admissions: BTreeSet<_> = shown_plan.steps.iter().flat_map(admissions).collect();
         let was_state_shown = |channel: &String| {
-            // A channel can seem new and yet exist, because new claims can get old volumes.
-            let was_unread = shown_plan.unread_channels.contains(channel)
+            // A channel that seemed new may already exist, because new claims can get old volumes.
+            let was_state_unknown = shown_plan.unread_channels.contains(channel)
                 || shown_plan.new_channels.contains(channel);
-            !was_unread || created_channels.contains(channel)
+            !was_state_unknown || created_channels.contains(channel)
         };
 
         plan.steps.iter().all(|step| {

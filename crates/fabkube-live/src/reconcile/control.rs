@@ -57,8 +57,8 @@ fn may_have_granted(
         return true;
     }
 
-    // The others may admit us with a definition that we sent some time ago, so an older
-    // definition excuses a right only until we are in the channel.
+    // Other members may add our org with a definition that we exported long ago. Such a definition
+    // can explain the right only until the record shows the org in the channel.
     let was_in_channel = !recorded_digests.is_empty()
         && recorded_digests
             .iter()
@@ -79,14 +79,14 @@ pub(super) fn foreign_right_problems(
 
     let mut problems = Vec::new();
     for (msp_id, rights) in rights_by_org {
-        let texts: Vec<_> = rights
+        let descriptions: Vec<_> = rights
             .iter()
             .take(MAX_LISTED_RIGHTS)
             .map(|right| right.text.as_str())
             .collect();
         let message = format!(
             "`{channel}` gives rights over `{msp_id}` that your files do not grant: {}",
-            texts.join("; ")
+            descriptions.join("; ")
         );
         let can_take_back = rights.iter().all(|right| right.fixable_setting.is_some());
         let help = if can_take_back {

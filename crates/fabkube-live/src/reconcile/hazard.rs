@@ -162,7 +162,8 @@ impl fmt::Display for Harm {
                 collection,
                 readers,
             } => {
-                let readers = list_at_most(5, readers.iter());
+                let max_listed = 5;
+                let readers = list_at_most(max_listed, readers.iter());
                 write!(
                     f,
                     "gives {readers} all private data of `{collection}`, also older data"

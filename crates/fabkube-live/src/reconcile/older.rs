@@ -120,7 +120,8 @@ impl Inventory {
 impl Observed {
     /// Whether an org's Secrets are from before a revocation or a new CA.
     pub(super) fn has_older_secret(&self, desired: &Desired, org: &DesiredOrg) -> bool {
-        // The org's Secret is not enough to tell: kubectl keeps the CRLs that `apply` has added.
+        // Check the nodes' Secrets too. The org's Secret can look current after older manifests
+        // were applied, because kubectl keeps the CRLs that `fabkube apply` has added.
         let has_revoked_node_secret = desired
             .nodes
             .iter()
@@ -146,7 +147,8 @@ impl Observed {
             return true;
         }
 
-        // Files that lack the newest CA cannot tell which revocations have ended with their own CA.
+        // If the files lack the newest CA, revocations cannot be compared: the Secret may rightly
+        // omit those of a CA that has been retired since.
         if inventory.has_newer_ca(org) {
             return false;
         }

@@ -165,7 +165,8 @@ impl Observed {
             }
         }
 
-        // Prefer a mark with other CAs: unlike other genesis blocks, no ledger can refute it.
+        // A foreign mark has other CAs, or only other genesis blocks. Prefer the first kind, which
+        // is conclusive: with the second, the ledgers may still prove to be this network's.
         let mark_with_other_cas = foreign_marks
             .iter()
             .find(|(node, _)| !self.is_marked_with_other_genesis(desired, node));
@@ -176,7 +177,7 @@ impl Observed {
             return VolumeOwner::ThisNetwork;
         }
 
-        // The nodes of the other network may all have other names.
+        // Another network's nodes may all have different names, so check the remaining claims.
         for (key, claim) in claims {
             if let Some(mark) = &claim.mark
                 && claim.network == desired.name
@@ -200,8 +201,9 @@ impl Observed {
         mark: &VolumeMark,
         matching_nodes: &[&Key],
     ) -> VolumeOwner {
-        // A volume is a stray if others belong to this network. Other namespaces count only with a
-        // shared genesis block, because each Job marks without seeing the others.
+        // A foreign volume is a stray if other volumes belong to this network. Volumes in other
+        // namespaces count only if the mark shares a genesis block with the files, because each
+        // namespace's Job marks its volumes independently.
         let counts_other_namespaces = shares_genesis_block(mark, desired);
         let is_stray = matching_nodes.iter().any(|matching_node| {
             counts_other_namespaces || matching_node.namespace == node.key.namespace

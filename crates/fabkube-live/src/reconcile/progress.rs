@@ -214,7 +214,8 @@ impl RunState {
         // A pod that a step is about to replace does not count, because the new one may run.
         let replaced_workloads = updated_or_restarted_objects(&self.plan);
 
-        // An agent makes the changes that it can, and then says which node is missing.
+        // An agent stops waiting for machines once only restarts are left, and reports the missing
+        // node.
         let are_only_restarts_left = self
             .plan
             .changes()
@@ -240,8 +241,9 @@ impl RunState {
             let mut is_new = false;
             let mut is_broken = false;
             for subject in &finding.subjects {
-                let is_pod_stuck = matches!(finding.cause, Cause::MachineDown | Cause::NoPod);
-                let gets_new_pod = replaced_workloads.contains(subject) && !is_pod_stuck;
+                let is_pod_irreplaceable =
+                    matches!(finding.cause, Cause::MachineDown | Cause::NoPod);
+                let gets_new_pod = replaced_workloads.contains(subject) && !is_pod_irreplaceable;
                 if !managed_workloads.contains(subject) || gets_new_pod {
                     continue;
                 }
@@ -346,7 +348,7 @@ impl RunState {
             return (!awaits_unread_channels).then(|| Ending::Unconfirmed(plan.clone()));
         }
 
-        let has_discovery_timed_out = idle_time > TIME_TO_FIND_EXTERNAL_NODES;
+        let are_external_nodes_overdue = idle_time > TIME_TO_FIND_EXTERNAL_NODES;
         let is_any_node_starting = self.findings.iter().any(|finding| {
             matches!(
                 finding.cause,
@@ -356,14 +358,14 @@ impl RunState {
         // Unless a node is still starting, the remaining steps usually wait for the damaged one.
         let is_blocked_by_damage = !plan.damage.is_empty() && !is_any_node_starting;
         let is_waiting_pointless =
-            !waits_for_network || has_discovery_timed_out || is_blocked_by_damage;
+            !waits_for_network || are_external_nodes_overdue || is_blocked_by_damage;
         if !plan.obstacles.is_empty() && is_waiting_pointless {
             return Some(Ending::Refused(plan.clone()));
         }
 
         let awaits_other_orgs = |step: &Step| !step.awaited_orgs.is_empty();
         let depends_on_other_orgs = if waits_for_network {
-            has_discovery_timed_out
+            are_external_nodes_overdue
                 && plan
                     .network_waits()
                     .all(|(step, _)| awaits_other_orgs(step))
@@ -374,7 +376,7 @@ impl RunState {
     }
 
     fn ending_if_step_keeps_failing(&self, now: Duration) -> Option<Ending> {
-        // The success of another step can remove the cause of a refusal.
+        // Keep retrying while other steps succeed, since they may remove the cause of a refusal.
         if self.idle_time(now) <= RETRY_TIME_LIMIT {
             return None;
         }

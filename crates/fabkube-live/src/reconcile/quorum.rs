@@ -102,7 +102,8 @@ impl<'a> Quorum<'a> {
             .count();
         let external_votes = size - own_consenters.len();
         let max_votes = reliable_ledgers.len() + unchecked_votes + external_votes;
-        // Only the leader knows about the consenters of others. Without its report, they count.
+        // Only the leader reports whether external consenters are active. Without its report,
+        // assume that they are.
         let reported_votes = reliable_ledgers
             .iter()
             .filter_map(|ledger| ledger.active_consenters)

@@ -297,6 +297,12 @@ impl Record {
             .is_some_and(|digests| !digests.contains(&digest(fingerprint.as_bytes())))
     }
 
+    /// The digest of the TLS key with which the node `name` was last seen to run.
+    pub(super) fn tls_key_digest(&self, name: &str) -> Option<&str> {
+        let tls_and_signing_digests = self.key_digests.get(name)?;
+        tls_and_signing_digests.split(' ').next()
+    }
+
     /// Whether any entry of [`Self::values`] has this digest.
     pub fn has_digest(&self, digest: &str) -> bool {
         self.values

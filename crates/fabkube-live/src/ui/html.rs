@@ -47,7 +47,7 @@ impl Html {
     /// Creates the renderer. `root_path` is the path prefix of all links.
     pub(super) fn new(root_path: &str) -> Self {
         let mut environment = Environment::new();
-        // By default, the errors of debug builds contain the values of a page.
+        // In debug mode, template errors would leak the values of a page.
         environment.set_debug(false);
         environment.add_global("root", Value::from_safe_string(root_path.to_owned()));
         environment.set_loader(|name| {

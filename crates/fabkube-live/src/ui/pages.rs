@@ -212,7 +212,7 @@ impl<S: BlockSource> Pages<'_, S> {
             ["blocks", block_number, tx_number] => {
                 let tx_height = parse_height(&format!("{block_number}.{tx_number}"))
                     .ok_or_else(page_not_found)?;
-                // The index lets the page show the values before writes.
+                // The page takes the previous value of each written key from the index.
                 self.update_index(ledger).await?;
                 let transaction = ledger.transaction_at(tx_height, &NoProgress).await?;
                 html_page(
@@ -270,7 +270,8 @@ impl<S: BlockSource> Pages<'_, S> {
             }
         }
 
-        // Newest first. Within a channel, blocks give a better order than the clocks of senders.
+        // Merge the channels, newest first. A single channel keeps its block order, which is more
+        // reliable than the clients' timestamps.
         if self.site.ledgers.len() > 1 {
             transactions.sort_by(|(_, left), (_, right)| right.time.cmp(&left.time));
         }
@@ -342,7 +343,7 @@ impl<S: BlockSource> Pages<'_, S> {
         ledger: &LedgerBrowser<S>,
         query: &Query,
     ) -> Result<Value, Error> {
-        let before_block = query.page_cursor().map_or(u64::MAX, |height| height.block);
+        let before_block = query.page_cursor().map_or(u64::MAX, |cursor| cursor.block);
         let read = |index: &LedgerIndex| {
             Ok(json!({
                 "activity": index.activity(OffsetDateTime::now_utc().unix_timestamp())?,
@@ -372,7 +373,7 @@ impl<S: BlockSource> Pages<'_, S> {
         let config = ledger.source.config().await?;
         let read = |index: &LedgerIndex| {
             let definition = index.current_definition(&selection.chaincode)?;
-            let policy = definition
+            let endorsement_policy = definition
                 .policy
                 .and_then(|policy| endorsement_rule(&config, &policy));
             let defined_collections: Vec<_> = definition
@@ -399,7 +400,7 @@ impl<S: BlockSource> Pages<'_, S> {
             )?;
 
             Ok(json!({
-                "policy": policy.map(|rule| rule.to_string()),
+                "policy": endorsement_policy.map(|rule| rule.to_string()),
                 "defined": defined_collections,
                 "collections": indexed_collections,
                 "keys": paginate(keys),

@@ -75,7 +75,7 @@ impl<S: BlockSource> Pages<'_, S> {
 
     /// Channels, nodes and chaincodes whose names contain the text.
     fn search_names(&self, query: &str) -> Vec<Match> {
-        // Most nodes have a number in their name, but a number means a block.
+        // A number refers to a block, and should not also match names such as `peer0`.
         let is_block_number = query.parse::<u64>().is_ok();
         if is_block_number {
             return Vec::new();
@@ -211,7 +211,7 @@ fn search_keys(
         });
     }
 
-    // A search by prefix misses private data, whose keys are stored as hashes.
+    // Also look up the exact key: the keys of private data are hashed, so no prefix matches.
     let private_selections =
         index
             .collections(chaincode)?

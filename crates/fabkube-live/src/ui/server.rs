@@ -125,7 +125,7 @@ impl Server {
             Ok::<_, Infallible>(response)
         });
 
-        // A browser may close a connection at any time.
+        // Errors are ignored, because a browser may close a connection at any time.
         let _ = http1::Builder::new()
             .serve_connection(TokioIo::new(stream), service)
             .await;

@@ -120,7 +120,7 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
             monitor.status().await
         });
         let poll_plan = async {
-            // Reading the files blocks the thread, so wait until the first page is served.
+            // Planning blocks the thread while it reads the project, so let the first page load.
             sleep(FIRST_PLAN_DELAY).await;
             self.poll("plan", PLAN_POLL_INTERVAL, async || monitor.plan().await)
                 .await;

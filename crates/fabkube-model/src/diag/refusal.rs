@@ -90,7 +90,8 @@ impl Problem {
             "keep both lists, or a revocation is lost: in this folder, run `git show :3:./FILE \
              > other-FILE` and `git checkout --ours FILE`"
         } else if is_certificate_or_public_key {
-            // All certificates of a node or user must come from one side.
+            // Restore the whole folder of a node or user: its certificates must all come from the
+            // same side of the merge.
             let path_to_restore = file
                 .ancestors()
                 .find(|dir| is_identity_dir(dir))

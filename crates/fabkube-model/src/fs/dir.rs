@@ -146,7 +146,8 @@ impl Dir {
             if is_key_file(&path) {
                 return true;
             }
-            // Resolving thousands of certificates would be slow, and their folders are not links.
+            // Paths in a key tree are not resolved: its folders are not links, and canonicalizing
+            // thousands of certificate paths would be slow.
             let may_be_linked = !is_in_key_tree(relative_path);
             may_be_linked && fs::canonicalize(&path).is_ok_and(|target| is_key_file(&target))
         };
@@ -193,7 +194,7 @@ impl Dir {
             return Err(RefusalReason::SpecialFile.into_error_at(&display_path));
         }
 
-        // One byte more than the file, so that reading its end does not move a secret in memory.
+        // Reserve a spare byte for detecting EOF: a reallocation could leave a copy of a secret.
         let expected_length = usize::try_from(metadata.len()).unwrap_or(0);
         bytes
             .try_reserve_exact(expected_length.saturating_add(1))
@@ -204,7 +205,7 @@ impl Dir {
             .read_to_end(bytes)
             .map_err(io_context("read", &display_path))?;
         if bytes_read > expected_length {
-            // The files in `/proc` seem to be empty, and some never end.
+            // Only special files, such as those in `/proc`, are longer than their reported size.
             return Err(RefusalReason::SpecialFile.into_error_at(&display_path));
         }
 
@@ -219,10 +220,10 @@ impl Dir {
         is_forbidden_key_file: impl Fn(&Path) -> bool,
     ) -> Result<Option<(Metadata, cap_std::fs::File)>> {
         let mut options = OpenOptions::new();
-        // Opening a pipe would wait for its writer.
+        // Without `nonblock`, opening a named pipe would wait for a writer.
         options.read(true).nonblock(true).follow(FollowSymlinks::No);
 
-        // The outer result is for I/O errors, after which the target of a link is tried.
+        // A refusal goes in the inner result, because `run_confined` retries after an outer error.
         let file_or_refusal = self.run_confined("read", relative_path, |root, path| {
             if is_forbidden_key_file(path) {
                 return Ok(Err(RefusalReason::KeyFile));
@@ -376,8 +377,8 @@ impl Dir {
         let result = match attempt(relative_path) {
             Ok(value) => return Ok(Some(value)),
             Err(error) if is_missing(&error) => Err(error),
-            // This is usually a link, which `subdir` refuses if it leaves the folder. cap-std also
-            // rejects an absolute link that stays inside, so its target is tried instead.
+            // The usual cause is a link, so retry with its target: cap-std rejects absolute links
+            // even if they stay inside the folder. `subdir` refuses those that lead outside.
             Err(error) => {
                 let target = self.subdir(relative_path)?;
                 match target.real_path.strip_prefix(&self.real_path) {

@@ -39,7 +39,7 @@ impl Dir {
             let locked_handle = match fs::File::open(dir) {
                 Ok(handle) => match handle.try_lock() {
                     Ok(()) if is_still_at(&handle, dir) => Some(handle),
-                    // The previous owner of the lock has removed the folder.
+                    // The previous owner of the lock has removed the folder, so start over.
                     Ok(()) => continue,
                     Err(fs::TryLockError::WouldBlock) => return Ok(None),
                     Err(fs::TryLockError::Error(_)) => None,

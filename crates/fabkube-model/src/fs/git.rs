@@ -239,7 +239,7 @@ impl Dir {
 
         let mut rules = "\n# Written by fabkube: private keys\n".to_owned();
         for pattern in patterns {
-            rules.extend(["/", &folder_prefix, "**/", pattern, "\n"]);
+            rules += &format!("/{folder_prefix}**/{pattern}\n");
         }
 
         let exclude_file = Path::new("info/exclude");
@@ -297,7 +297,8 @@ fn run_git(
     // The repository may be untrusted, so git must not start a monitor or fetch anything.
     command.args(["-c", "core.fsmonitor="]);
     command.env("GIT_ALLOW_PROTOCOL", "");
-    // A hook inherits these. With them, git could answer for another repository, or find nothing.
+    // If fabkube runs in a git hook, the hook's variables could make git use another repository
+    // or match no paths.
     for variable in [
         "GIT_DIR",
         "GIT_WORK_TREE",

@@ -30,8 +30,8 @@ impl GitRules {
     pub(crate) fn from_gitignore_files(dir: &Dir, project: &Dir) -> Result<Self> {
         if let Some(work_tree) = dir.work_tree() {
             let mut rules = Self::new(work_tree)?;
-            // A repository that ignores the whole project and tracks none of its files merely
-            // surrounds it, like a repository in the home folder.
+            // Don't use the rules of a repository that merely surrounds the project, such as one
+            // in the home folder.
             let is_unrelated_repository = rules.ignores(project.real_path(), work_tree)?
                 && project.tracked_files().is_ok_and(|files| files.is_empty());
             if !is_unrelated_repository {

@@ -40,7 +40,7 @@ impl Dir {
         // This fails if the folder itself is reached through an untrusted link.
         self.writable_path(Dir::itself())?;
 
-        // Only in a work tree or a project can someone else have added a link.
+        // Links outside a work tree or project are trusted: only the user can have added them.
         let is_in_shared_tree =
             links::work_tree_or_project(self.real_path(), self.project.as_deref()).is_some();
         if !is_in_shared_tree {

@@ -95,14 +95,14 @@ pub(super) fn resolve_path(
             Component::Prefix(_) => real_path.push(component),
             Component::RootDir => {
                 real_path.push(component);
-                // On Windows, real paths have a prefix of their own.
+                // On Windows, canonicalizing adds the `\\?\` prefix that all real paths have.
                 real_path =
                     fs::canonicalize(&real_path).map_err(io_context("access", &display_path))?;
             }
             Component::Normal(name) if !real_path.join(name).is_symlink() => real_path.push(name),
             Component::Normal(name) => {
                 let link_path = real_path.join(name);
-                // Only in a work tree or a project can someone else have added the link.
+                // A link in a work tree or project is untrusted: someone else may have added it.
                 let shared_tree = work_tree_or_project(&real_path, project);
                 let target = resolve_link(&link_path, &display_path, shared_tree)?;
                 if let Some(shared_tree) = shared_tree {

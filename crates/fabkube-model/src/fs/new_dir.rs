@@ -24,7 +24,7 @@ impl Dir {
             write_files(&staging_dir, files).and_then(|()| try_move_dir(&staging_dir, target_dir));
         let was_moved = matches!(move_result, Ok(true));
         if !was_moved {
-            // The caller reports the error, and the next run removes what is left here.
+            // A failed cleanup is harmless: the next run removes leftover staging folders.
             let _ = fs::remove_dir_all(&staging_dir);
         }
         move_result

@@ -22,9 +22,9 @@ pub(super) fn inline_file(
     {
         let project_dir = Dir::from_user_path(project_path)?;
         match read_collections_file(&project_dir, Path::new(path), &collections.place, problems)? {
-            // The list keeps the place of its path, which decides who may replace it.
+            // Keep `collections.place`: it determines which files may override the list.
             Some(list) => collections.content = list.content,
-            // The reason has been reported.
+            // `read_collections_file` has already reported the problem.
             None => collections.content = YamlContent::Sequence(Vec::new()),
         }
     }
@@ -57,7 +57,7 @@ fn read_collections_file(
 
     let is_list_or_empty = tree.is_null() || matches!(tree.content, YamlContent::Sequence(_));
     if !is_list_or_empty {
-        // This can be any file of the repository, so the message does not quote it.
+        // Don't quote the contents: the path may name any file in the repository.
         let message = format!("`{}` is not a list of collections", display_path.display());
         problems.report_at(Code::WrongType, place, message, help);
         return Ok(None);

@@ -41,7 +41,7 @@ pub fn names(project_dir: &Path) -> Result<Vec<String>, Stop> {
     });
 
     for name in &names {
-        // This rejects a link, which could lend the keys of another network to this one.
+        // `writable_path` rejects a linked folder, which could point at another network's keys.
         environments_dir.writable_path(name.as_ref())?;
         check_name(name, &environments_path)?;
     }
@@ -92,8 +92,11 @@ pub fn project_of_environment_dir(dir: &Path) -> Option<Project> {
     ];
     let is_in_environments_of_project =
         parent_dir.ends_with(ENVIRONMENTS) && has_any_entry(real_project_dir, &project_files);
-    let is_separate_repository = || has_any_entry(dir, &[".git"]);
-    if !is_in_environments_of_project || is_separate_repository() {
+    if !is_in_environments_of_project {
+        return None;
+    }
+    let is_separate_repository = has_any_entry(dir, &[".git"]);
+    if is_separate_repository {
         return None;
     }
 

@@ -281,7 +281,8 @@ pub fn crypto_config_files(
         return Ok(configured_files);
     };
 
-    // With only some of another project's files, commands would act on another network.
+    // Stop if the candidates belong to a project in a subfolder: without the rest of its files,
+    // commands would act on a different network.
     let candidate_dir = fs::parent(first_candidate);
     let has_network_files =
         |project: &Project| project.network_file().exists() || project.lock_file().exists();
@@ -344,7 +345,7 @@ fn format_file_list(project: &Project, files: &[PathBuf]) -> String {
 /// The matching files at the lowest depth below the project folder. Skips folders that cannot be
 /// read.
 fn shallowest_matching_files(project: &Project, name_matches: fn(&str) -> bool) -> Vec<PathBuf> {
-    // Without `./`, the paths in messages are shorter.
+    // An empty root keeps `./` out of the paths in messages.
     let root = if project.dir == Path::new(".") {
         PathBuf::new()
     } else {

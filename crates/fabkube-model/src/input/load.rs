@@ -68,7 +68,8 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         .map(|values| values.settings.fabric.version.as_str());
     let fabric_version = project.fabric_version.as_deref().or(version_in_values);
 
-    // This comes first, because it stops if the project is in another folder.
+    // Find the crypto-config files before configtx.yaml, to stop early if the project turns out
+    // to be in a subfolder.
     let crypto_config_files = find::crypto_config_files(project, problems)?;
     let configtx_tree = load_configtx_tree(project, problems)?;
     let dialect = fabric_yaml_dialect(
@@ -145,7 +146,7 @@ fn load_crypto_config(
             continue;
         };
 
-        // cryptogen reads this file into structs, for which yaml.v2 merges differently.
+        // cryptogen decodes into structs, where yaml.v2 applies `<<` differently than in maps.
         let merge_dialect = if dialect == Dialect::GoYamlV2 {
             Dialect::GoYamlV2Structs
         } else {
@@ -250,7 +251,7 @@ fn load_network(
 
     let base_dir = project.user_path(project.base_dir_of(&file));
     overrides.apply(&mut tree, &base_dir, problems)?;
-    // The overrides can contain such keys too.
+    // The overrides may have added unsupported PIVT keys of their own.
     pivt::remove_unsupported_keys(&mut tree, problems);
 
     let mut content: NetworkFile =
@@ -320,7 +321,7 @@ struct LoadedValues {
 fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
     let mut effective_values = values::defaults(problems).ok_or(Stop::Reported)?;
     let mut network_overrides = NetworkOverrides::default();
-    // The user's values without the defaults, so that a null resets a setting to its default.
+    // Keep the user's values separate until the end, so that a null can restore a default.
     let mut user_values = merge_values_files(project, &mut network_overrides, problems)?;
 
     for option in &project.set_options {
@@ -393,7 +394,7 @@ fn merge_values_files(
 
         match &file_tree.content {
             YamlContent::Mapping(_) => merged_tree.overlay(file_tree),
-            // These cannot be merged. The check reports their wrong type.
+            // Only a mapping can be merged, so let `check` report the wrong type.
             YamlContent::Scalar(_) | YamlContent::Sequence(_) => {
                 values::check(&file_tree, problems);
             }
@@ -476,7 +477,7 @@ fn may_quote_lines(project: &Project, file: &Path) -> bool {
         return false;
     }
 
-    // Values can contain passwords.
+    // Never quote a values file, which can contain passwords.
     let is_values_file = real_path.file_stem().is_some_and(|name| name == "values")
         || project
             .default_values_files()

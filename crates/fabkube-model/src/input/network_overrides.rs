@@ -42,7 +42,8 @@ impl NetworkOverrides {
             .iter()
             .map(|file| file.tree.place.source_name().to_owned())
             .collect();
-        // Only expanded entries have names, and each override can add new shorthands.
+        // Overrides select entries by name, which a shorthand lacks until it is expanded. So expand
+        // now, and again after each override, which may add more shorthands.
         expand_shorthands(tree, base_dir, problems)?;
 
         for mut file in self.files {
@@ -105,9 +106,9 @@ impl Merger<'_> {
             }
             let old_value = get_or_insert_null(entries, key);
 
-            let name = key.text().unwrap_or_default();
-            let entry_path = child_path(path, name);
-            if !is_named_list(name) {
+            let key_text = key.text().unwrap_or_default();
+            let entry_path = child_path(path, key_text);
+            if !is_named_list(key_text) {
                 self.merge(old_value, new_value, &entry_path);
             } else if matches!(new_value.content, YamlContent::Mapping(_)) {
                 self.merge_by_name(old_value, new_value, &entry_path);

@@ -233,23 +233,23 @@ pub(super) fn remove_overridden_values(
     problems: &mut Problems,
 ) {
     for path in NETWORK_FILE_KEYS {
-        let Some(effective_value) = network_tree.get_by_dotted_path(path) else {
+        let Some(network_value) = network_tree.get_by_dotted_path(path) else {
             continue;
         };
-        let is_scalar = effective_value.text().is_some();
-        if effective_value.is_null() || !is_scalar {
+        let is_scalar = network_value.text().is_some();
+        if network_value.is_null() || !is_scalar {
             continue;
         }
 
         remove_at_path(values_tree, path, &mut |_, ignored_value| {
-            if ignored_value.is_null() || ignored_value.has_same_content(effective_value) {
+            if ignored_value.is_null() || ignored_value.has_same_content(network_value) {
                 return;
             }
             let message =
                 format!("`{path}` is ignored here, because network.yaml has a different value");
             let help = "remove it here, and set it only in network.yaml; an environment's \
                         values.yaml, `-f` and `--set` can override that file";
-            let places = [&ignored_value.place, &effective_value.place];
+            let places = [&ignored_value.place, &network_value.place];
             problems.report_at_both(Code::PivtSetting, places, message, help);
         });
     }
@@ -260,7 +260,7 @@ pub(super) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Proble
     for &(path, help_template) in UNSUPPORTED_KEYS {
         remove_at_path(tree, path, &mut |key, value| {
             let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
-            // Most values also fit the new setting, so the user's value fills the `…` in the help.
+            // The help suggests the equivalent setting, with `…` standing for the user's value.
             let help = match value.text() {
                 Some(text) if !text.is_empty() => help_template.replace('…', text),
                 _ => help_template.to_owned(),
@@ -269,7 +269,7 @@ pub(super) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Proble
         });
     }
 
-    // fabkube's own Job settings used to be in `flow` too.
+    // Whatever remains in `flow` is taken for fabkube's Job settings, which have moved to `jobs`.
     remove_at_path(tree, "flow", &mut |key, flow_section| {
         if !flow_section.entries().is_empty() {
             let message = "unknown key `flow`";

@@ -122,7 +122,7 @@ impl SchemaWriter {
             // A text setting also accepts values that YAML reads as numbers or booleans.
             Shape::Text => json!({"type": ["string", "number", "boolean", "null"]}),
             Shape::Choice(names) => {
-                // A key can also be empty or null.
+                // Allow null, which is also how YAML reads a key without a value.
                 let values = names.iter().map(|name| json!(name)).chain([Value::Null]);
                 json!({"enum": values.collect::<Vec<_>>()})
             }
@@ -183,7 +183,7 @@ impl SchemaWriter {
             schema["description"] = json!(description);
         }
 
-        // The defaults of more general levels are valid here, too, such as empty text.
+        // An enum must also accept inherited defaults that it does not list, such as `""`.
         let inherited_defaults: Vec<Value> = child_levels
             .nodes()
             .filter_map(|level| self.default_value(shape, level))
@@ -303,9 +303,9 @@ impl Comments {
         for (line_number, line) in (1..).zip(text.lines()) {
             let line = line.trim_start();
             let comment_line = line.strip_prefix('#');
-            let disabled_key = comment_line.and_then(commented_out_key);
+            let key_in_comment = comment_line.and_then(commented_out_key);
             if let Some(comment_line) = comment_line
-                && disabled_key.is_none()
+                && key_in_comment.is_none()
             {
                 append_comment_line(&mut pending_comment, comment_line);
                 continue;
@@ -316,7 +316,7 @@ impl Comments {
             if comment.is_empty() {
                 continue;
             }
-            if let Some(key) = disabled_key {
+            if let Some(key) = key_in_comment {
                 comments
                     .by_commented_out_key
                     .entry(key.to_owned())

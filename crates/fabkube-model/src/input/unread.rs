@@ -117,7 +117,7 @@ impl UnreadFileSearch<'_> {
         let misplaced_file = if is_yaml_file {
             Some(path.to_owned())
         } else {
-            // The names are sorted, so the last one is the most likely to mean values.yaml.
+            // Search from the end to prefer a values file, which sorts after the other inputs.
             self.list_dir(path)
                 .into_iter()
                 .rfind(looks_like_input_file)
@@ -159,10 +159,10 @@ fn to_absolute_path(path: &Path) -> PathBuf {
 /// The name of the project file that `name` equals or misspells, if any. Variants and copies, such
 /// as `values2.yaml` and `values.yaml~`, give `None`, because they are named so on purpose.
 fn intended_name(name: &str) -> Option<String> {
-    // Editors on Windows add this ending, and hide it.
+    // Editors on Windows can append a `.txt` extension that the user does not see.
     let name = name.strip_suffix(".txt").unwrap_or(name);
-    // Only `values` is matched like this, because other tools have a `network.json`, or a script
-    // called `network`.
+    // Only `values` is recognized without a YAML extension: a `network.json` or a `network` script
+    // may belong to another tool.
     if name == "values" || name == "values.json" {
         return Some("values.yaml".to_owned());
     }

@@ -44,7 +44,7 @@ impl InputWatcher {
         }
         watched_files.insert(project.network_file());
         watched_files.extend(project.default_values_files());
-        // An environment may get these later.
+        // Watch the environment's own copies even if they do not exist yet.
         watched_files.extend(
             ["crypto-config.yaml", "network.yaml"].map(|name| project.environment_path(name)),
         );
@@ -100,7 +100,7 @@ impl InputWatcher {
             && let Ok(dir) = Dir::from_user_path(templates)
         {
             for file in dir.walk(Dir::itself()).unwrap_or_default() {
-                // Editors keep files of their own beside the templates.
+                // Filter by extension to skip the swap and backup files of editors.
                 let extension = file.extension().unwrap_or_default();
                 if extension == "j2" || extension == "sh" {
                     files.insert(dir.display_path(&file));

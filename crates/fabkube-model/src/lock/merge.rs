@@ -175,8 +175,8 @@ impl Merge {
         let sides_disagree = values.len() > 1;
         if sides_disagree {
             match path {
-                // The run records all these again from files, which have a conflict of their own if
-                // the sides disagree.
+                // The next two arms report nothing: their entries are recomputed from other files,
+                // where a real disagreement causes its own merge conflict.
                 ["deployed" | "chaincodes" | "editsSinceGenesis", ..] => {}
                 ["immutable", _] | ["orgs", _, "admin"] => return None,
                 _ => problems.push(self.disagreement_problem(path, &values)),

@@ -44,9 +44,9 @@ impl Channel {
 
     /// The MSP IDs of the members that other companies run.
     pub fn external_msp_ids(&self) -> BTreeSet<String> {
-        let is_imported = self.followed.is_some();
+        let is_followed = self.followed.is_some();
         let mut msp_ids = match &self.followed {
-            Some(imported_channel) => imported_channel.members.clone(),
+            Some(followed_channel) => followed_channel.members.clone(),
             None => BTreeSet::new(),
         };
 
@@ -54,8 +54,8 @@ impl Channel {
             let is_external = org.local_org_id().is_none();
             if is_external {
                 msp_ids.insert(org.msp_id.clone());
-            } else if is_imported {
-                // The recorded members include this project's orgs.
+            } else if is_followed {
+                // A followed channel lists all its members, so remove this project's own orgs.
                 msp_ids.remove(&org.msp_id);
             }
         }

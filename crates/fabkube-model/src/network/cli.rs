@@ -48,7 +48,7 @@ impl CliPaths {
             ("CORE_PEER_LOCALMSPID", msp_id.to_owned()),
             ("CORE_PEER_MSPCONFIGPATH", msp_dir.to_owned()),
             ("CORE_PEER_TLS_ENABLED", is_tls_enabled.to_string()),
-            // Nodes without mutual TLS ignore the certificate.
+            // With TLS, always offer a client certificate: nodes without mutual TLS ignore it.
             (
                 "CORE_PEER_TLS_CLIENTAUTHREQUIRED",
                 is_tls_enabled.to_string(),

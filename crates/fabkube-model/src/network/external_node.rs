@@ -61,9 +61,10 @@ impl ExternalNode {
             None => check_host_name(&self.real_address.host)?,
         }
 
-        let channel_host = addresses::normalize_host(&self.address.host);
-        let Some((name, namespace)) = parse_service_host(&channel_host, cluster_domain) else {
-            return self.hosts_file_redirect(channel_host, real_ip, cluster_domain);
+        // Normalize the host, because Kubernetes only accepts lower case in `hostAliases`.
+        let advertised_host = addresses::normalize_host(&self.address.host);
+        let Some((name, namespace)) = parse_service_host(&advertised_host, cluster_domain) else {
+            return self.hosts_file_redirect(advertised_host, real_ip, cluster_domain);
         };
         let is_kubernetes_service =
             namespace.starts_with("kube-") || (namespace, name) == ("default", "kubernetes");
@@ -94,7 +95,7 @@ impl ExternalNode {
     /// The redirect for a host that is not a Service, or the reason why there is none.
     fn hosts_file_redirect(
         &self,
-        channel_host: String,
+        advertised_host: String,
         real_ip: Option<IpAddr>,
         cluster_domain: &str,
     ) -> Result<Redirect, String> {
@@ -102,10 +103,10 @@ impl ExternalNode {
             return Err("channels contain its IP address, which cannot be redirected".to_owned());
         }
 
-        // A line in the hosts file could redirect a Service, which would bypass
-        // `namespaces.partners`.
-        if addresses::is_in_domain(&channel_host, "svc")
-            || addresses::is_in_domain(&channel_host, cluster_domain)
+        // Refuse in-cluster names: a hosts entry could redirect a Service in any namespace, even
+        // one that `namespaces.partners` does not list.
+        if addresses::is_in_domain(&advertised_host, "svc")
+            || addresses::is_in_domain(&advertised_host, cluster_domain)
         {
             return Err("its host is a name in this cluster, but not that of a Service".to_owned());
         }
@@ -114,10 +115,9 @@ impl ExternalNode {
             Some(_) if self.real_address.port != self.address.port => {
                 Err(self.port_mismatch_reason())
             }
-            // Kubernetes only accepts lower-case hosts in `hostAliases`.
             Some(real_ip) => Ok(Redirect::HostsFile {
                 ip: real_ip,
-                host: channel_host,
+                host: advertised_host,
             }),
             None => Err(format!(
                 "its host is not a Service in `{cluster_domain}`, so only DNS can redirect it"

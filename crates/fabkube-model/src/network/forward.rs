@@ -47,13 +47,12 @@ impl Network {
     /// The local ports that `fabkube connect` forwards: to the gateways (7051, 9051, …), the
     /// orderers (7050, 8050, …) and the CAs (7054, 8054, …).
     pub fn forwarded_ports(&self) -> Vec<PortForward> {
-        let (mut orgs_peers_first, orderer_orgs): (Vec<_>, Vec<_>) =
+        let (peer_orgs, orderer_orgs): (Vec<_>, Vec<_>) =
             self.orgs.iter().partition(|org| org.kind == OrgKind::Peer);
-        orgs_peers_first.extend(orderer_orgs);
+        let orgs = [peer_orgs, orderer_orgs].concat();
 
         let mut forwards = Vec::new();
-        let peer_orgs = orgs_peers_first.iter().filter(|org| org.has_peers());
-        for (index, org) in peer_orgs.enumerate() {
+        for (index, org) in orgs.iter().filter(|org| org.has_peers()).enumerate() {
             let gateway_name = match &org.service {
                 Some(service) => &service.name,
                 None => &org.name,
@@ -78,7 +77,7 @@ impl Network {
             });
         }
 
-        for (index, org) in orgs_peers_first.iter().enumerate() {
+        for (index, org) in orgs.iter().enumerate() {
             let Some(ca) = &org.fabric_ca else { continue };
             forwards.push(PortForward {
                 name: ca.name.clone(),

@@ -416,7 +416,7 @@ impl Network {
                 .exposure
                 .as_ref()
                 .and_then(|exposure| exposure.address(Listener::Grpc));
-            // Several companies can share an external host, with different ports.
+            // Several companies can share an external host, so the port must match too.
             if let Some(external_address) = external_address
                 && external_address.host == host
             {
@@ -473,11 +473,11 @@ impl Network {
                 continue;
             };
             for member in &mut application.orgs {
-                let joined_org = member
-                    .local_org_id()
-                    .filter(|org_id| orgs_with_joined_peers.contains(org_id));
-                if member.anchor_peers.is_empty()
-                    && let Some(org_id) = joined_org
+                if !member.anchor_peers.is_empty() {
+                    continue;
+                }
+                if let Some(org_id) = member.local_org_id()
+                    && orgs_with_joined_peers.contains(&org_id)
                     && let Some(first_peer) = self.org(org_id).nodes.first()
                     && let Some(anchor_peer) = AnchorPeer::for_peer(first_peer)
                 {
@@ -491,7 +491,7 @@ impl Network {
     /// The network without the nodes and users whose certificates are in no block. An org without
     /// NodeOUs keeps its users, because blocks list the certificates of its administrators.
     pub fn reduced_to_genesis_identities(mut self) -> Self {
-        // A scheduled backup would need the key for backups.
+        // Unset the schedule so that no backup encryption key is required.
         self.agents.backups.schedule = None;
         for org in &mut self.orgs {
             if org.kind == OrgKind::Peer {

@@ -174,7 +174,7 @@ fn renamed_nodes_problem(
     );
     let is_namespace_changed = previous_node.namespace != org.namespace;
     let is_org_renamed = previous_node.org_name != org.name;
-    let help = if is_namespace_changed {
+    let remedy = if is_namespace_changed {
         format!(
             "keep the namespace `{}`, in values.yaml or with the `-f` or `--set` of your last render \
              (`fabkube explain production`)",
@@ -191,7 +191,7 @@ fn renamed_nodes_problem(
     };
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
-        .help(help_start_again_or(help))
+        .help(help_start_again_or(remedy))
 }
 
 fn reused_names_problem(org: &Org, reused_names: &[&str]) -> Problem {

@@ -81,7 +81,8 @@ impl From<&Org> for ConfigTxOrg {
             kind: org.kind,
             name: org.short_name.clone(),
             yaml_anchor: org.name.clone(),
-            // Without configtx.yaml, the ID comes from the name, which can have any character.
+            // The MSP ID was derived from the org's name, so drop the characters that an ID
+            // cannot have.
             msp_id: org
                 .msp_id
                 .chars()
@@ -154,8 +155,8 @@ pub(super) fn configtx_yaml(choices: &Choices, members: &[ConfigTxOrg]) -> Strin
         members.iter().partition(|org| org.kind == OrgKind::Orderer);
     let mut org_entries = Vec::new();
     for org in members {
-        // An org without channels will join those of others. It sends its definition before its
-        // peers have ports, and `apply` adds them later.
+        // A peer org without channels will join another company's. It sends its definition before
+        // its peers' ports are known, so leave out its anchor peers: `apply` adds them later.
         let has_addresses = org.kind == OrgKind::Orderer || !choices.channels.is_empty();
         let hosts: &[String] = if has_addresses { &org.node_hosts } else { &[] };
         org_entries.push(organization_entry(org, hosts));

@@ -151,8 +151,9 @@ impl Store {
             result => result?.map(SecretBytes::new),
         };
 
-        // The key of a company's CA can have any name, so it is recognized by its content. A key in
-        // a certificate's file is let through, so that it can be reported.
+        // The key file of a company's own CA can have any name, so also hide key files by their
+        // content. A certificate file that contains a key stays readable, so that the misplaced
+        // key can be reported.
         Ok(content.filter(|content| {
             let contains = |label: &[u8]| memchr::memmem::find(content.expose(), label).is_some();
             let is_key_file = contains(b"PRIVATE KEY") && !contains(b"BEGIN CERT");
@@ -224,7 +225,8 @@ impl Store {
             if was_created {
                 return Ok(Added::NewFolder);
             }
-            // The folder has appeared in the meantime, or cannot be created atomically.
+            // The folder has appeared in the meantime, or cannot be created atomically, so fall
+            // back to adding the files one by one.
         }
 
         for file in files {

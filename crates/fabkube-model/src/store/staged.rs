@@ -216,6 +216,7 @@ impl Store {
             self.dir.writable_path(path)?;
             let is_unchanged = match original_content {
                 // The file did not exist when it was staged, and must still be absent.
+                // `Store::hide` makes a file on disk count as absent.
                 None => staged.is_hidden(path) || !self.dir.exists(path)?,
                 Some(original_content) => self
                     .read_secret_from_disk(path)?
@@ -237,7 +238,8 @@ impl Store {
             .and_then(|rw_lock| rw_lock.into_inner().ok());
         let changes = staged.unwrap_or_default().changes;
 
-        // Orgs are written in parallel. Changes outside of an org keep their place in the order.
+        // The changes of different orgs are applied in parallel. A change outside of any org is
+        // a barrier: it is applied after all earlier changes and before all later ones.
         let is_in_org = |change: &Change| change.org_dir().is_some();
         for batch in changes.chunk_by(|change, next| is_in_org(change) == is_in_org(next)) {
             let mut changes_by_org = BTreeMap::<_, Vec<_>>::new();

@@ -53,7 +53,7 @@ pub fn parse_assignments(
     match reader.read_assignments() {
         Ok(assignments) => Some(assignments),
         Err(message) => {
-            // The value may be a secret, and messages end up in logs.
+            // Leave the value out of the message: it may be a secret, and messages end up in logs.
             let text_before_value = text.split('=').next().unwrap_or_default();
             let place = Place::cli_option(&format!("{option} {text_before_value}"));
             let help = format!(

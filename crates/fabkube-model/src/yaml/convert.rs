@@ -89,7 +89,7 @@ pub(super) fn to_integer(scalar: &Scalar, int_type: IntType, rules: Rules) -> Op
 /// keep the text (`1.10` stays `1.10`). mapstructure gets a resolved value and converts it back to
 /// text: `010` becomes `8`, `1.10` becomes `1.1`, `yes` becomes `1`.
 pub(super) fn to_text(scalar: &Scalar, rules: Rules) -> Option<String> {
-    // A value that does not match its tag is rejected with either typing.
+    // Resolve first, so that `Typing::Go` also rejects a value that does not match its YAML tag.
     let resolved = scalar.resolve(rules.dialect).ok()?;
     if rules.typing == Typing::Go {
         return Some(scalar.text.clone());

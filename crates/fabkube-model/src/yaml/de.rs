@@ -135,7 +135,7 @@ impl NodeDeserializer<'_> {
             return None;
         }
 
-        // An entry with the exact name wins over one in other letter case.
+        // A case-insensitive match counts only if no other entry matches the field exactly.
         let name = *field_names
             .iter()
             .find(|name| name.eq_ignore_ascii_case(key))?;
@@ -203,6 +203,7 @@ impl NodeDeserializer<'_> {
             scalar.resolve(self.context.rules.dialect),
             Ok(Resolved::Text)
         );
+        // configtxgen panics on a non-string key, except at the root and inside lists.
         let is_root = matches!(self.path, Path::Root);
         let must_be_string = self.is_weakly_typed() && !is_root && !self.path.is_in_list();
         if must_be_string && !is_string {

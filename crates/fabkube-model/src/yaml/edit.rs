@@ -53,7 +53,7 @@ impl YamlNode {
         };
 
         if !value.is_blank() {
-            // The text is the same, but messages must point to the key that sets the value.
+            // Take the new key for its place, so that messages point to where the value is set.
             *old_key = key;
         }
         old_value.overlay(value);

@@ -48,7 +48,7 @@ pub(super) fn block_header(text: &str) -> Option<&'static str> {
         return None;
     }
 
-    // Readers cannot detect the indentation if the first line is empty or starts with a space.
+    // A YAML parser cannot detect the indentation if the first line is empty or indented.
     let needs_indent_indicator = text.starts_with([' ', '\t', '\n']);
     let trailing_newlines = text.len() - body.len();
     Some(match (needs_indent_indicator, trailing_newlines) {

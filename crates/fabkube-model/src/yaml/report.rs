@@ -170,7 +170,7 @@ impl Context {
                 "write `{similar_key}`, or move this into an existing `{similar_key}`: keys are \
                  case-sensitive"
             ),
-            // The key matches, so it is unknown only because another entry has taken its field.
+            // Case is ignored, so the key is only rejected if another spelling of it is set too.
             KeyMatching::AnyCase => format!("`{similar_key}` is already set: remove one of them"),
         }
     }

@@ -52,7 +52,7 @@ impl Scalar {
             "!!bool" => matches!(resolved, Resolved::Bool(_)),
             "!!int" => matches!(resolved, Resolved::Int(_)),
             "!!float" => matches!(resolved, Resolved::Float(_)),
-            // Nulls were handled above.
+            // A valid null has already returned, so this value is not one.
             "!!null" => false,
             _ => true,
         };
@@ -91,7 +91,7 @@ pub(super) fn parse_legacy_bool(text: &str) -> Option<bool> {
 
 fn resolve_number(text: &str) -> Resolved {
     let literal = match text.as_bytes().first() {
-        // Underscores are not removed after a leading dot.
+        // Go's YAML keeps the underscores of a number that starts with a dot.
         Some(b'.') => text.to_string(),
         Some(b'+' | b'-' | b'0'..=b'9') => text.replace('_', ""),
         _ => return Resolved::Text,

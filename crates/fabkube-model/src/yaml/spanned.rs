@@ -81,7 +81,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
             fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Spanned<T>, A::Error> {
                 let (source_name, line, start_column, end_column, value) =
                     <(String, u32, usize, usize, T)>::deserialize(SeqAccessDeserializer::new(seq))?;
-                // The line turns this into a place in a file, unless it is 0.
+                // A place in a file is just an option's place with a line. Line 0 means no line.
                 let place = Place::cli_option(&source_name)
                     .with_line(line)
                     .with_columns(start_column..end_column);

@@ -69,7 +69,7 @@ impl PeerClient {
         };
         let invocation = lifecycle_invocation(channel, "QueryChaincodeDefinition", &query);
         let payload = self.call_system_chaincode(invocation).await?;
-        // The response is one message, of which each decoder reads its own fields.
+        // The payload is decoded twice, because each type declares only some of its fields.
         Ok(CommittedDefinition {
             definition: decode_definition(query.name, &payload)?,
             approvals: CommittedResult::decode(&*payload)?.approvals,
@@ -101,7 +101,7 @@ impl PeerClient {
         };
         let invocation = lifecycle_invocation(channel, "QueryApprovedChaincodeDefinition", &query);
         let payload = self.call_system_chaincode(invocation).await?;
-        // The response is one message, of which each decoder reads its own fields.
+        // The payload is decoded twice, because each type declares only some of its fields.
         Ok(Definition {
             source: ApprovedResult::decode(&*payload)?.source,
             ..decode_definition(query.name, &payload)?

@@ -146,7 +146,8 @@ impl Args {
         network_name: &str,
         project_args: &ProjectArgs,
     ) -> anyhow::Result<()> {
-        // A script that deletes its own network must not delete another one in the wrong cluster.
+        // Another network needs a different answer, so that a script that runs against the wrong
+        // cluster deletes nothing.
         let is_other_network = teardown.other_network_problem.is_some();
         let expected_answer = if is_other_network {
             format!("other/{network_name}")

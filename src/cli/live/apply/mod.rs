@@ -107,11 +107,11 @@ impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &project_args.project();
         let templates_dir = self.plan_args.templates.dir_or_default(project);
-        let mut input_watch = InputWatcher::with_templates(templates_dir);
-        input_watch.record_baseline(project);
+        let mut input_watcher = InputWatcher::with_templates(templates_dir);
+        input_watcher.record_baseline(project);
 
         live_args::block_on(self.apply(project, project_args))?;
-        if let Some(file) = input_watch.changed_file() {
+        if let Some(file) = input_watcher.changed_file() {
             report::error(format!(
                 "warning: `{}` has changed since it was read\n  help: apply again to include that",
                 file.display()

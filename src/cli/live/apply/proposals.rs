@@ -91,8 +91,8 @@ pub(crate) fn signing_advice(proposals: &[WaitingProposal]) -> Vec<Advice> {
             ));
         }
 
-        // Colleagues use `channel sign`, because `apply` needs the keys of `Admin` and of the
-        // nodes, which they should not have.
+        // Other administrators of our own orgs use `channel sign`, because `apply` needs the keys
+        // of `Admin` and of the nodes, which they should not have.
         for msp_id in &proposal.missing_own_signers {
             lines.push(advice!(
                 "send `{path}` to another administrator of {msp_id}, who signs it with `fabkube \

@@ -12,8 +12,6 @@ use std::fmt::Write;
 /// The maximum number of subjects that a line of additions names. Changes and removals name all.
 const MAX_LISTED_ADDITIONS: usize = 6;
 
-const DESTRUCTIVE_PREFIX: &str = "destructive: ";
-
 /// The steps of a plan that users see, with changes in Fabric before those of Kubernetes objects.
 /// Empty for a refused plan.
 pub(crate) fn visible_steps(plan: &Plan) -> Vec<&Step> {
@@ -101,7 +99,9 @@ pub(crate) fn group_steps<'a>(
 pub(crate) fn format_steps(steps: &[&Step]) -> Text {
     let mut text = Text::default();
     let is_alike = |left: &Step, right: &Step| {
-        left.title == right.title && step_notes(left) == step_notes(right)
+        left.title == right.title
+            && step_notes(left) == step_notes(right)
+            && destructive_effects(left) == destructive_effects(right)
     };
     for group in group_steps(steps, is_alike) {
         let step = group[0];
@@ -125,13 +125,15 @@ pub(crate) fn format_steps(steps: &[&Step]) -> Text {
             .push(format!(": {subjects}\n"));
 
         for note in step_notes(step) {
-            let is_destructive = note.starts_with(DESTRUCTIVE_PREFIX);
-            let style = if is_destructive {
-                AnsiColor::Red.on_default().bold()
-            } else {
-                Style::new()
-            };
-            text.push("    ").paint(style, &one_line(&note)).push("\n");
+            text.push("    ")
+                .paint(Style::new(), &one_line(&note))
+                .push("\n");
+        }
+        if let Some(effects) = destructive_effects(step) {
+            let warning = one_line(&format!("destructive: {effects}"));
+            text.push("    ")
+                .paint(AnsiColor::Red.on_default().bold(), &warning)
+                .push("\n");
         }
     }
     text
@@ -146,9 +148,6 @@ fn step_notes(step: &Step) -> Vec<String> {
     notes.extend(signature_notes(step));
     if step.interrupts {
         notes.push("interrupts clients".to_owned());
-    }
-    if let Some(effects) = destructive_effects(step) {
-        notes.push(format!("{DESTRUCTIVE_PREFIX}{effects}"));
     }
     notes
 }

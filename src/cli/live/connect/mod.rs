@@ -161,9 +161,9 @@ async fn wait_for_exit(child: &mut Child) -> std::io::Result<ExitStatus> {
 
     loop {
         tokio::select! {
-            // The terminal also sends Ctrl-C to the program, which may go on after it.
+            // Ignore Ctrl-C: the child receives it too, and decides whether to exit.
             _ = tokio::signal::ctrl_c() => {}
-            // Unlike `Child::kill`, this lets the program end its own children.
+            // Forward SIGTERM. Unlike `Child::kill`, it lets the child stop its own children.
             () = signals::terminated() => {
                 let _ = Command::new("kill").arg(child.id().to_string()).status();
             }

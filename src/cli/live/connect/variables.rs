@@ -21,7 +21,7 @@ impl Variables {
     /// run in their own folders.
     pub(super) fn new(user: &LocalUser, forwards: &[PortForward]) -> Self {
         let network = &user.network;
-        let org = user.network.org(user.org);
+        let org = network.org(user.org);
         let org_forwards = || forwards.iter().filter(|forward| forward.org == org.id);
         let user_file = |path: &str| absolute_path(&user.dir.join(path));
         let gateway_address = org_forwards()
@@ -69,8 +69,8 @@ impl Variables {
         variables.set("CERT_DIRECTORY_PATH", &user_file("msp/signcerts"));
         variables.set("KEY_DIRECTORY_PATH", &user_file("msp/keystore"));
 
-        // Only a Fabric CA has no node role.
-        if let Some(ca) = org_forwards().find(|forward| forward.role.is_none()) {
+        let is_fabric_ca = |forward: &PortForward| forward.role.is_none();
+        if let Some(ca) = org_forwards().find(|forward| is_fabric_ca(forward)) {
             variables.begin_group("fabric-ca-client");
             variables.set(
                 "FABRIC_CA_CLIENT_URL",

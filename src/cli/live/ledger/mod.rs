@@ -261,7 +261,7 @@ impl KeyArgs {
         index: &LedgerIndex,
         project_chaincodes: &[String],
     ) -> Result<Option<Problem>, ledger::Error> {
-        // A name may occur only in the blocks before a snapshot.
+        // The index lacks the blocks before a snapshot, so it cannot prove that a name is unknown.
         let begins_with_snapshot = index.oldest_block()? > 0;
         if begins_with_snapshot {
             return Ok(None);
@@ -373,8 +373,11 @@ pub(super) fn cache_dir(live: &Live) -> anyhow::Result<Dir> {
         live.scope().record_namespace()
     );
     let digest = hex::encode(Sha256::digest(context_and_namespace));
-    let name = format!("{}-{digest:.12}", live.desired.name);
-    Ok(Dir::at_any_path(&cache_home.join("fabkube").join(name))?)
+    let short_digest = &digest[..12];
+    let dir_name = format!("{}-{short_digest}", live.desired.name);
+    Ok(Dir::at_any_path(
+        &cache_home.join("fabkube").join(dir_name),
+    )?)
 }
 
 /// Adds a remedy to an error of the ledger browser. An unknown name leads to exit code 1.

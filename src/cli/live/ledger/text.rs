@@ -158,7 +158,7 @@ pub(crate) fn format_transaction(transaction: &TransactionDetails, reporter: &Re
     const MAX_NAME_CHARS: usize = 200;
 
     let summary = &transaction.summary;
-    // Config transactions have no ID.
+    // Config transactions have no ID, so `short_id` returns their position instead.
     let name = match summary.id.as_str() {
         "" => summary.short_id(),
         id => one_line(id),
@@ -225,7 +225,7 @@ fn transaction_fields(transaction: &TransactionDetails) -> Vec<(&'static str, St
     ]);
     fields.retain(|(_, value)| !value.is_empty());
 
-    // An empty argument still takes a position in the call.
+    // Arguments are added after `retain`, because an empty one must be shown too.
     for argument in &transaction.arguments {
         fields.push(("argument", abbreviate(argument)));
     }
@@ -265,7 +265,7 @@ fn lines_for_writes(transaction: &TransactionDetails) -> Vec<String> {
             // Only the key's metadata was written.
             None => name,
         });
-        // The old value can be unknown, or known to be absent.
+        // `before` is `None` if unknown, and `Some(None)` if the key did not exist.
         if let Some(Some(old_value)) = &write.before {
             lines.push(format!("  before: {}", abbreviate(old_value)));
         }

@@ -73,9 +73,9 @@ impl Args {
     }
 
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut file_watch = InputWatcher::default();
+        let mut input_watcher = InputWatcher::default();
         if self.watch {
-            file_watch.record_baseline(&project_args.project());
+            input_watcher.record_baseline(&project_args.project());
         }
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
@@ -103,7 +103,7 @@ impl Args {
                 let deadline = Instant::now() + self.timeout;
                 let mut status = monitor.status().await?;
                 if self.watch {
-                    return monitor.watch(status, file_watch, project_args).await;
+                    return monitor.watch(status, input_watcher, project_args).await;
                 }
                 if self.wait {
                     let timed_out = timeout_at(deadline, monitor.wait_until_healthy(&mut status))
@@ -195,7 +195,7 @@ impl Monitor {
     async fn watch(
         mut self,
         mut status: Status,
-        mut file_watch: InputWatcher,
+        mut input_watcher: InputWatcher,
         project_args: &ProjectArgs,
     ) -> anyhow::Result<()> {
         let mut displayed_text = Text::default();
@@ -209,9 +209,9 @@ impl Monitor {
                 displayed_text = text;
             }
 
-            if file_watch.changed_file().is_some() {
-                file_watch.record_baseline(&project_args.project());
-                // While the files have errors, which get printed, the last good ones count.
+            if input_watcher.changed_file().is_some() {
+                input_watcher.record_baseline(&project_args.project());
+                // If the files have errors, loading prints them, and the last valid network stays.
                 if let Ok((network, wallets)) = live_args::load_network(project_args)
                     && let Ok(desired) =
                         live_args::desired_network(project_args, &network, &wallets)

@@ -80,7 +80,7 @@ pub(crate) fn format_finding(finding: &Finding, reporter: &Reporter) -> Text {
 fn node_table(status: &Status) -> Table {
     struct Row<'a> {
         nodes: Vec<&'a NodeStatus>,
-        cells: [String; 5],
+        state_cells: [String; 5],
     }
 
     let mut ledgers_by_node = ledgers_by_node(status);
@@ -93,7 +93,7 @@ fn node_table(status: &Status) -> Table {
         } else {
             format_heights(&ledgers)
         };
-        let cells = [
+        let state_cells = [
             cell_or_dash(node.ready.map(|ready| if ready { "yes" } else { "no" })),
             cell_or_dash(node.version.as_ref()),
             node.restarts.to_string(),
@@ -104,7 +104,7 @@ fn node_table(status: &Status) -> Table {
         // In a large network, nodes with the same role and state share a row.
         let shared_row = if is_large_network {
             rows.iter_mut()
-                .find(|row| row.nodes[0].role == node.role && row.cells == cells)
+                .find(|row| row.nodes[0].role == node.role && row.state_cells == state_cells)
         } else {
             None
         };
@@ -112,16 +112,16 @@ fn node_table(status: &Status) -> Table {
             Some(row) => row.nodes.push(node),
             None => rows.push(Row {
                 nodes: vec![node],
-                cells,
+                state_cells,
             }),
         }
     }
 
     let mut table = Table::new(&["NODE", "READY", "VERSION", "RESTARTS", "OUTDATED", "HEIGHT"]);
-    for Row { nodes, cells } in rows {
+    for Row { nodes, state_cells } in rows {
         let names = list_at_most(2, nodes.iter().map(|node| &node.name));
         let mut row_cells = vec![names];
-        row_cells.extend(cells);
+        row_cells.extend(state_cells);
         table.add_row(&row_cells);
     }
     table
@@ -213,7 +213,7 @@ fn chaincode_table(status: &Status) -> Table {
         };
 
         if committed.is_some() {
-            // The servers belong to the pending definition, which is that in the files.
+            // The servers run the version in the files, so they go in the pending row.
             let no_servers = None;
             table.add_row(&chaincode_row(chaincode, committed, no_servers));
         }

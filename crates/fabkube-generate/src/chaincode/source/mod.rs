@@ -34,7 +34,7 @@ pub(super) fn read_indexes(
     let opened_dir = &source_folder.open()?;
     let metadata_dir = Path::new(METADATA_DIR);
     if contains_project(opened_dir, source_folder)? {
-        // Links within this folder would reach all files of the project.
+        // The chaincode's folder contains the project, so a link could pack any project file.
         opened_dir.subdir(metadata_dir)?.check_no_links()?;
     }
 
@@ -101,6 +101,7 @@ pub(super) fn read(
     let packed_dir = go_module
         .as_ref()
         .map_or(chaincode_dir, |go_module| &go_module.root);
+    // `META-INF` belongs at the root of the archive, not in `src`, so `read_indexes` reads it.
     let metadata_dir = chaincode_dir.real_path().join(METADATA_DIR);
     let is_excluded = |path: &Path| {
         let is_metadata_dir = || packed_dir.real_path().join(path) == metadata_dir;
@@ -123,10 +124,10 @@ pub(super) fn read(
         _ => "src".to_owned(),
     };
     for path in packed_paths {
-        let name = to_slash_path(&path);
-        if is_accepted_source(&name, language, lifecycle) {
+        let slash_path = to_slash_path(&path);
+        if is_accepted_source(&slash_path, language, lifecycle) {
             files.push((
-                format!("{archive_prefix}/{name}"),
+                format!("{archive_prefix}/{slash_path}"),
                 folder.read(packed_dir, &path)?,
             ));
         }
@@ -309,9 +310,9 @@ fn list_files(
     while let Some(dir) = pending_dirs.pop() {
         for name in root.list(&dir)? {
             let path = dir.join(name);
-            // Not `root.is_dir`: `node_modules` is often a link that leads out of `root`.
-            let is_excluded_dir = is_excluded(&path) && root.real_path().join(&path).is_dir();
-            if is_excluded_dir || filter.skips(&path)? {
+            // `root.is_dir` would fail on a link that leaves `root`, as `node_modules` often does.
+            let is_dir = || root.real_path().join(&path).is_dir();
+            if (is_excluded(&path) && is_dir()) || filter.skips(&path)? {
                 continue;
             }
             if !root.is_dir(&path)? {

@@ -90,15 +90,18 @@ fn elements_with_new_versions<T: Element>(
     updated: &BTreeMap<String, T>,
 ) -> BTreeMap<String, T> {
     let mut elements = BTreeMap::new();
-    for (key, new_element) in updated {
-        let has_same_content =
-            |old_element: &T| new_element.with_version(old_element.version()) == *old_element;
+    for (key, element) in updated {
+        let has_same_content = |original_element: &T| {
+            element.with_version(original_element.version()) == *original_element
+        };
         let version = match original.get(key) {
-            Some(old_element) if has_same_content(old_element) => old_element.version(),
-            Some(old_element) => old_element.version().wrapping_add(1),
+            Some(original_element) if has_same_content(original_element) => {
+                original_element.version()
+            }
+            Some(original_element) => original_element.version().wrapping_add(1),
             None => 0,
         };
-        elements.insert(key.clone(), new_element.with_version(version));
+        elements.insert(key.clone(), element.with_version(version));
     }
     elements
 }
@@ -132,8 +135,8 @@ fn read_write_sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Read
         }
     }
 
-    // Changed values and policies are only in the write set: the version there implies the previous
-    // one.
+    // Changed values and policies need no entry in the read set, because Fabric checks that their
+    // version in the write set is the current one plus 1.
     (unchanged_elements.values, write_set.values) =
         split_unchanged_and_changed(&original.values, &updated.values);
     (unchanged_elements.policies, write_set.policies) =
@@ -178,7 +181,7 @@ fn split_unchanged_and_changed<T: Element>(
         let version = element.version();
         let is_unchanged = original
             .get(key)
-            .is_some_and(|old_element| old_element.version() == version);
+            .is_some_and(|original_element| original_element.version() == version);
         if is_unchanged {
             let version_only = T::default().with_version(version);
             unchanged_elements.insert(key.clone(), version_only);

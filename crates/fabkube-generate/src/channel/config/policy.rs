@@ -238,7 +238,7 @@ pub(crate) fn resolve_policy<P>(
         return leaf_policy_to_rule(policy);
     };
 
-    // A path in place of a name could refer to this policy again.
+    // A `sub_policy` that is a path could lead back to this policy and recurse endlessly.
     if sub_policy.contains('/') {
         return Rule::unsatisfiable();
     }

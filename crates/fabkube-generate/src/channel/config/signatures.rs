@@ -41,13 +41,13 @@ pub fn verify_signatures(transaction: &BlockTransaction, config: &Config) -> Vec
         .map(|msp| (&msp.name, ChannelMsp::new(msp, msp_version(root))))
         .collect();
 
-    // Each verification hashes the signed bytes again, so the total work is limited.
+    // Each verification hashes the signed bytes again, so large transactions get a lower limit.
     let bytes_per_signature = transaction.signed_bytes.len().max(1);
-    let max_verified = MAX_SIGNATURES.min(MAX_SIGNED_BYTES / bytes_per_signature);
+    let max_verifications = MAX_SIGNATURES.min(MAX_SIGNED_BYTES / bytes_per_signature);
     for (verdict, signature) in verdicts
         .iter_mut()
         .zip(&transaction.signatures)
-        .take(max_verified)
+        .take(max_verifications)
     {
         let msp = msps.get(&signature.signer.mspid);
         let message = transaction.signed_message(signature);

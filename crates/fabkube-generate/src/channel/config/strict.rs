@@ -57,7 +57,7 @@ impl ConfigPosition<'_> {
                 _ => (field.name, raw_value),
             };
 
-            // The fields of a `oneof` exclude each other.
+            // The fields of a `oneof` exclude each other, so they share one slot.
             let slot = match field.label {
                 Label::Oneof => FieldSlot::Oneof,
                 _ => FieldSlot::Field { number, key },
@@ -82,7 +82,7 @@ impl ConfigPosition<'_> {
         key: &str,
         parent: &WireFields<'_>,
     ) -> Result<(), String> {
-        // A client has written this request for the channel, and nodes only use its result.
+        // `last_update` is a client's request. Nodes use only its result, so it needs no check.
         if field.name == "last_update" {
             return Ok(());
         }
@@ -107,7 +107,7 @@ impl ConfigPosition<'_> {
                 subgroup_position.check_message(bytes, ConfigGroup::schema)
             }
             FieldKind::Message(wrapper_schema) if field.name == "values" => {
-                // The key determines the content, which the next arm checks one level down.
+                // The key selects the schema, which the nested `ConfigValue` field will need.
                 let content_schema = value_schema(self.group_path, key, MajorVersion::V3)
                     .ok_or_else(|| unknown_key_error("value"))?;
                 self.value_schema = Some(content_schema);

@@ -60,13 +60,13 @@ impl MspRoleSupport {
     }
 
     fn read(org: &Org, key_store: &Store) -> Result<Self, Stop> {
-        // `crypto` reports errors in the files themselves, and adds missing administrators.
         let folder = MspFolder::read_admin_files(key_store, &org.dir().join("msp"))?;
         let is_not_generated = folder.config_yaml.is_none() && folder.admincerts.is_empty();
         if is_not_generated {
             return Ok(Self::for_new_msp(org));
         }
 
+        // An invalid config.yaml is ignored here, because the `crypto` module reports it.
         let node_ous = OuConfig::parse_or_default(folder.config_yaml.as_ref())
             .node_ous
             .filter(|node_ous| node_ous.enable == Some(true));
@@ -207,13 +207,13 @@ pub(super) fn check_policies(
     );
 
     let help = if channel_supports_roles {
-        let node_ous = first_org
+        let configured_node_ous = first_org
             .local_org_id()
             .map_or(NodeOus::Off, |id| network.org(id).node_ous);
         let enable_help = enable_node_ous_help(locked_out_orgs.len());
         if !has_stored_msp {
             enable_help
-        } else if node_ous == NodeOus::On {
+        } else if configured_node_ous == NodeOus::On {
             renew_certificates_help()
         } else {
             advice!(

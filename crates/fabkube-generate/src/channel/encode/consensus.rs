@@ -111,7 +111,7 @@ fn certificate_pem(
             .clone()),
         CertificateSource::File(path) => {
             let Some(pem) = read_certificate_file(path, place, problems)? else {
-                // The error is in `problems`. A placeholder lets encoding find the other errors.
+                // The error is reported. Continue with a placeholder to find the other errors.
                 return Ok(Vec::new());
             };
             Ok(pem)

@@ -125,8 +125,8 @@ pub(crate) fn anchor_peers_transaction(
         .iter()
         .any(|(name, _)| !STANDARD_ORG_POLICIES.contains(&name.as_str()));
     let mimics_configtxgen = request.address_form == AddressForm::AsWritten;
-    let must_keep_extra_policies = has_extra_policies && !mimics_configtxgen;
     // The format of Fabric 1.4 would remove the extra policies.
+    let must_keep_extra_policies = has_extra_policies && !mimics_configtxgen;
     let uses_v2_format =
         request.network.fabric_version.is_at_least(2, 0) || must_keep_extra_policies;
     if has_extra_policies && !uses_v2_format {
@@ -184,7 +184,7 @@ fn check_needs_anchor_transaction(
             ));
         let mimics_configtxgen = request.address_form == AddressForm::AsWritten;
         if mimics_configtxgen {
-            // configtxgen creates it anyway.
+            // configtxgen creates the transaction anyway, so this must not be an error.
             problem.severity = Severity::Warning;
         }
         problems.push(problem);

@@ -16,7 +16,7 @@ use sha2::{Digest, Sha256};
 /// is 0 unless the files set one.
 pub(crate) fn chaincode_definition(
     chaincode: &Chaincode,
-    channel: &ChaincodeChannel,
+    channel_settings: &ChaincodeChannel,
 ) -> Definition {
     const UNSET_SEQUENCE: i64 = 0;
 
@@ -29,7 +29,7 @@ pub(crate) fn chaincode_definition(
         version: chaincode.version.clone(),
         endorsement_plugin: plugins.endorsement.as_deref().unwrap_or("escc").to_owned(),
         validation_plugin: plugins.validation.as_deref().unwrap_or("vscc").to_owned(),
-        validation_parameter: encode_endorsement(channel.endorsement.as_ref()),
+        validation_parameter: encode_endorsement(channel_settings.endorsement.as_ref()),
         collections: Some(CollectionConfigPackage {
             config: chaincode
                 .collections

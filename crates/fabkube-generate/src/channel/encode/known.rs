@@ -20,8 +20,8 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialIn
             .config
             .orgs()
             .any(|(_, member)| member.local_org_id() == Some(org.id));
-        // A channel can inherit its orderers, so ordering orgs count even if it does not list them.
-        if is_member || org.kind != OrgKind::Peer {
+        // A channel can inherit orderers from the system channel, so unlisted orderer orgs count.
+        if is_member || org.kind == OrgKind::Orderer {
             identities.extend(org_identities(org, encoding));
         }
     }

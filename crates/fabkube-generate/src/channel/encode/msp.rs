@@ -81,7 +81,7 @@ fn read_idemix_key(
     let help = "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
                 RevocationPublicKey, as created by idemixgen";
     problems.report_at(Code::MissingMsp, &org.place, message, help);
-    // A placeholder lets encoding find the other errors.
+    // Continue with a placeholder, so that one run reports all errors.
     Ok(Vec::new())
 }
 
@@ -111,7 +111,7 @@ pub(super) fn external_msp_config(
              if another company runs it, import the file that it exported: {}",
             command::fabkube("import FILE")
         )));
-        // A placeholder lets encoding find the other errors.
+        // Continue with a placeholder, so that one run reports all errors.
         return Ok(MspConfig::default());
     }
 

@@ -46,7 +46,7 @@ fn check_consenter_certificates(
     address_form: AddressForm,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    // Reading a certificate reports it if it is missing or invalid.
+    // `read_certificate_file` reports missing and invalid files, so reading them is the check.
     if let Consensus::Bft { consenters, .. } = consensus {
         for bft_consenter in consenters {
             if let CertificateSource::File(path) = &bft_consenter.identity {
@@ -112,7 +112,7 @@ fn check_member_msp(
             }
         }
         MspSource::Idemix(dir) => {
-            // Encoding the MSP reports its missing keys.
+            // The MSP is encoded only to report missing keys.
             idemix_msp_config(member, dir, &mut problems)?;
         }
     }
@@ -127,10 +127,10 @@ fn warn_if_msp_dir_differs(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let configured_dir = &member.msp_dir;
-    let stored_path = store.dir().real_path().join(org.dir()).join("msp");
+    let stored_dir = store.dir().real_path().join(org.dir()).join("msp");
     // An unreadable `MSPDir` gets no warning, because only the store's folder is used.
     let is_outside_store =
-        Dir::at_any_path(configured_dir).is_ok_and(|msp_dir| msp_dir.real_path() != stored_path);
+        Dir::at_any_path(configured_dir).is_ok_and(|msp_dir| msp_dir.real_path() != stored_dir);
     if !is_outside_store {
         return Ok(());
     }

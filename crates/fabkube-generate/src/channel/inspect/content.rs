@@ -78,7 +78,7 @@ impl SettingContent {
         match key {
             "MSP" => Self::Msp(MspContent::from_json(value)),
             "ConsensusType" => {
-                // Each consenter is a setting of its own.
+                // The consenters are omitted here, because each is a setting of its own.
                 let mut metadata = value["metadata"].clone();
                 if let Some(fields) = metadata.as_object_mut() {
                     fields.remove("consenters");

@@ -228,15 +228,15 @@ fn node_ous_part(value: &Value) -> Option<MspPart> {
         return Some(MspPart::DisabledNodeOus);
     }
 
-    let mut role_units = Vec::new();
+    let mut node_ous = Vec::new();
     for role in ["client", "peer", "admin", "orderer"] {
         let identifier = &value[format!("{role}_ou_identifier")];
         if identifier.is_object() {
             let unit = OrganizationalUnit::from_json(identifier);
-            role_units.push(RoleUnit { role, unit });
+            node_ous.push(RoleUnit { role, unit });
         }
     }
-    Some(MspPart::NodeOus(role_units))
+    Some(MspPart::NodeOus(node_ous))
 }
 
 fn custom_hashes(crypto_config: &Value) -> Option<MspPart> {

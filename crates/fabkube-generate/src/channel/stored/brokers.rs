@@ -68,7 +68,7 @@ fn brokers_in_block(genesis: &StoredGenesis) -> Vec<String> {
 /// Every `host:port` at which orderers reach a broker or the Service over all brokers.
 fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
     let pods = &kafka.pods;
-    let has_orderers_elsewhere = network
+    let has_orderers_in_other_namespaces = network
         .orgs
         .iter()
         .any(|org| org.kind == OrgKind::Orderer && org.namespace != pods.namespace);
@@ -77,7 +77,7 @@ fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
             addresses::service_names(service, &pods.namespace, &network.cluster_domain);
         let mut hosts = Vec::from(qualified_names);
         // The short name only resolves in the namespace of the Service.
-        if !has_orderers_elsewhere {
+        if !has_orderers_in_other_namespaces {
             hosts.push(short_name);
         }
         hosts

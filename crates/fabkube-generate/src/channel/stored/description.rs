@@ -156,7 +156,7 @@ fn describe_policies_beyond(
             .get(name)
             .and_then(|entry| entry.policy.as_ref());
         if baseline_policy != entry.policy.as_ref() {
-            // Different bytes can encode the same policy.
+            // Different bytes can encode the same policy, so compare the text as well.
             let text = changes::full_policy_text(entry.policy.as_ref());
             if text != changes::full_policy_text(baseline_policy) {
                 lines.push(format!("{path_text} policy {name} {text}"));

@@ -23,7 +23,7 @@ pub(super) fn check(
     check_root_cas(genesis, channel, encoding, problems);
     let roots_match = problems.count(Severity::Error) == errors_before;
 
-    // Another company's orderers are not ours, even if they have the same names.
+    // A partner's orderers may share our nodes' host names, so only our own are checked.
     let has_own_orderers = channel.followed.is_none();
     if roots_match && has_own_orderers {
         check_hosts(genesis, channel, encoding.network, problems);

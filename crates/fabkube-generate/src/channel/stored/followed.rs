@@ -229,14 +229,14 @@ fn mismatched_lock_field(
     store: &Store,
 ) -> Result<Option<&'static str>, Stop> {
     let lock_lists_only_genesis = lock_entry.newest.is_empty();
-    let is_later_block = |bytes: Vec<u8>| {
+    let is_block_after_genesis = |bytes: Vec<u8>| {
         read_config_block(&bytes)
             .is_ok_and(|block| block.channel == channel_name && block.number > 0)
     };
     let has_unlisted_block = lock_lists_only_genesis
         && store
             .read(&newest_block_file(channel_name))?
-            .is_some_and(is_later_block);
+            .is_some_and(is_block_after_genesis);
 
     let expected_entry = newest_block.lock_entry();
     let genesis_hash = sha256(&without_peer_metadata(genesis.to_vec()));

@@ -133,7 +133,7 @@ pub(crate) fn read_stored_channels(
             match channel_lock {
                 Some(_) => problems.push(missing_block_problem(channel, &path)),
                 None if is_own_channel => stored.blockless_channels.push(channel.name.clone()),
-                // fabkube never creates this block, so only a command that needs it reports it.
+                // A partner provides the block. Only commands that need it report its absence.
                 None => {}
             }
             stored.genesis_per_channel.push(None);
@@ -144,7 +144,7 @@ pub(crate) fn read_stored_channels(
         if let Some(genesis) = &mut genesis {
             genesis.newest_block =
                 followed::read_newest_block(channel, &genesis.bytes, network, store, problems)?;
-            // Another company's block can use our names for its own nodes.
+            // Skip a partner's block, whose nodes may have the same names as ours.
             if is_own_channel {
                 brokers::check(genesis, channel, network, problems);
                 stored.record_keys_and_orgs(network, channel, genesis);
@@ -303,7 +303,7 @@ fn is_project_consenter(
     });
     match configtx_entry {
         Some(entry) => entry.local_node_id().is_some(),
-        // configtx.yaml no longer lists the consenter, so only its host can tell.
+        // configtx.yaml no longer lists the consenter, so look for an orderer with its host.
         None => network
             .nodes()
             .filter(|node| node.role == Role::Orderer)

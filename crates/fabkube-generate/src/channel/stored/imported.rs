@@ -81,7 +81,7 @@ fn differences_in_rights(
     network: &Network,
 ) -> Vec<ConfigChange> {
     adopt_org_names(block_config, &mut desired_config);
-    // The next step hides differences in `mod_policy`, so they are collected first.
+    // `drop_cosmetic_changes` hides differences in `mod_policy`, so they are collected first.
     let mut differences = changes::changes_between(&desired_config, block_config);
     differences.retain(|change| matches!(change.kind, ChangeKind::ModPolicy { .. }));
 

@@ -33,7 +33,7 @@ impl TlsRoots {
             cert_files.extend(msp.tls_intermediate_certs);
         }
 
-        // Other companies can put any text around a certificate, and manifests show these files.
+        // Keep only the PEM blocks, so that a partner's text around them cannot reach a manifest.
         let pem_blocks: Vec<_> = cert_files
             .iter()
             .flat_map(|file| pem::read(file).unwrap_or_default())
@@ -46,9 +46,9 @@ impl TlsRoots {
         let sorted_ders: BTreeSet<Vec<u8>> =
             pem_blocks.iter().map(|block| block.der.to_vec()).collect();
         let digest_input: Vec<u8> = sorted_ders.into_iter().flatten().collect();
-        let digest = hex::encode(Sha256::digest(digest_input));
+        let short_digest = hex::encode(&Sha256::digest(digest_input)[..8]);
         Self {
-            id: format!("ca-{digest:.16}"),
+            id: format!("ca-{short_digest}"),
             pem: clean_pem.into_bytes().into(),
         }
     }
@@ -75,8 +75,8 @@ pub(super) fn orderer_endpoints(group: &ConfigGroup) -> Endpoints {
         }
     }
 
-    // Other companies can write any text, and these addresses become arguments of the Job's
-    // commands.
+    // Drop malformed addresses: a partner can write any text here, and the Job passes it to
+    // commands as an argument.
     roots_by_address.retain(|address, _| {
         address
             .parse::<HostPort>()
@@ -354,7 +354,8 @@ impl OrdererHistory {
         let mut changed_addresses = BTreeSet::new();
         for channel in self.own_channels.values() {
             for (address, states) in &channel.states_since_genesis {
-                // An orderer that was added after genesis has one state until it changes.
+                // For an orderer of the genesis block, every recorded state is a change. For one
+                // that was added later, the first state is not.
                 let is_in_genesis = channel.genesis_endpoints.contains_key(address);
                 let has_changed = is_in_genesis || states.len() > 1;
                 if has_changed {
@@ -365,7 +366,7 @@ impl OrdererHistory {
 
         let mut overrides = Vec::new();
         for (index, from) in changed_addresses.into_iter().enumerate() {
-            // Taking turns keeps a new peer from depending on a single orderer.
+            // Round-robin keeps a new peer from depending on a single orderer.
             if let Some((to, roots)) = pick_round_robin(&self.redirect_targets(from), index) {
                 overrides.push(AddressOverride { from, to, roots });
             }

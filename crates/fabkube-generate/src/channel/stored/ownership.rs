@@ -126,7 +126,7 @@ pub(super) fn conflict_problem(
             );
         }
 
-        // Our members are compared with the running channel instead, which may have newer CAs.
+        // Skip members: their CAs are checked against the running channel, which may be newer.
         let is_member = channel.members.contains(&org.id)
             && section_has_msp_id(&newest_block.group, "Application", &org.msp_id);
         if is_member || newest_block.may_share_msp_id(&org.msp_id, network) {

@@ -184,10 +184,10 @@ impl Changes<'_> {
             part: None,
         };
         // A value can change although its facts stay the same.
-        let has_other_bytes = old.map(|old| &old.value) != new.map(|new| &new.value);
-        if old_facts == new_facts && has_other_bytes {
+        let bytes_differ = old.map(|old| &old.value) != new.map(|new| &new.value);
+        if old_facts == new_facts && bytes_differ {
             let kind = match (old, new) {
-                // An absent value has no facts, so the other one has none either.
+                // A value with the same facts as an absent one is empty.
                 (None, _) => ChangeKind::Added("empty".to_owned()),
                 (_, None) => ChangeKind::Removed("empty".to_owned()),
                 (Some(old), Some(new))

@@ -43,7 +43,7 @@ impl RunningConfig {
         let place = Place::file(path);
         let bytes = read_required_file(path, problems)?;
         let bare_config = Config::decode(bytes.as_slice()).unwrap_or_default();
-        // Other messages can decode as a `Config` too, but then it has no sections.
+        // Other messages can decode as a `Config` too, but only a real one has sections.
         let bare_config_root = bare_config
             .channel_group
             .filter(|root| !root.groups.is_empty());

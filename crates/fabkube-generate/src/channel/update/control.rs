@@ -126,7 +126,7 @@ impl OwnOrg {
             let mut detected_rights = self.rights_from_mod_policies(&path, group);
             detected_rights.extend(self.rights_from_policies(root, &path, group));
             detected_rights.extend(self.rights_from_msp(group));
-            // Orderers accept a change of an MSP only if all of its copies change.
+            // All copies of an MSP must change together, so an extra copy can block our changes.
             let has_extra_copies = org_groups.len() > self.expected_copies;
             if has_extra_copies {
                 detected_rights.push(DetectedRight::not_fixable_by_files(format!(
@@ -284,15 +284,15 @@ impl OwnOrg {
             channel_rule.is_satisfiable_by(is_signer)
                 && !configured_rule.is_satisfiable_by(is_signer)
         };
-        let needs_no_signature = is_newly_open_to(&|_| false);
+        let newly_needs_no_signature = is_newly_open_to(&|_| false);
         let names_new_principal = foreign_principals
             .iter()
             .any(|principal| !configured_rule.principals().contains(principal));
-        if needs_no_signature || names_new_principal || is_newly_open_to(&is_foreign) {
+        if newly_needs_no_signature || names_new_principal || is_newly_open_to(&is_foreign) {
             return true;
         }
 
-        let is_open_to_one_foreign_org = foreign_principals
+        let is_newly_open_to_one_org = foreign_principals
             .iter()
             .any(|principal| is_newly_open_to(&|signer| signer.msp_id == principal.msp_id));
         let own_org_suffices =
@@ -300,7 +300,7 @@ impl OwnOrg {
         let gives_veto = !foreign_principals.is_empty()
             && !own_org_suffices(channel_rule)
             && own_org_suffices(configured_rule);
-        is_open_to_one_foreign_org || gives_veto
+        is_newly_open_to_one_org || gives_veto
     }
 
     /// Says how a rule for `Admins` shifts control among the organization's own identities; `None`
@@ -330,12 +330,12 @@ impl OwnOrg {
     /// than the files, or gives them other roles.
     fn rights_from_msp(&self, group: &ConfigGroup) -> Vec<DetectedRight> {
         let msp_id = &self.msp_id;
-        let Some(config) = msp_of(group) else {
+        let Some(msp_config) = msp_of(group) else {
             let text = format!("`{msp_id}` has an MSP of another type");
             return vec![DetectedRight::not_fixable_by_files(text)];
         };
 
-        let channel_msp = MspFolder::from_channel_msp(&config);
+        let channel_msp = MspFolder::from_channel_msp(&msp_config);
         let mut rights = Vec::new();
         let mut add_right = |text, origin: Origin| {
             rights.push(DetectedRight {
@@ -347,16 +347,16 @@ impl OwnOrg {
 
         let former_keys = self.formerly_trusted_keys(&channel_msp);
         for extra_key in channel_msp.trusted_keys_not_in(&self.msp) {
-            let is_former = former_keys.iter().any(|former_key| {
+            let was_once_trusted = former_keys.iter().any(|former_key| {
                 former_key.kind == extra_key.kind && former_key.fingerprint == extra_key.fingerprint
             });
             add_right(
                 format!("`{msp_id}` has the {extra_key}"),
-                Origin::former_if(is_former),
+                Origin::former_if(was_once_trusted),
             );
         }
 
-        if let Some(origin) = self.origin_of_ou_difference(&config) {
+        if let Some(origin) = self.origin_of_ou_difference(&msp_config) {
             let text = format!(
                 "`{msp_id}` has other NodeOUs or OUs, which decide who is an administrator"
             );
@@ -401,7 +401,7 @@ impl OwnOrg {
     fn rights_from_forged_cas(&self, channel_msp: &MspFolder) -> Vec<DetectedRight> {
         let msp_id = &self.msp_id;
         let mut rights = Vec::new();
-        // Anybody can put our key into a CA certificate to which our revocation lists do not apply.
+        // Anyone can forge a CA certificate with our public key to evade our revocation lists.
         let own_ca_keys = ca_keys(&self.msp);
         for ca in channel_msp.issuers(Usage::Identity) {
             let has_own_key = own_ca_keys.contains(ca.key_fingerprint.as_bytes());
@@ -459,21 +459,21 @@ impl OwnOrg {
         let channel_ous = ou_issuers_from_config(config);
         let has_same_ous = channel_ous.keys().eq(self.ou_issuers.keys());
         if !has_same_ous {
-            // An org that has switched to NodeOUs has kept its `admincerts`.
-            let is_former = self
+            // An MSP from before a switch to NodeOUs has `admincerts`, so only such MSPs count.
+            let matches_former_msp = self
                 .former_msps
                 .iter()
                 .filter(|msp| !msp.admincerts.is_empty())
                 .any(|msp| ou_issuers_from_folder(msp).keys().eq(channel_ous.keys()));
-            return Some(Origin::former_if(is_former));
+            return Some(Origin::former_if(matches_former_msp));
         }
 
-        let present_ca_keys = ca_keys(&self.msp);
+        let current_ca_keys = ca_keys(&self.msp);
         let former_ca_keys: BTreeSet<_> = self.former_msps.iter().flat_map(ca_keys).collect();
         let accepted_cas = |issuers: &BTreeSet<Vec<u8>>| {
             let allows_any_ca = issuers.contains(ANY_CA);
             if allows_any_ca {
-                present_ca_keys.clone()
+                current_ca_keys.clone()
             } else {
                 issuers.clone()
             }
@@ -524,7 +524,7 @@ pub(in crate::channel) fn find_foreign_rights(
             })
         };
 
-        // A right that an older definition of ours explains only counts if it was just granted.
+        // A right may be left over from our old definition. If so, it counts only if it is new.
         rights.extend(
             org.foreign_rights_in(root)
                 .into_iter()

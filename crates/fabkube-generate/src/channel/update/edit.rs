@@ -130,14 +130,14 @@ pub(super) fn with_settings_from(
         };
     }
 
-    let mut config = current.clone();
+    let mut edited_config = current.clone();
     let mut new_consenters = consenters(current);
     let mut consenters_changed = false;
     for key in keys {
         let Some(parent) = key.parent() else { continue };
-        let (Some(wanted_group), Some(edited_group)) = (
+        let (Some(target_group), Some(edited_group)) = (
             target.group_at(&parent.group),
-            config.group_at_mut(&parent.group),
+            edited_config.group_at_mut(&parent.group),
         ) else {
             continue;
         };
@@ -145,14 +145,14 @@ pub(super) fn with_settings_from(
         match &key.part {
             SettingPart::Group => {
                 if let Some(name) = key.group.last() {
-                    copy_or_remove(name, &wanted_group.groups, &mut edited_group.groups);
+                    copy_or_remove(name, &target_group.groups, &mut edited_group.groups);
                 }
             }
             SettingPart::Value(name) => {
-                copy_or_remove(name, &wanted_group.values, &mut edited_group.values);
+                copy_or_remove(name, &target_group.values, &mut edited_group.values);
             }
             SettingPart::Policy(name) => {
-                copy_or_remove(name, &wanted_group.policies, &mut edited_group.policies);
+                copy_or_remove(name, &target_group.policies, &mut edited_group.policies);
             }
             SettingPart::Consenter(fingerprint) => {
                 adopt_consenter(fingerprint, current, target, &mut new_consenters);
@@ -161,7 +161,7 @@ pub(super) fn with_settings_from(
         }
         if key.is_value_named("ConsensusType") {
             // BFT lists its consenters in `Orderers`, which must change with the type.
-            copy_or_remove("Orderers", &wanted_group.values, &mut edited_group.values);
+            copy_or_remove("Orderers", &target_group.values, &mut edited_group.values);
             consenters_changed = true;
         }
     }
@@ -169,9 +169,9 @@ pub(super) fn with_settings_from(
     // Encoding an unchanged list again could change its bytes, and so need the orderers'
     // signatures.
     if consenters_changed {
-        replace_consenters(&mut config, new_consenters);
+        replace_consenters(&mut edited_config, new_consenters);
     }
-    config
+    edited_config
 }
 
 /// Adds, replaces or removes one consenter in `consenter_list`, so that it is as in `target`.
@@ -181,7 +181,7 @@ fn adopt_consenter(
     target: &ConfigGroup,
     consenter_list: &mut Vec<Consenter>,
 ) {
-    // If the target lacks this consenter, there is no replacement, and it is removed.
+    // If the target lacks this consenter, `replacements` is empty, so the splice removes it.
     let mut replacements = consenters(target);
     replacements.retain(|consenter| tls_key_fingerprint(consenter) == fingerprint);
 

@@ -38,7 +38,7 @@ impl Faults {
         };
         let concerns_setting = |doubt_key: &str| match doubt_key {
             trial::BATCH_TIMEOUT_DOUBT_KEY => key.is_value_named("BatchTimeout"),
-            // Every update must fit into a batch.
+            // Every update must fit into a batch, so this doubt concerns all settings.
             trial::SIGNED_SIZE_DOUBT_KEY => true,
             trial::ENDPOINTS_DOUBT_KEY | trial::SLOW_ELECTION_DOUBT_KEY => false,
             _ => is_about_rights,
@@ -92,20 +92,20 @@ impl WantedConfig {
             }
         }
 
-        // Applications can name endorsers outside a collection, so these never forbid an edit.
+        // `EndorsersOutsideCollection` is not serious, because applications can choose endorsers.
         let first_serious_problem = chaincode_problems.iter().find(|problem| {
             problem.severity != Severity::Note && problem.code != Code::EndorsersOutsideCollection
         });
         let mut reported_objections = objections.clone();
         if first_serious_problem.is_some() {
-            // The problems of a chaincode describe failing endorsements more exactly.
+            // The chaincode's problem is more precise, so drop the general doubts about endorsers.
             reported_objections
                 .doubts
                 .retain(|key, _| !key.starts_with(trial::ENDORSERS_DOUBT_KEY_PREFIX));
         }
         let mut problems = reported_objections.warnings(channel);
 
-        // The following doubts are added after the warnings, so they get none of their own.
+        // The next two doubts must not become warnings, so they are added only now.
         if let Some(problem) = first_serious_problem {
             objections.doubts.insert(
                 trial::ENDORSERS_DOUBT_KEY_PREFIX.to_owned(),
@@ -120,7 +120,7 @@ impl WantedConfig {
             Some(message) => Some(unworkable_block_problem(channel, message)),
             None => objections.refusal(self.channel(), &ChannelPlaces::for_channel(channel)),
         };
-        // An unknown MSP ID counts as a doubt above, but was reported when its policy was read.
+        // An unknown MSP ID was already reported when its policy was read, so do not repeat it.
         chaincode_problems.retain(|problem| problem.code != Code::EndorserOutsideChannel);
         problems.extend(chaincode_problems);
         Faults {
@@ -143,8 +143,8 @@ impl WantedConfig {
             return None;
         }
 
-        // Today's identities say nothing about an MSP with earlier CAs, roles or administrators.
-        // Without them, the trial assumes every identity that this MSP could accept.
+        // Current identities may not be valid in an MSP as it was at genesis. Drop those of changed
+        // MSPs, so that the trial assumes every identity that such an MSP could accept.
         let changed_ids = changed_msp_ids(&genesis_config, self.root_group());
         inputs
             .identities

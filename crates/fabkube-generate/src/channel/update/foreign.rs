@@ -164,7 +164,7 @@ impl ForeignParts {
             return Ok(false);
         };
 
-        // The running channel has no definition of a new member that could be kept.
+        // A foreign org keeps its running definition. A new member has none, so it is not foreign.
         let is_new_member = current.is_some_and(|current| {
             org_group_key(&current.root_group, section, &org.msp_id, &org.name).is_none()
         });

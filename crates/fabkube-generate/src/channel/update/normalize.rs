@@ -25,8 +25,8 @@ pub(crate) fn drop_cosmetic_changes(
     target: &mut ConfigGroup,
     renewed_msps: &[String],
 ) {
-    // The consortium has no effect after the channel's creation, so members should not need to sign
-    // a change.
+    // Keep `Consortium`: it has no effect once the channel exists, and removing it would need the
+    // members' signatures.
     if let Some(consortium) = current.values.get("Consortium") {
         target
             .values
@@ -38,7 +38,7 @@ pub(crate) fn drop_cosmetic_changes(
     normalize_elements(current, target, renewed_msps);
     reuse_equivalent_values(current, target);
 
-    // This comes last, because it replaces the policy that the channel has.
+    // BFT's `BlockValidation` is set last, because the steps above may restore the current policy.
     if let Some(orderer) = target.groups.get_mut("Orderer") {
         set_bft_block_validation(orderer);
     }
@@ -137,7 +137,7 @@ fn normalized_msp(
         });
     }
 
-    // Fabric finds the CA of an OU by comparing its bytes with the CAs of the MSP.
+    // Fabric finds the CA of an OU by comparing bytes, so OUs must use the reused certificates too.
     let ca_certs = [
         target_msp.root_certs.as_slice(),
         &target_msp.intermediate_certs,
@@ -200,15 +200,15 @@ pub(super) fn key_fingerprints(pem: &[u8]) -> Vec<String> {
 /// Whether a certificate is newer than all known ones with the same key. It may expire on the same
 /// day, together with its CA.
 fn is_renewal(current_certs: &[Vec<u8>], certificate: &[u8]) -> bool {
-    // Of two certificates that end at the same time, the one that starts later is newer.
+    // Of two certificates that expire at the same time, the one that starts later is newer.
     let end_and_start = |pem: &[u8]| {
         let parsed = Certificate::parse(pem).ok()?;
         Some((parsed.not_after, parsed.not_before))
     };
-    let key = public_key_id(certificate);
+    let key_id = public_key_id(certificate);
     let Some(newest_current) = current_certs
         .iter()
-        .filter(|pem| public_key_id(pem) == key)
+        .filter(|pem| public_key_id(pem) == key_id)
         .filter_map(|pem| end_and_start(pem))
         .max()
     else {
@@ -239,7 +239,7 @@ fn normalize_consensus(current: &ConfigGroup, target: &mut ConfigGroup) {
         return;
     };
 
-    // The files do not say whether the channel is in maintenance mode.
+    // The files cannot set maintenance mode, so the channel keeps its current state.
     if let Some(orderer) = target.groups.get_mut("Orderer") {
         let consensus = ConsensusType {
             state: current_consensus.state,

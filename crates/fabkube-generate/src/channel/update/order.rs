@@ -135,7 +135,7 @@ pub(super) fn successive_configs(current: &ConfigGroup, target: ConfigGroup) -> 
     let mut steps = Vec::new();
     for key in order.keys_in(UpdateGroup::Consensus) {
         step_config = with_settings_from(&step_config, &target, &[key]);
-        // A consenter that takes over the ID of another one has to change together with it.
+        // If a new consenter reuses an old one's ID, merge the steps until the old one is gone.
         if !has_duplicate_ids(&step_config) {
             steps.push(step_config.clone());
         }

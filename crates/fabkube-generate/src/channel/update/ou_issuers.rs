@@ -33,7 +33,7 @@ pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
             .and_then(|(files, file_name)| {
                 files.iter().find(|file| file_name == file.name.as_str())
             });
-        let name = ou
+        let ou_name = ou
             .organizational_unit_identifier
             .clone()
             .unwrap_or_default();
@@ -41,7 +41,7 @@ pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
             Some(file) => public_key_id(&file.bytes),
             None => ANY_CA.to_vec(),
         };
-        issuers.entry((role, name)).or_default().insert(ca_key);
+        issuers.entry((role, ou_name)).or_default().insert(ca_key);
     }
     issuers
 }
@@ -71,9 +71,9 @@ pub(super) fn ou_issuers_from_config(config: &FabricMspConfig) -> OuIssuers {
 
     let mut issuers = OuIssuers::new();
     for (role, ou) in roles_and_ous {
-        let name = ou.organizational_unit_identifier.clone();
+        let ou_name = ou.organizational_unit_identifier.clone();
         issuers
-            .entry((role, name))
+            .entry((role, ou_name))
             .or_default()
             .insert(public_key_id(&ou.certificate));
     }

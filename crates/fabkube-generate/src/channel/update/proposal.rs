@@ -92,12 +92,13 @@ impl RunningConfig {
             return ProposalState::Outdated(path);
         }
 
-        let differences = self.deviations_from_files(wanted_config, &updated_config, &changes);
+        let differences_from_files =
+            self.deviations_from_files(wanted_config, &updated_config, &changes);
         let mut hazards = hazards_between(&self.root_group, &updated_config);
         let deviations = if let Some(wanted_config) = wanted_config
             && wanted_config.is_followed()
         {
-            let needs_consent = differences.iter().any(|change| {
+            let needs_consent = differences_from_files.iter().any(|change| {
                 followed::needs_consent(change, &self.root_group, wanted_config.root_group())
             });
             if needs_consent {
@@ -108,7 +109,7 @@ impl RunningConfig {
             // The files do not define another company's channel, so nothing deviates from them.
             Vec::new()
         } else {
-            differences
+            differences_from_files
         };
         if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
@@ -235,10 +236,10 @@ impl WantedConfig {
 }
 
 /// Why the change from one configuration to another needs consent.
-fn hazards_between(before: &ConfigGroup, after: &ConfigGroup) -> BTreeSet<String> {
+fn hazards_between(old_root: &ConfigGroup, new_root: &ConfigGroup) -> BTreeSet<String> {
     let mut hazards = BTreeSet::new();
-    let new_settings = flatten_settings(after);
-    for (key, old_setting) in &flatten_settings(before) {
+    let new_settings = flatten_settings(new_root);
+    for (key, old_setting) in &flatten_settings(old_root) {
         let new_setting = new_settings.get(key);
         let is_unchanged = new_setting.is_some_and(|setting| setting.digest == old_setting.digest);
         if is_unchanged {
@@ -259,8 +260,8 @@ fn hazards_between(before: &ConfigGroup, after: &ConfigGroup) -> BTreeSet<String
     }
 
     let lookalike_problems = lookalike_msp_id_warnings(
-        mentioned_msp_ids(after).iter().map(String::as_str),
-        mentioned_msp_ids(before).iter().map(String::as_str),
+        mentioned_msp_ids(new_root).iter().map(String::as_str),
+        mentioned_msp_ids(old_root).iter().map(String::as_str),
     );
     hazards.extend(
         lookalike_problems

@@ -355,7 +355,8 @@ fn add_group_settings(root: &ConfigGroup, path: &[&str], settings: &mut ChannelS
 
     for (name, entry) in &group.policies {
         let content = if name == "BlockValidation" && is_bft(root) {
-            // The policy itself changes with each consenter, and is not a difference of its own.
+            // BFT derives this policy from the consenters. A constant in its place keeps a changed
+            // consenter from showing up as a changed policy too.
             SettingContent::ConsenterQuorum
         } else {
             SettingContent::from_policy(entry.policy.as_ref())

@@ -198,7 +198,7 @@ impl SignableUpdate {
             let common_name = &admin.certificate().common_name;
             let admin_ous = &admin.certificate().organizational_units;
             let has_node_ous = msp.fabric_node_ous.is_some();
-            // Nothing is changed: only the mutable accessor lists the OUs of all kinds.
+            // This only reads the OUs: `ou_identifiers_mut` has no immutable counterpart.
             let admin_has_role_ou = msp
                 .ou_identifiers_mut()
                 .any(|ou| admin_ous.contains(&ou.organizational_unit_identifier));

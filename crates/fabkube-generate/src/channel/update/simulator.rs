@@ -114,13 +114,13 @@ impl<'a> UpdateSimulator<'a> {
         path: &[&str],
         key: &str,
         old_header: Option<ElementHeader<'_>>,
-        version: u64,
+        written_version: u64,
     ) {
         let expected_version = match old_header {
             Some(header) => header.version.wrapping_add(1),
             None => 0,
         };
-        if version != expected_version {
+        if written_version != expected_version {
             self.note_outdated(path, key);
         }
         if let Some(header) = old_header {
@@ -189,14 +189,19 @@ impl<'a> UpdateSimulator<'a> {
     ) -> BTreeMap<String, T> {
         let mut new_elements = maps.current.clone();
         for (key, element) in maps.write_set {
-            let version = header_of(element).version;
+            let written_version = header_of(element).version;
             let read_version = maps
                 .read_set
                 .get(key)
                 .map(|read_element| header_of(read_element).version);
-            let is_written = read_version != Some(version);
+            let is_written = read_version != Some(written_version);
             if is_written {
-                self.record_write(path, key, maps.current.get(key).map(header_of), version);
+                self.record_write(
+                    path,
+                    key,
+                    maps.current.get(key).map(header_of),
+                    written_version,
+                );
                 new_elements.insert(key.clone(), element.clone());
             }
         }

@@ -40,7 +40,8 @@ impl ChannelStart {
             .clone()
             .into_target(genesis, &mut ignored_problems)
         else {
-            // The files name members whose certificates neither they nor this block contain.
+            // Some members have certificates neither in the files nor in the block, so the
+            // configurations cannot be compared.
             let initial_text = None;
             return Self {
                 differences: [("the members of other companies".to_owned(), initial_text)].into(),
@@ -120,7 +121,7 @@ impl ChannelStart {
 
         Self {
             differences: differing_subjects(&initial_config, wanted_config.root_group()),
-            // Nothing says which members a running channel was created with.
+            // The channel's original members are unknown, so start from an empty configuration.
             editable_parts: wanted_config.editable_parts(&ConfigGroup::default()),
             ..Self::default()
         }
@@ -161,7 +162,7 @@ fn differing_subjects(
         let initial_text = initial_texts.get(subject);
         // A subject is either a setting's key, such as `/Channel/Orderer`, or `value of KEY`.
         let is_setting_key = subject.starts_with('/');
-        // An org's first anchor peers are part of the set-up, even where scripts make no edits.
+        // Setting up a channel always adds an org's first anchor peers, so they are not an edit.
         let is_first_anchor_peers =
             is_setting_key && subject.ends_with(ANCHOR_PEERS) && initial_text.is_none();
         if initial_text != target_texts.get(subject) && !is_first_anchor_peers {

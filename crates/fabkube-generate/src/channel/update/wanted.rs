@@ -332,7 +332,7 @@ impl WantedConfig {
             group = followed::with_own_members(&current.root_group, group, &own_msp_ids);
         } else {
             if inherits_from_system_channel {
-                // Whatever is outside the profile's sections stays as the channel has inherited it.
+                // Replace only the profile's sections, and keep what came from the system channel.
                 let wanted_sections = group.groups;
                 group = current.root_group.clone();
                 group.groups.extend(wanted_sections);
@@ -427,7 +427,8 @@ fn keep_foreign_consenters(
             continue;
         };
 
-        // Another company can add any TLS CA to its MSP, and so make our consenters look foreign.
+        // Another company can add our TLS CA to its MSP to make our consenters look foreign, so a
+        // consenter with an accepted key is never reverted.
         let has_accepted_key =
             accepted_keys.contains(&public_key_id(&target_consenter.server_tls_cert));
         if !has_accepted_key {

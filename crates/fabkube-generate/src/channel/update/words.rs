@@ -49,7 +49,7 @@ fn facts_to_yaml(facts: Facts) -> Value {
         return number_or_string(unnamed_fact);
     }
 
-    // A fact without text cannot be an entry of a map.
+    // A fact without text cannot be a map entry, so all facts become a list.
     if facts.values().any(String::is_empty) {
         let items = facts.into_iter().map(|(name, text)| {
             if text.is_empty() {

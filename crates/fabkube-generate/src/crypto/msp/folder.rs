@@ -131,6 +131,7 @@ impl MspFolder {
             for file in &*files {
                 match self.certificate_with_bytes(&file.bytes) {
                     Some(parsed_certificate) => {
+                        // Fill the file's cache, so that the certificate is not parsed again.
                         file.certificate
                             .get_or_init(|| Ok(parsed_certificate.clone()));
                     }
@@ -207,9 +208,9 @@ impl MspFolder {
         store: &Store,
         msp_dir: &Path,
         should_read: impl Fn(&str) -> bool,
-        mut vet_files: impl FnMut(&Path, &mut Vec<PemFile>),
+        mut check_files: impl FnMut(&Path, &mut Vec<PemFile>),
     ) -> Result<Self, Stop> {
-        // Listing the folder once is faster than looking for each of its seven possible folders.
+        // One listing of `msp_dir` is faster than probing for each possible subfolder.
         let entry_names = store.list(msp_dir)?;
         let has_entry = |name: &str| entry_names.iter().any(|entry_name| entry_name == name);
         let mut msp = Self::default();
@@ -221,7 +222,7 @@ impl MspFolder {
             let dir = msp_dir.join(folder);
             let read_file = |name: &str| store.read(&dir.join(name));
             *files = read_files(store.list(&dir)?, read_file, PemFile::new)?;
-            vet_files(&dir, files);
+            check_files(&dir, files);
             files.retain(PemFile::contains_pem);
         }
 
@@ -320,8 +321,7 @@ impl MspFolder {
         let [folder, file_name] = parts.as_slice() else {
             return None;
         };
-        let holds_certificates = *folder != "crls";
-        if !holds_certificates {
+        if *folder == "crls" {
             return None;
         }
         let (_, files) = self
@@ -391,7 +391,7 @@ pub(crate) fn keep_public_pem_blocks(bytes: Vec<u8>) -> Option<Vec<u8>> {
         return None;
     }
 
-    // A file with nothing else in it keeps its exact bytes.
+    // If nothing was filtered out, keep the file's exact bytes.
     let is_already_public_only =
         without_whitespace(&bytes).eq(without_whitespace(public_pem.as_bytes()));
     if is_already_public_only {
@@ -439,6 +439,7 @@ pub(crate) fn read_secret_files(store: &Store, dir: &Path) -> Result<Vec<SecretF
             .iter()
             .any(|extension| name.ends_with(extension))
     };
+    // Private keys may be unreadable to this user, so only an unreadable certificate is an error.
     let names = match store.list(dir) {
         Err(error) if error.is_permission_denied() => return Ok(Vec::new()),
         result => result?,
@@ -461,11 +462,11 @@ pub(crate) fn read_private_keys(store: &Store, dir: &Path) -> Result<Vec<Private
 }
 
 /// Reads the files (not folders) among these names.
-fn read_files<Bytes, File>(
+fn read_files<B, F>(
     names: Vec<String>,
-    read: impl Fn(&str) -> Result<Option<Bytes>, fs::Error>,
-    new_file: impl Fn(String, Bytes) -> File,
-) -> Result<Vec<File>, Stop> {
+    read: impl Fn(&str) -> Result<Option<B>, fs::Error>,
+    new_file: impl Fn(String, B) -> F,
+) -> Result<Vec<F>, Stop> {
     let mut files = Vec::new();
     for name in names {
         // Skip unfinished files of a killed run.

@@ -97,7 +97,7 @@ impl OuConfig {
             node_ous[key] = json!({"OrganizationalUnitIdentifier": ou.name()});
         }
 
-        // JSON is valid YAML.
+        // JSON is valid YAML, so both values are embedded as JSON.
         let required_ous = json!(required_ous);
         format!("OrganizationalUnitIdentifiers: {required_ous}\nNodeOUs: {node_ous}\n").into_bytes()
     }

@@ -43,7 +43,7 @@ impl TrustedItem {
                 fingerprint: certificate.key_fingerprint.clone(),
             })
             .collect();
-        // Fabric may accept a certificate that fabkube cannot parse, so the file still counts.
+        // Fabric may trust a certificate that fabkube cannot parse, so list the file by its digest.
         if items.is_empty() {
             items.push(Self::from_file_digest(kind, "unreadable", bytes));
         }
@@ -163,7 +163,7 @@ impl MspFolder {
         }
 
         let text: String = lines.into_iter().collect();
-        // This prints as "NodeOUs in `msp/config.yaml`".
+        // An item is displayed as its kind and its name: "NodeOUs in `msp/config.yaml`".
         let kind = "NodeOUs in";
         Some(TrustedItem::from_file_digest(
             kind,
@@ -280,7 +280,7 @@ impl<'a> ChannelMsp<'a> {
         let has_unambiguous_role = self.node_ous.is_empty() || roles.len() == 1;
         let required_ous = &self.config.organizational_unit_identifiers;
         let has_required_ou = required_ous.is_empty() || required_ous.iter().any(has_ou);
-        // Nodes and SDKs sign with SHA-256, and an unset hash family means SHA2.
+        // Nodes and SDKs sign with SHA-256, so the MSP must verify with SHA2, which is the default.
         let uses_sha2 = self
             .config
             .crypto_config

@@ -53,9 +53,9 @@ impl Adoption<'_> {
         }
         match (usage, recorded_key) {
             (Usage::Tls, _) => false,
-            // Until the adoption is complete, the org's MSP still lists an old administrator.
+            // An old certificate in `admincerts` means that an earlier adoption is unfinished.
             (Usage::Identity, Some(_)) => self.has_old_cert_in_admincerts(),
-            // Without an entry in the lock file, only a valid old certificate shows the change.
+            // With no recorded key, only an unrevoked old certificate shows that the key changed.
             (Usage::Identity, None) => {
                 let revocations = Revocations::from_msp(&self.stored_org.msp);
                 self.old_certificates()
@@ -175,7 +175,7 @@ impl Adoption<'_> {
             return rejections;
         }
 
-        // The usual checks find the rest: a missing private key, wrong dates, a revocation.
+        // The regular member checks cover missing private keys, validity dates and revocations.
         self.member_check_errors()
     }
 
@@ -197,7 +197,7 @@ impl Adoption<'_> {
         let org_check = OrgCheck::new(&request, org, self.stored_org, &missing_material);
         let mut problems = org_check.member_problems(member_index, member, stored_member);
 
-        // A wrong role also forbids the adoption, even where it is otherwise only a warning.
+        // A wrong role can be a mere warning elsewhere, but it must prevent an adoption.
         for problem in &mut problems {
             if problem.code == Code::WrongRole {
                 problem.severity = Severity::Error;
@@ -230,8 +230,8 @@ impl Adoption<'_> {
         let Member::Node(node) = member else {
             return None;
         };
-        // Each user of a Fabric CA can ask for a TLS certificate with any host, but not with any
-        // role.
+        // Any user of a Fabric CA can get a TLS certificate for any host, but only with their own
+        // role, so the role must be checked as well as the hosts.
         let expected_role = node.role.as_str();
         if org.node_ous.has_roles(org.kind)
             && let Some(role) = certificate.role()

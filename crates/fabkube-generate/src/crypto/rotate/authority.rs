@@ -182,9 +182,9 @@ pub(super) fn files_with_ca_certificates<'f>(
         let dir = layout::authority_dir(org, usage);
         let StoredCa {
             pair,
-            certificates_in_dir: folder_certificates,
+            certificates_in_dir,
         } = stored_org.stored_ca(usage);
-        for file in folder_certificates {
+        for file in certificates_in_dir {
             files.push((dir.join(&file.name), &file.bytes));
         }
         if let Some(certificate) = pair.certificate() {

@@ -118,7 +118,7 @@ impl Renewal<'_> {
                 continue;
             };
             let keeps_admin_role = match org_admin_cert {
-                // The renewal adds the role to the org's `Admin`, if that has none yet.
+                // The renewal adds the role to the org's `Admin` certificate if it has none.
                 Some(admin_cert) if admin_cert.key_fingerprint == listed_cert.key_fingerprint => {
                     admin_cert.role().is_none_or(|role| role == "admin")
                 }
@@ -155,8 +155,8 @@ impl Renewal<'_> {
     }
 
     fn check_server_cert_holder(task: &RenewalTask<'_>, place: &Place, problems: &mut Problems) {
-        // A renewal adds the member's hosts, so a certificate that was copied from another member
-        // could then act as this server.
+        // Refuse a certificate that was copied from another member: renewing it would add this
+        // member's hosts, and let the other member impersonate this server.
         let name = task.member.common_name();
         let is_server_cert = task.usage == Usage::Tls && !matches!(task.member, Member::User(_));
         let identifies_member = task.old_cert.common_name == name

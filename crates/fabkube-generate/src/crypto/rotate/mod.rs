@@ -312,12 +312,12 @@ impl<'a> Renewal<'a> {
             let Some(old_cert) = pair.certificate() else {
                 continue;
             };
-            let needs_role = adds_roles && old_cert.role().is_none();
             let is_renewable =
                 member.usages().contains(&usage) && !is_revoked(stored_org, stored_member);
             if !is_renewable {
                 continue;
             }
+            let needs_role = adds_roles && old_cert.role().is_none();
             if needs_role || self.is_selected(stored_org, member, stored_member, usage) {
                 tasks.push(RenewalTask {
                     org,
@@ -410,8 +410,8 @@ impl<'a> Renewal<'a> {
         issuer: &Issuer,
     ) -> Result<Replacement, Stop> {
         let mut profile = CertProfile::for_member(task.org, task.member, task.usage);
-        // `reissue` keeps the old attributes if the profile has none. Changing them would take no
-        // rights away, because the old certificate stays valid until it is revoked.
+        // Clear the attributes so that `reissue` keeps the old ones. New attributes could not take
+        // rights away anyway, because the old certificate stays valid until it is revoked.
         profile.attributes.clear();
         let new_cert = issuer.reissue(
             task.old_cert,

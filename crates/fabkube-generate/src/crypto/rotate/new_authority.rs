@@ -70,7 +70,7 @@ impl CaReplacementSelection<'_> {
         let KeyRequest { network, store, .. } = *request;
         let stored_orgs = reader::read_orgs(network, store, problems)?;
         lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
-        // This command is the remedy for a replacement that was interrupted.
+        // An interrupted replacement is not an error here, because this command completes it.
         problems.retain(|problem| problem.code != Code::CaPartlyReplaced);
         problems.extend(unknown_ca_problems(
             self.ca_names,
@@ -119,13 +119,13 @@ impl CaReplacementSelection<'_> {
         store.sync_to_disk()?;
         save_lock(&lock)?;
 
-        let mut new_cas = Vec::new();
+        let mut replaced_cas = Vec::new();
         for replacement in interrupted_replacements.iter().chain(&new_replacements) {
-            new_cas.extend(replacement.write_new_state(self.old_san_policy, &mut lock)?);
+            replaced_cas.extend(replacement.write_new_state(self.old_san_policy, &mut lock)?);
         }
         store.sync_to_disk()?;
         save_lock(&lock)?;
-        Ok(new_cas)
+        Ok(replaced_cas)
     }
 }
 
@@ -181,9 +181,9 @@ impl<'a> CaReplacement<'a> {
                 .is_some_and(|ca| ca.is_issued_by(ca));
             // The old TLS CA of orderers must certify the new one (`RetiredCa::successor_cert`).
             let must_cross_certify = usage == Usage::Tls && org.kind == OrgKind::Orderer;
-            // With sealed keys, a missing key is not lost, but withheld from this user, who must
-            // not get a CA by replacing it.
-            let may_withhold_key = || sealed::has_sealed_keys(self.store);
+            // If keys are sealed, a missing CA key is withheld from this user rather than lost.
+            // Requiring the key keeps such a user from taking over the CA by replacing it.
+            let has_sealed_keys = || sealed::has_sealed_keys(self.store);
 
             if has_pending_rotation {
                 let help = advice!("finish that with {} first", command::apply());
@@ -198,7 +198,7 @@ impl<'a> CaReplacement<'a> {
                     command::fabkube("crypto generate")
                 );
                 problems.push(refusal_problem("it is not a root CA", help));
-            } else if must_cross_certify || may_withhold_key() {
+            } else if must_cross_certify || has_sealed_keys() {
                 self.check_can_sign(usage, problems);
             }
         }
@@ -219,11 +219,11 @@ impl<'a> CaReplacement<'a> {
             let Some(old_cert) = pair.certificate() else {
                 continue;
             };
-            let is_certified_by_own_ca = match &self.stored_org.ca.pair.state {
+            let is_from_ca_with_key = match &self.stored_org.ca.pair.state {
                 PairState::WithKey(ca, _) => holder.is_certified_by(old_cert, ca),
                 _ => false,
             };
-            if !is_certified_by_own_ca {
+            if !is_from_ca_with_key {
                 let message = format!(
                     "fabkube cannot tell that the key of `{}` is the one in your HSM",
                     holder.member.common_name()
@@ -373,7 +373,7 @@ impl<'a> CaReplacement<'a> {
             issuers.push((retired_ca.usage, issuer));
         }
 
-        // A TLS CA that stays may still have to certify new TLS keys.
+        // Even if the TLS CA is not replaced, it may have to certify members' new TLS keys.
         if let PairState::WithKey(certificate, key) = &stored_org.tlsca.pair.state
             && !replaced_usages.contains(&Usage::Tls)
             && let Ok(issuer) = Issuer::open(certificate, key)
@@ -472,7 +472,7 @@ impl<'a> CaReplacement<'a> {
     }
 
     fn replace_ca_copies(&self, old_ca: &RetiredCa, new_cert: &Certificate) -> Result<(), Stop> {
-        // The subject also matches the certificate that a killed run has written.
+        // Match by subject, so that a new certificate left by an interrupted run is replaced too.
         let is_outdated = |candidate: &Certificate| {
             candidate.is_ca && candidate.subject == old_ca.certificate.subject
         };
@@ -480,7 +480,7 @@ impl<'a> CaReplacement<'a> {
         for (path, bytes) in files_with_ca_certificates(self.org, self.stored_org) {
             let is_copy = !path.starts_with(&ca_dir);
             if is_copy && bundle::contains_certificate(bytes, is_outdated) {
-                // `bytes` is stale if the org's other CA was just replaced in the same file.
+                // Reread the file, because the org's other CA may just have been replaced in it.
                 let old_pem = self.store.read(&path)?.unwrap_or_default();
                 let new_pem = bundle::replace_certificates(&old_pem, is_outdated, &new_cert.pem);
                 self.store.replace(&path, &new_pem)?;

@@ -66,8 +66,8 @@ impl KeyReplacementSelection<'_> {
             .filter(|problem| problem.code == Code::SharedKey)
             .cloned()
             .collect();
-        // This command is the remedy for these problems. Shared keys and unrevoked certificates
-        // are reported again below if they may remain.
+        // Ignore the problems that replacing keys fixes. Shared keys and unrevoked certificates are
+        // reported again below if they may remain.
         let remedied_codes = [
             Code::ChangedConsenterKey,
             Code::SharedKey,
@@ -161,7 +161,7 @@ fn write_replacements(
     }
     save_lock(&lock)?;
 
-    // What was written is synced even if a later write has failed.
+    // Sync before returning an error, so that the successful writes reach the disk.
     let write_result: Result<_, _> = replacements
         .iter()
         .map(|replacement| replacement.write(store))
@@ -170,7 +170,7 @@ fn write_replacements(
     let replaced_keys = write_result?;
 
     for org in &network.orgs {
-        // The lock file records holders only for orgs whose CA fabkube has not generated.
+        // Only an org with an external CA needs manual steps, and only it has recorded holders.
         if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir()))
             && !org_lock.holders.is_empty()
         {
@@ -197,7 +197,7 @@ fn report_remaining_manual_steps(
         org_lock,
     ));
 
-    // An adopted key of `Admin` has never confirmed the key for backups.
+    // An adopted `Admin` key has not confirmed the backup key yet, so its proof may be missing.
     let is_admin_key_adopted = replacements.iter().any(|replacement| {
         let holder = replacement.holder;
         holder.org.id == org.id
@@ -369,7 +369,7 @@ impl<'a> KeyReplacer<'a> {
             problems.extend(adoption.problems_with(&adopted_pairs));
         }
         for usage in unchanged_usages {
-            // Without a record to compare with, the TLS key may be as new as the adopted key.
+            // If the lock file records no TLS key, the user may have replaced that key too.
             let may_already_be_replaced = usage == Usage::Tls
                 && !adopted_pairs.is_empty()
                 && !adoption.has_recorded_key(usage);
@@ -483,7 +483,7 @@ impl<'a> KeyReplacer<'a> {
         }
 
         if is_adopted {
-            // The user has to revoke these at the CA that has issued the adopted certificate.
+            // Write no CRL: the user has to revoke the old certificates at the external CA.
             return Ok(without_crl(old_certs));
         }
         if let Some(problem) = possible_forgery_problem(org, self.stored_org, name) {
@@ -544,16 +544,16 @@ impl KeyReplacement<'_> {
             .iter()
             .find(|pair| pair.usage == Usage::Identity)
             .map(|pair| &pair.certificate);
-        let mut revoked = self.revocation.write(store, new_signing_cert)?;
+        let mut revocation_outcome = self.revocation.write(store, new_signing_cert)?;
         let are_all_keys_adopted = self.pairs.iter().all(NewPair::has_existing_key);
         if are_all_keys_adopted {
-            revoked.needs_revocation_at_ca = true;
+            revocation_outcome.needs_revocation_at_ca = true;
         }
         store.sync_to_disk()?;
         self.holder.write_pairs(store, &self.pairs)?;
         Ok(ReplacedKeys {
             is_adopted: are_all_keys_adopted,
-            revocation: revoked,
+            revocation: revocation_outcome,
         })
     }
 }

@@ -122,8 +122,8 @@ impl Holder<'_> {
             .ok_or_else(|| Stop::Internal("a new key cannot sign".to_owned()))?;
         let mut certificate = issuer.issue(&profile, public_key, now)?;
 
-        // The old subject and names stay: chaincodes know a client by its subject, and partners
-        // dial a node by its names. Only named users get what values.yaml says.
+        // Keep the old subject and SANs: chaincodes identify a client by its subject, and partners
+        // dial a node by its SANs. Users that are named in values.yaml take theirs from that file.
         let keeps_old_subject = member.named_user().is_none();
         if keeps_old_subject
             && let Some(old_cert) = old_cert
@@ -278,7 +278,7 @@ impl Holder<'_> {
             if let Some(new_key) = &new_pair.generated_key {
                 let key_path = layout::key_path(self.org, self.member, new_pair.usage);
                 if let Some(old_key) = old_pair.key() {
-                    // The file of the old key can have any name.
+                    // The old key's file can have any name, so find it by its content.
                     let key_dir = fs::parent(&key_path);
                     for file in read_secret_files(store, key_dir)? {
                         let path = key_dir.join(file.name);

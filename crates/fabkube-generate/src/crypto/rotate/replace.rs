@@ -222,9 +222,9 @@ fn write_replacement(
         store.replace(&file, &new_cert.pem)?;
     }
 
-    // This also matches a certificate that a killed run has written in place of the old one.
+    // Match by key, so that a renewed certificate left by an interrupted run is replaced too.
     let is_old_cert = |candidate: &Certificate| has_same_key_and_issuer(old_cert, candidate);
-    // The certificate itself comes last: as long as it is the old one, the next run starts again.
+    // Write the copies before `path`, so that the next run repeats an interrupted renewal.
     for target in replacement.copy_paths.iter().chain([path]) {
         let old_pem = store.read(target)?.unwrap_or_default();
         let new_pem = bundle::replace_certificates(&old_pem, is_old_cert, &new_cert.pem);
@@ -292,8 +292,8 @@ fn new_admincert_path(
         unused_number += 1;
     }
 
-    // After a finished renewal, the last file has the certificate that is now being replaced.
-    // Otherwise it is left from a killed run, and is overwritten.
+    // If the previous renewal finished, the last file holds the certificate that is now being
+    // replaced. If not, that file is a leftover of an interrupted run, so overwrite it.
     let is_old_cert = |candidate: &Certificate| candidate.is_same_as(&replacement.old_cert);
     let is_last_file_stale =
         last_pem.is_some_and(|pem| !bundle::contains_certificate(&pem, is_old_cert));

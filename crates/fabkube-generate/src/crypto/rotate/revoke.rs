@@ -185,8 +185,8 @@ impl<'a> Revocation<'a> {
         new_cert: Option<&Certificate>,
     ) -> Result<(), Stop> {
         for (dir, msp) in self.stored_org.msps(self.org) {
-            // Users list themselves in `admincerts`, as in cryptogen, and that folder must not
-            // become empty. Their MSPs are in `users/NAME/msp`.
+            // A user's MSP (`users/NAME/msp`) lists that user in `admincerts`, as in cryptogen.
+            // That folder must not become empty, so skip it if there is no new certificate.
             let is_user_msp = dir
                 .parent()
                 .and_then(Path::parent)
@@ -217,7 +217,7 @@ impl<'a> Revocation<'a> {
     }
 
     fn unused_crl_path(&self, store: &Store) -> Result<PathBuf, Stop> {
-        // The name in a certificate can be any text.
+        // A common name can contain any character, so sanitize it for use in a file name.
         let is_safe = |c: char| c.is_ascii_alphanumeric() || "@-_.".contains(c);
         let safe_name = self.holder_name.replace(|c: char| !is_safe(c), "_");
         let stem = format!("{}-revoked", safe_name.trim_start_matches('.'));
@@ -329,7 +329,7 @@ pub(crate) fn revoke(
                 Some(certificate) if stored_org.msp.has_issued(certificate, Usage::Identity) => {
                     vec![certificate.clone()]
                 }
-                Some(_foreign_certificate) => Vec::new(),
+                Some(_cert_from_other_ca) => Vec::new(),
                 None => issued_certs.for_holder(holder_name),
             };
             if certificates.is_empty() {
@@ -357,7 +357,7 @@ pub(crate) fn revoke(
     }
     problems.stop_on_errors()?;
 
-    // What was written is synced and warned about even if a later write has failed.
+    // Sync and warn before returning an error, because earlier writes may have succeeded.
     let new_cert = None;
     let write_result = revocations
         .iter()
@@ -388,7 +388,7 @@ fn unknown_holder_problem(name: &str, request: &KeyRequest<'_>) -> Problem {
             && let Some(holder_lock) = org_lock.holders.get(name)
         {
             let message = format!("`{name}` cannot be revoked here: its folder was not found");
-            // A Fabric CA uses the enrollment ID as the common name.
+            // Revoke by common name, which a Fabric CA sets to the enrollment ID.
             let identities = holder_lock
                 .certificates
                 .iter()

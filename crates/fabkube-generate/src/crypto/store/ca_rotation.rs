@@ -57,8 +57,8 @@ pub(crate) fn rewind_to_stage(
             continue;
         };
 
-        // Rewinding either CA can restore a member's old TLS pair. The TLS CA comes last, so that
-        // its pair wins: only that one is certain to be from the old TLS CA.
+        // Rewinding either CA can restore a member's old TLS pair. Rewind the TLS CA last, because
+        // only the pair that it restores is certain to be from the old TLS CA.
         trusted_retired_cas.sort_by_key(|retired_ca| retired_ca.usage == Usage::Tls);
         for retired_ca in &trusted_retired_cas {
             add_retired_ca(
@@ -95,7 +95,7 @@ fn rewind_member(
 ) -> Result<(), Stop> {
     let KeyRequest { network, store, .. } = *request;
     let archived = retired::newest_archived_pair_issued_by(store, org, member, retired_ca)?;
-    // A member that is newer than the CA needs the old administrators too.
+    // A member added after the CA was retired has no archive, so use the org's old administrators.
     let old_admincerts = match &archived {
         Some(archived) => &archived.msp.admincerts,
         None => &retired_ca.msp.admincerts,
@@ -169,14 +169,14 @@ fn add_retired_ca(
     stage: RotationStage,
     admincerts: &[PemFile],
 ) {
-    let former_file =
+    let prefixed_file =
         |name: &str, bytes: &[u8]| PemFile::new(format!("former-{name}"), bytes.to_vec());
     let roots = match retired_ca.usage {
         Usage::Identity => &mut msp.cacerts,
         Usage::Tls => &mut msp.tlscacerts,
     };
     let ca_file_name = layout::certificate_file_name(layout::authority_dir_name(retired_ca.usage));
-    let ca_file = former_file(&ca_file_name, &retired_ca.certificate.pem);
+    let ca_file = prefixed_file(&ca_file_name, &retired_ca.certificate.pem);
     // `stage_in_cluster` recognizes the stage by which CA comes first.
     match stage {
         RotationStage::Trust => roots.insert(0, ca_file),
@@ -184,12 +184,12 @@ fn add_retired_ca(
     }
 
     if retired_ca.usage == Usage::Identity {
-        let old_admincerts: Vec<_> = admincerts
+        let retired_admincerts: Vec<_> = admincerts
             .iter()
             .filter(|file| !msp.admincerts.contains(file))
-            .map(|file| former_file(&file.name, &file.bytes))
+            .map(|file| prefixed_file(&file.name, &file.bytes))
             .collect();
-        msp.admincerts.extend(old_admincerts);
+        msp.admincerts.extend(retired_admincerts);
 
         if let Some(config) = &mut msp.config_yaml {
             let retired_ca_path = format!("cacerts/former-{ca_file_name}");
@@ -203,11 +203,11 @@ fn add_retired_ca(
 /// The keys of the org's current and former CAs are given as fingerprints. `None` if the Secret has
 /// no former CA.
 pub fn stage_in_cluster(
-    secret: &BTreeMap<String, Vec<u8>>,
+    secret_data: &BTreeMap<String, Vec<u8>>,
     current_ca_keys: &BTreeSet<String>,
     former_ca_keys: &BTreeSet<String>,
 ) -> Option<CaRotation> {
-    let keys_in_secret: BTreeSet<_> = secret
+    let keys_in_secret: BTreeSet<_> = secret_data
         .values()
         .filter_map(|pem| key_fingerprint(pem))
         .collect();
@@ -223,7 +223,7 @@ pub fn stage_in_cluster(
     let first_ca_files = ["cacert.pem", "tlscacert.pem"];
     let is_former_ca_first = first_ca_files
         .into_iter()
-        .filter_map(|name| key_fingerprint(secret.get(name)?))
+        .filter_map(|name| key_fingerprint(secret_data.get(name)?))
         .any(|key| former_ca_keys.contains(&key));
     let trusts_current_cas = current_ca_keys.is_subset(&keys_in_secret);
     let stage = if trusts_current_cas && !is_former_ca_first {

@@ -104,7 +104,7 @@ pub(crate) fn org_entries(
         let pair = stored_org.ca_pair(usage);
         entries.push(new_entry(EntryRole::Ca, usage, usage.ca_name(org), pair));
 
-        // The network also stops when a CA above the issuing one expires.
+        // List the MSP's other CAs too, because an expired parent CA also stops the network.
         let mut seen_keys = BTreeSet::new();
         if let Some(issuing_ca_key) = pair.key_fingerprint() {
             seen_keys.insert(issuing_ca_key);

@@ -170,7 +170,7 @@ pub(crate) fn is_member_path(path: &Path) -> bool {
     path.iter()
         .nth(ORG_DIR_DEPTH)
         .and_then(|section| section.to_str())
-        .is_some_and(|section| MEMBER_SECTIONS.contains(&section))
+        .is_some_and(|folder| MEMBER_SECTIONS.contains(&folder))
 }
 
 /// The folders that can contain the certificate of the key at this path, the most likely first.

@@ -66,8 +66,8 @@ fn plan_moves(store: &Store) -> Vec<KeyMove> {
     let mut holder_dirs = Vec::new();
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
         for org_dir in children_of(layout::orgs_dir(kind)) {
-            for section in layout::MEMBER_SECTIONS {
-                holder_dirs.extend(children_of(org_dir.join(section)));
+            for folder in layout::MEMBER_SECTIONS {
+                holder_dirs.extend(children_of(org_dir.join(folder)));
             }
             holder_dirs.push(org_dir);
         }
@@ -184,7 +184,7 @@ struct KeySlot {
 }
 
 fn moves_to_fill_slots(slots_newest_first: Vec<KeySlot>, held_keys: &[HeldKey]) -> Vec<KeyMove> {
-    // After a renewal, a key has several certificates. Only the newest needs it.
+    // After a renewal, a key matches several certificates. Place it only beside the newest.
     let mut placed_keys = BTreeSet::new();
     let mut moves = Vec::new();
     for slot in slots_newest_first {
@@ -205,7 +205,7 @@ fn moves_to_fill_slots(slots_newest_first: Vec<KeySlot>, held_keys: &[HeldKey]) 
         };
         let is_newest_slot_for_key = placed_keys.insert(misplaced_key.key.fingerprint());
         if is_newest_slot_for_key {
-            // A key that matches a certificate where it is now is copied, not moved.
+            // Copy the key instead of moving it if a certificate in its current folder needs it.
             let file_to_remove = if misplaced_key.is_beside_its_certificate {
                 None
             } else {

@@ -48,7 +48,7 @@ pub(crate) fn record_current_certificates(
 
     let Some(tls_cert) = tls_cert else { return };
     holder_lock.tls_key.clone_from(&tls_cert.key_fingerprint);
-    // A Fabric CA lets the holder of any of its certificates enroll again.
+    // A Fabric CA accepts any of its certificates for re-enrollment, so record the TLS one too.
     let is_from_same_fabric_ca = tls_cert.is_enrolled() && tls_cert.issuer == signing_cert.issuer;
     if is_from_same_fabric_ca {
         holder_lock.record_certificate(CertificateLock {
@@ -179,7 +179,7 @@ pub(crate) fn revocation_steps<'a>(
     org: &Org,
     targets: impl IntoIterator<Item = RevocationTarget<'a>>,
 ) -> Advice {
-    // Each step ends with ", ".
+    // Each step ends with ", ", which also separates the last one from "then" below.
     let mut revoke_steps = String::new();
     let unique_targets: BTreeSet<_> = targets.into_iter().collect();
     for target in unique_targets {

@@ -102,8 +102,8 @@ impl NetworkArchive {
         }
         unstaged_store.sync_to_disk()?;
 
-        // An interrupted run has already archived the original network. The new folder then only
-        // holds what that run left behind.
+        // If a run was interrupted, return its archive, which holds the original network. The new
+        // folder holds only what that run left behind.
         match interrupted_archive {
             Some(archive) => Ok(archive),
             None => Self::new(key_store, dir_name),
@@ -150,8 +150,8 @@ impl NetworkArchive {
             if files_to_restore.get(&path) == Some(&bytes) {
                 continue;
             }
-            // The holder's whole folder is hidden, so that the private key is archived together
-            // with its public file.
+            // Hidden paths are later moved to the archive. Hide the holder's whole folder, so that
+            // the private key moves together with its certificate.
             let depth = if layout::is_member_path(&path) {
                 layout::MEMBER_DIR_DEPTH
             } else {
@@ -165,7 +165,7 @@ impl NetworkArchive {
         }
 
         for (path, bytes) in &files_to_restore {
-            // A damaged file can be in the way.
+            // The loop above misses damaged files, so hide whatever is still at this path.
             if key_store.read(path)?.as_ref() != Some(bytes) {
                 key_store.hide(path)?;
                 key_store.add(path, bytes, FileMode::Public)?;
@@ -274,7 +274,7 @@ fn public_files(dir: &Dir) -> Result<Files, Stop> {
     paths.retain(|path| !fs::is_key_file(path));
     paths.push(layout::BACKUP_PUBLIC_KEY.into());
 
-    // A key can have any name, so each file is read like one.
+    // A private key can have any file name, so read every file as a secret.
     let key_dir = KeyDir::new(dir);
     let mut files = Files::new();
     for path in paths {

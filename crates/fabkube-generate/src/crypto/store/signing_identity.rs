@@ -161,7 +161,8 @@ fn msp_dir_trusted_by_channels(
 ) -> Result<PathBuf, Stop> {
     let KeyRequest { store, lock, .. } = *request;
     let retired_cas = retired::archived_cas(store, org)?;
-    // In the first stage of a rotation, channels may not trust the new CA yet.
+    // In the first stage of a rotation, channels may not trust the new CA yet, so the member signs
+    // with its certificate from the old CA.
     if let Some((still_trusted_cas, RotationStage::Trust)) =
         ca_rotation::still_trusted_cas(lock, org, &retired_cas)
         && let Some(identity_ca) = still_trusted_cas

@@ -30,7 +30,7 @@ pub(crate) fn write_key(store: &Store, path: &Path, key: &[u8]) -> Result<(), St
     check_gitignored(store, path)?;
     set_aside_existing_key(store, path)?;
 
-    // Applications take the first file in `keystore`, whatever its name.
+    // Applications take the first file in `keystore`, whatever its name, so no other key may stay.
     let dir = fs::parent(path);
     if dir.ends_with("keystore") {
         for file in read_secret_files(store, dir)? {
@@ -80,7 +80,7 @@ fn file_holds_key(store: &Store, path: &Path, key: &[u8]) -> Result<bool, Stop> 
 }
 
 fn set_aside_existing_key(store: &Store, path: &Path) -> Result<(), Stop> {
-    // This rejects links, which could lead to the key of another holder.
+    // Fail if the path contains a symlink, which could lead to the key of another holder.
     store.dir().writable_path(path)?;
     let Some(key) = store.read_secret(path)? else {
         return Ok(());

@@ -81,7 +81,7 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     let can_issue = Usage::BOTH
         .iter()
         .all(|&usage| stored_org.ca_pair(usage).key().is_some());
-    // fabkube cannot replace the CA of a company, so it leaves the errors of one to the user.
+    // fabkube can only replace generated CAs, so the user must fix any errors in a corporate CA.
     let can_replace_cas = ca_certificates(&stored_org).all(|(_, ca)| is_generated_ca(org, ca));
     if can_replace_cas
         && ca_certificates(&stored_org).any(|(usage, ca)| ca_differs_from_config(org, usage, ca))
@@ -90,7 +90,7 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     }
 
     if !can_issue {
-        // Without the keys of the CAs, a certificate that works is better than none.
+        // Nothing can be reissued without the CA keys, so keep certificates with only warnings.
         problems.retain(|problem| problem.severity == Severity::Error);
     }
     for (member, stored_member) in stored_org.members_of(org) {
@@ -101,7 +101,7 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
         }
     }
 
-    // Each check sees only what is not hidden yet, so that no more is replaced than necessary.
+    // Check again without the hidden files, so that no more is replaced than necessary.
     let (stored_org, remaining_problems) = read_and_check_org(request, org)?;
     let can_repair = can_issue || can_replace_cas;
     if can_repair && (remaining_problems.has_errors() || msp_differs_from_config(org, &stored_org))
@@ -183,17 +183,17 @@ fn member_differs_from_config(org: &Org, member: Member<'_>, stored_member: &Sto
     let Some(certificate) = stored_member.tls.certificate() else {
         return false;
     };
-    // The certificates of other tools never have all the names that fabkube adds.
+    // Other tools never add all the SANs that fabkube does, so their SANs are not compared.
     let is_from_fabkube = certificate
         .dns_names
         .iter()
         .any(|name| is_service_fqdn(name));
     let required_sans = CertProfile::for_member(org, member, Usage::Tls).sans;
-    let lacks_name = |name: &String| {
+    let lacks_san = |name: &String| {
         !certificate.dns_names.contains(name) && !certificate.is_valid_for_host(name)
     };
     key_algorithm_differs(certificate, member.key_algorithm())
-        || (is_from_fabkube && required_sans.iter().any(lacks_name))
+        || (is_from_fabkube && required_sans.iter().any(lacks_san))
 }
 
 /// Whether the org's MSP has other CAs, roles or administrators than new members would need.

@@ -25,8 +25,8 @@ pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Resul
     let mut certificate_count = 0;
     let mut incomplete_dirs = Vec::new();
     for (index, (org, stored_org)) in network.orgs.iter().zip(&stored_orgs).enumerate() {
-        let entries = org_entries(org, stored_org, store);
-        certificate_count += entries
+        let certificate_entries = org_entries(org, stored_org, store);
+        certificate_count += certificate_entries
             .iter()
             .filter(|entry| entry.certificate.is_some())
             .count();
@@ -41,12 +41,18 @@ pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Resul
 
         let org_dir = store.path(&org.dir());
         let key_requirement = stored_org.resolve_key_requirement(request.private_keys);
-        note_missing_keys(org, &org_dir, key_requirement, &entries, problems);
+        note_missing_keys(
+            org,
+            &org_dir,
+            key_requirement,
+            &certificate_entries,
+            problems,
+        );
     }
     merge_missing_key_problems(problems);
 
     if certificate_count == 0 && !network.orgs.is_empty() {
-        // This is probably the wrong folder.
+        // A store without any certificate is probably the wrong folder.
         report_empty_store(store, problems);
     }
     if !incomplete_dirs.is_empty() {

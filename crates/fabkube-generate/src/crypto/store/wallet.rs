@@ -95,22 +95,22 @@ pub fn read_wallets(
 
 /// The serial numbers, in hex, in an org's revocation lists that concern only users.
 fn revoked_user_serials(org: &Org, stored_org: &StoredOrg, lock: &Lock) -> BTreeSet<String> {
-    let [user_serials, mut non_user_serials] =
-        stored_org.revoked_certs.serials_of_users_and_others(org);
+    let mut known_serials = stored_org.revoked_certs.serials_of_users_and_others(org);
     if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir())) {
         let node_and_admin_serials = Member::all(org)
             .filter(|member| member.is_node_or_admin())
             .filter_map(|member| org_lock.holders.get(member.common_name()))
             .flat_map(|holder| &holder.certificates)
             .map(|certificate| certificate.serial.clone());
-        non_user_serials.extend(node_and_admin_serials);
+        known_serials.others.extend(node_and_admin_serials);
     }
 
-    // The project has no certificates of a Fabric CA's users. But an unknown certificate may also
-    // be that of a running orderer, and peers would never accept the blocks that it signs.
+    // In a peer org, an unknown serial counts as a user's, because the project lacks the
+    // certificates of Fabric CA users. In an orderer org it does not: it may belong to a running
+    // orderer, whose blocks peers would then never accept.
     let revokes_only_users = |serials: &BTreeSet<String>| match org.kind {
-        OrgKind::Peer => serials.is_disjoint(&non_user_serials),
-        OrgKind::Orderer => serials.is_subset(&user_serials),
+        OrgKind::Peer => serials.is_disjoint(&known_serials.others),
+        OrgKind::Orderer => serials.is_subset(&known_serials.users),
     };
     stored_org
         .msp

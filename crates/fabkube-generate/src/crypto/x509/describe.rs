@@ -36,7 +36,7 @@ pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
     }
     lines.extend(comment_lines(&text[previous_block_end..]));
 
-    // A name must not be able to add lines.
+    // Mask control characters, so that a line break in a subject or SAN cannot forge a line.
     Some(
         lines
             .iter()

@@ -21,7 +21,7 @@ pub(crate) struct Name {
 impl Name {
     /// Reads a distinguished name; `None` if it is damaged, or has a string that Go refuses.
     pub(crate) fn read(name: &X509Name<'_>) -> Option<Self> {
-        // x509-parser silently drops a damaged attribute, and those after it.
+        // Check the raw DER, because x509-parser silently stops at a malformed attribute.
         let raw_rdns = der::children(name.as_raw())?;
         let has_only_oid_value_pairs =
             |rdn: &&[u8]| is_list_of(rdn, |tags| matches!(tags, [OID, _]));

@@ -248,8 +248,8 @@ impl CertProfile {
             _ => (org_ou, String::new()),
         };
         let common_name = member.common_name().to_owned();
-        // cryptogen puts both OUs into one RDN, and Fabric reads all OUs. rcgen keeps only one
-        // value per type, so the second one uses a custom type with the same OID.
+        // rcgen keeps only one value per type, so the second OU uses a custom type with the same
+        // OID. Fabric reads both OUs, even though they do not share an RDN as in cryptogen.
         let second_ou_type = DnType::CustomDnType(OID_ORGANIZATIONAL_UNIT.to_vec());
         let member_rdns = [
             (DnType::OrganizationalUnitName, first_ou),

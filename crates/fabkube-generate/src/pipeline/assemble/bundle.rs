@@ -70,8 +70,8 @@ impl BundleContent {
         wallets: &[Wallet],
         problems: &mut Problems,
     ) -> Result<Bundle, Stop> {
-        // `build` has reported the packing problems as warnings. Whoever installs the packages
-        // needs them as errors, so the originals replace these copies.
+        // `build` has downgraded the packing problems to warnings. Replace those with the original
+        // errors, because a bundle needs its packages.
         let is_packing_problem = |problem: &Problem| {
             self.packing_problems
                 .iter()
@@ -307,12 +307,12 @@ fn encode_configs(
     let encoding = Encoding::new(network, material.public(), AddressForm::Deployed);
     let mut configs = channel::wanted_configs(encoding, local_channels, problems)?;
 
-    // The configs are in the order of the channels.
-    let system_index = network
+    // `configs` has the same order as `network.channels`, so an index applies to both.
+    let system_channel_index = network
         .channels
         .iter()
         .position(|channel| channel.created_by == CreatedBy::SystemBlock);
-    if let Some(index) = system_index {
+    if let Some(index) = system_channel_index {
         let system_config = configs[index].clone();
         for config in &mut configs {
             config.inherit_from(&system_config);
@@ -374,9 +374,9 @@ fn add_package_facts(
                     && desired_chaincode.definition.version == *version
             });
             if uses_package {
-                let ids_by_chaincode = facts.packages.entry(channel.name.clone()).or_default();
-                let ids_by_org = ids_by_chaincode.entry(chaincode.clone()).or_default();
-                ids_by_org.insert(msp_id.clone(), package.id.clone());
+                let channel_packages = facts.packages.entry(channel.name.clone()).or_default();
+                let package_ids_by_msp = channel_packages.entry(chaincode.clone()).or_default();
+                package_ids_by_msp.insert(msp_id.clone(), package.id.clone());
             }
         }
     }

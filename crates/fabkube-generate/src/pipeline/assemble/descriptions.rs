@@ -23,9 +23,9 @@ impl BundleContent {
         let mut config_maps = BTreeMap::<_, BTreeMap<_, _>>::new();
         let mut add_description = |kind: &str, name: &str, suffix: &str, content: Value| {
             // Names that differ only in a dot or in case share a ConfigMap.
-            let config_map = format!("{}-{kind}-{}-{suffix}", network.name, names::slug(name));
+            let config_map_name = format!("{}-{kind}-{}-{suffix}", network.name, names::slug(name));
             let text = escape_non_ascii(&yaml::to_text(&content));
-            let files = config_maps.entry(config_map).or_default();
+            let files = config_maps.entry(config_map_name).or_default();
             files.insert(format!("{name}.yaml"), text);
         };
 
@@ -101,7 +101,7 @@ impl BundleContent {
         channel: &desired::DesiredChannel,
         block: Option<&ChannelBlock>,
     ) -> Mapping {
-        // All peers of an org join together, so a new one changes nothing here.
+        // Peers are listed by org, so that adding a peer does not change the description.
         let mut joined_by: Vec<_> = self
             .public_bundle
             .desired
@@ -223,10 +223,10 @@ fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChann
     let sequence = chaincode
         .sequence
         .map_or("counted by fabkube".into(), Value::from);
-    let running_orgs = channel_settings
+    let running_msp_ids = channel_settings
         .orgs
         .iter()
-        .map(|org| network.org(*org).msp_id.as_str());
+        .map(|org_id| network.org(*org_id).msp_id.as_str());
     let upgrade_arguments = chaincode
         .upgrade_arguments
         .clone()
@@ -242,7 +242,7 @@ fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChann
         ("version", chaincode.version.as_str().into()),
         ("sequence", sequence),
         ("endorsementPolicy", policy.into()),
-        ("runBy", running_orgs.collect()),
+        ("runBy", running_msp_ids.collect()),
         ("initRequired", chaincode.init_required.into()),
         ("initArguments", chaincode.init_arguments.clone().into()),
         ("upgradeArguments", upgrade_arguments),

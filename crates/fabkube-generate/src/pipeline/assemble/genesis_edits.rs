@@ -38,8 +38,9 @@ pub(crate) fn find_by_channel(
             continue;
         }
         if channel.created_by == CreatedBy::Transaction {
-            // Only a channel that began without a system channel has a block in the lock file.
-            if lock.channels.contains_key(&channel.name) {
+            // A channel that is created through a system channel has no block in the lock file.
+            let predates_system_channel = lock.channels.contains_key(&channel.name);
+            if predates_system_channel {
                 let edit = ("the system channel".to_owned(), "added".to_owned());
                 edits_by_channel.insert(channel.name.clone(), [edit].into());
             }
@@ -185,7 +186,7 @@ pub(crate) fn undeployable_edits_note(
         }
 
         let comparison = compare_with_genesis(channel, content);
-        // A Job with fabkube's image makes every change that needs no consent.
+        // A Job that runs fabkube deploys all edits but those that need consent, so report those.
         if !jobs_run_scripts && let Some(comparison) = &comparison {
             let parts_needing_consent = destructive_parts(comparison);
             new_edits.retain(|part, _| parts_needing_consent.contains(part));
@@ -195,7 +196,8 @@ pub(crate) fn undeployable_edits_note(
         }
 
         let channel_remedy = Remedy::from_comparison(comparison.as_ref());
-        // A channel that has migrated long ago still has the old type in its block.
+        // The genesis block keeps the old consensus type after a migration, so advise migrating
+        // only if that edit is new.
         let is_consensus_edit_new = new_edits.contains_key(CONSENSUS_TYPE);
         if channel_remedy == Remedy::Undo || is_consensus_edit_new {
             most_drastic_remedy = most_drastic_remedy.max(channel_remedy);
@@ -210,7 +212,7 @@ pub(crate) fn undeployable_edits_note(
     let channel_names = edited_channels
         .iter()
         .map(|channel| format!("`{}`", channel.name));
-    // The reverse order puts consenters first, whose edit explains that of the addresses.
+    // Reverse the parts to list consenters first, since their edit explains changed addresses.
     let message = format!(
         "your files no longer match the genesis block of {}, and `kubectl apply` cannot deploy \
          the difference: {}",
@@ -232,7 +234,7 @@ fn unreported_edits(edits: &ChannelEdits, old_edits: Option<&ChannelEdits>) -> C
 }
 
 fn edit_help(network: &Network, edited_channels: &[&Channel], remedy: Advice) -> Advice {
-    // `render --new-network` keeps the blocks that other companies share.
+    // Shared channels need other commands, because `render --new-network` keeps their blocks.
     let is_shared = |channel: &&Channel| channel::first_external_participant(channel).is_some();
     let mut help = if edited_channels.iter().all(is_shared) {
         advice!(
@@ -245,7 +247,7 @@ fn edit_help(network: &Network, edited_channels: &[&Channel], remedy: Advice) ->
     } else {
         help_start_again_or(remedy)
     };
-    // Orderers read the genesis block of a system channel when they start, and then keep it.
+    // Orderers keep the system channel's genesis block in their ledgers, and ignore a new one.
     if network.system_channel().is_some() {
         help += advice!(
             "\nto start again after `kubectl apply`, first delete all ledgers: {}",

@@ -45,7 +45,7 @@ pub fn build(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<Build, Stop> {
-    // With `--deny-warnings`, warnings stop the run only after all stages have reported theirs.
+    // Collect problems separately, so that `--deny-warnings` stops the run only after all stages.
     let mut stage_problems = Problems::new();
     let result = build_despite_faults(options, network, templates, &mut stage_problems);
     problems.append(stage_problems);
@@ -60,7 +60,7 @@ pub fn build(
     for channel in &network.channels {
         problems.extend(build.faults[&channel.name].problems.iter().cloned());
     }
-    // Nodes and channels can be deployed without the sources of chaincodes.
+    // Packing errors become warnings, because nodes and channels can deploy without chaincodes.
     for problem in build.content.packing_problems.iter() {
         let severity = match problem.severity {
             Severity::Error => Severity::Warning,
@@ -196,7 +196,7 @@ impl Build {
             notes.push(note);
         }
 
-        // The other notes already ask for `apply`, for example after an orderer was removed.
+        // The removal note asks for `apply`, which is redundant after any of the notes above.
         if notes.is_empty()
             && let Some(note) = removals::removal_note(&generated.network, &generated.stores)
         {

@@ -14,7 +14,7 @@ const MAX_LISTED_PARTS: usize = 4;
 
 /// Records what the blocks and servers in the lock file do not say about channels and chaincodes.
 pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
-    // The blocks of removed channels stay in the lock file, so that they can return.
+    // A removed channel keeps its block in the lock file, so that it can be added again.
     lock.removed_channels = lock
         .channels
         .keys()

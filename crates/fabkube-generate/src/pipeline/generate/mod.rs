@@ -161,7 +161,7 @@ pub(crate) fn provision_keys(
 ) -> Result<(Material, Stores), Stop> {
     let mut stores = Stores::open(options, problems)?;
     new_network::prepare(options, network, stage, &mut stores)?;
-    // Keys can be generated before the other members of a channel have sent their certificates.
+    // Skip the channel checks for keys, which are generated before other members send their MSPs.
     let needs_channels = stage > Stage::Keys;
     if needs_channels {
         channel::preflight(
@@ -213,10 +213,10 @@ fn provision_material(
         lock_file::allocate_ports(options, network, stores, problems);
     }
 
-    // An export describes the new CAs, even while the network still runs with the old ones.
     let mut lock = stores.old_lock.clone();
     if stage == Stage::Keys {
-        // Only the rotations that have not finished writing their new CAs still count.
+        // An export must describe the new CAs even while the network still runs with the old ones,
+        // so ignore the rotations that have finished writing their new CAs.
         lock.ca_rotations
             .retain(|_, rotation| !rotation.unfinished_ca_keys.is_empty());
     }
@@ -232,7 +232,7 @@ fn provision_material(
         checks_hosts: uses_deployed_addresses,
     };
     let material = crypto::provision(&key_request, options.progress, problems)?;
-    // A run that saves warns later, after it has made git ignore the keys.
+    // `Generate` mode warns later, once it has added the keys to `.gitignore`.
     if !matches!(options.mode, BuildMode::Generate(_)) {
         crypto::warn_of_committable_keys(&stores.keys, problems);
     }

@@ -54,7 +54,7 @@ pub(crate) fn check_orderers_have_not_moved(
     );
     let is_shared_or_imported = first_external_participant(channel).is_some()
         || lock.current_imported_channel(&channel.name).is_some();
-    // Another company may have chosen this namespace, so no help may use or delete it.
+    // Another company may have chosen the old namespace, so do not advise using or deleting it.
     let help = if is_shared_or_imported {
         help_start_again_or(
             "if you have moved your orderers, use the same `-f`, `--set` and `-n` as before; \
@@ -84,7 +84,8 @@ fn find_moved_orderer<'a>(
     channel: &Channel,
     block_addresses: &[HostPort],
 ) -> Option<MovedOrderer<'a>> {
-    // An orderer that serves only our own channels can have the name of another company's.
+    // In a shared channel, consider only its orderer orgs: an unrelated orderer of ours can have
+    // the same name as another company's.
     let is_shared = first_external_participant(channel).is_some();
     let is_in_orderer_org = |node: &Node| {
         channel
@@ -109,7 +110,7 @@ fn find_moved_orderer<'a>(
                 return None;
             }
 
-            // The orderer of another company can have the same name.
+            // A host that the profile still lists is another company's orderer with the same name.
             let is_in_profile = channel
                 .config
                 .addresses()

@@ -35,7 +35,7 @@ pub(crate) fn prepare(
         }
     }
     crypto::hide_unfit(&crypto::KeyRequest {
-        // The result must not depend on the form of the output.
+        // Always require keys, so that the same files are replaced whatever the output needs.
         private_keys: KeyRequirement::Required,
         ..crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
     })?;
@@ -48,7 +48,7 @@ pub(crate) fn prepare(
         } else if let Some(discarded_entry) = discarded_lock.orgs.get(&org_key)
             && !discarded_entry.holders.is_empty()
         {
-            // The CA stays, so the old certificates that it has not revoked stay valid.
+            // Keep the record of old certificates, which stay valid because their CA stays.
             let new_entry = stores.new_lock.orgs.entry(org_key).or_default();
             new_entry.holders.clone_from(&discarded_entry.holders);
         }
@@ -79,7 +79,7 @@ fn discard_old_blocks(
         if keeps_shared_blocks
             && let Some(name) = shared_channel_name(&bytes, network, discarded_lock)
         {
-            // The entry says whether an imported block still has to be checked.
+            // Keep the lock entry, which says whether an imported block is still unchecked.
             if let Some(entry) = discarded_lock.channels.get(&name) {
                 stores.old_lock.channels.insert(name.clone(), entry.clone());
                 stores.new_lock.channels.insert(name.clone(), entry.clone());
@@ -100,8 +100,8 @@ fn keys_belong_to_other_network(
     discarded_lock: &Lock,
     stores: &Stores,
 ) -> Result<bool, Stop> {
-    // The lock file does not record previews, and cryptogen's certificates name no
-    // namespace, so both are checked.
+    // Look for another namespace in both the lock file and the certificates: the lock file does
+    // not record previews, and cryptogen's certificates name no namespace.
     for org in &network.orgs {
         let org_dir = lock::folder_key(&org.dir());
         let any_org_name = "";

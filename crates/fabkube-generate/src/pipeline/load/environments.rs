@@ -20,7 +20,7 @@ pub(crate) fn check_isolation(
     project: &Project,
     network: &Network,
     lock: &Lock,
-    policy: LockPolicy,
+    lock_policy: LockPolicy,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let Some(name) = &project.environment else {
@@ -42,8 +42,8 @@ pub(crate) fn check_isolation(
             ..Project::in_dir(&project.dir)
         });
 
-        // A new network replaces the keys that it shares with another.
-        let key_conflict = match policy {
+        // Shared keys are not a conflict for a new network, which replaces them.
+        let key_conflict = match lock_policy {
             LockPolicy::Replace => None,
             _ => footprint.key_conflict(&other_footprint),
         };

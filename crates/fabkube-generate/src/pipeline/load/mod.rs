@@ -62,7 +62,7 @@ pub(crate) fn network_with_lock_policy(
     problems.append(lock_problems);
     let mut lock = match lock {
         Ok(lock) => lock,
-        // The problems of the lock file are reported together with those of the network.
+        // Continue with an empty lock, so that the network's problems are reported in the same run.
         Err(Stop::Reported) => Lock::default(),
         Err(stop) => return Err(stop),
     };
@@ -133,8 +133,8 @@ fn revise_chaincode_servers(
 
     // Later stages report the same problems, if they matter for the command.
     let ignored_problems = &mut Problems::new();
-    let store = Store::open(&project.crypto_dir())?;
-    let package_ids = crypto::stored_tls_chains(network, &store)
+    let key_store = Store::open(&project.crypto_dir())?;
+    let package_ids = crypto::stored_tls_chains(network, &key_store)
         .and_then(|chains| chaincode::compute_package_ids(network, &chains, ignored_problems));
     let has_new_revisions = match package_ids {
         Ok(package_ids) => package_ids.update_revisions(network, lock),

@@ -24,7 +24,7 @@ pub fn commit_advice(
     saved: &Saved,
     problems: &mut Problems,
 ) -> Result<Option<Advice>, Stop> {
-    let project_dir = input_files::open_project_dir(project)?;
+    let project_dir = project.open_dir()?;
     let key_store = Store::open_for_private_keys(&project.crypto_dir())?;
     let mut key_problems = Problems::new();
     let committable_files = key_store.dir().committable_files_after_init(&project_dir);
@@ -64,7 +64,7 @@ pub fn warn_of_gitignored_files(
 ) -> Result<(), Stop> {
     // This check replaces the results of any earlier one.
     problems.retain(|problem| problem.code != Code::MissingInClone);
-    let project_dir = input_files::open_project_dir(project)?;
+    let project_dir = project.open_dir()?;
     let mut ignored_paths = ignored_files(&project_dir, project, network, templates)
         .unwrap_or_else(|error| {
             problems.push(error.into());
@@ -101,13 +101,11 @@ fn ignored_files(
     network: &Network,
     templates: &Templates,
 ) -> Result<Vec<PathBuf>, fs::GitError> {
-    let is_outside_git = |folder: &Path| {
-        let Ok(folder) = Dir::from_user_path(&project.user_path(folder)) else {
+    let is_entirely_ignored = |path: &Path| {
+        let Ok(dir) = Dir::from_user_path(&project.user_path(path)) else {
             return false;
         };
-        folder
-            .committable_files()
-            .is_ok_and(|files| files.is_empty())
+        dir.committable_files().is_ok_and(|files| files.is_empty())
     };
 
     let mut ignored_generated_paths =
@@ -118,8 +116,8 @@ fn ignored_files(
         .any(|file| file.ends_with("fabkube.lock"));
     // If no generated file is committed, as in a sample, each clone generates its own network.
     let clones_generate_own_network = is_lock_ignored
-        && is_outside_git(&project.crypto_dir())
-        && is_outside_git(&project.artifacts_store());
+        && is_entirely_ignored(&project.crypto_dir())
+        && is_entirely_ignored(&project.artifacts_store());
 
     let mut ignored_paths =
         project_dir.ignored_files_among(&user_files(project, network, templates))?;
@@ -129,7 +127,7 @@ fn ignored_files(
 
     // An environment that git ignores entirely is not meant to be cloned.
     let environment_dir = project.environment_path("");
-    if !ignored_paths.is_empty() && is_outside_git(&environment_dir) {
+    if !ignored_paths.is_empty() && is_entirely_ignored(&environment_dir) {
         return Ok(Vec::new());
     }
     Ok(ignored_paths)
@@ -190,7 +188,7 @@ fn is_public(file: &Path) -> bool {
     ];
     let has_suffix = |suffix: &str| path.ends_with(suffix);
     let has_public_suffix = public_suffixes.into_iter().any(has_suffix);
-    // The first suffix matches `cacerts`, `signcerts` and the like.
+    // `certs` matches `cacerts`, `signcerts` and the like.
     let is_in_msp_folder = folder.ends_with("certs") || folder.ends_with("/crls");
     let is_msp_pem = is_in_msp_folder && has_suffix(".pem");
     (is_msp_pem || has_public_suffix) && !fs::is_key_file(file)

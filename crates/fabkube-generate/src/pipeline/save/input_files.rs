@@ -4,7 +4,7 @@
 use crate::pipeline::Stores;
 use crate::render::{TemplateOrigin, Templates};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir};
+use fabkube_model::fs;
 use fabkube_model::lock::Lock;
 use fabkube_model::network::Network;
 use fabkube_model::project::Project;
@@ -38,18 +38,13 @@ pub(crate) fn paths(
     files
 }
 
-/// Opens the project's top folder, which all its environments share.
-pub(super) fn open_project_dir(project: &Project) -> Result<Dir, Stop> {
-    Ok(Dir::from_user_path(&project.user_path(&project.dir))?)
-}
-
 /// Warns about each file that the lock file lists, but that is gone.
 pub(crate) fn warn_of_missing(
     project: &Project,
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let project_dir = open_project_dir(project)?;
+    let project_dir = project.open_dir()?;
     for name in &lock.files {
         // `exists` fails for a path outside the project, so a lock file cannot probe other files.
         let is_missing = matches!(project_dir.exists(Path::new(name)), Ok(false));
@@ -78,7 +73,7 @@ pub(crate) fn record(
     stores: &mut Stores,
 ) -> Result<(), Stop> {
     let mut files = paths(project, network, templates);
-    // A file that an option names belongs to a single run.
+    // Do not record files from command-line options, which apply only to this run.
     let files_from_options = project
         .explicit_crypto_config_files
         .iter()
@@ -92,7 +87,7 @@ pub(crate) fn record(
         .iter()
         .filter_map(|file| file.strip_prefix(&project_prefix).ok());
 
-    let project_dir = open_project_dir(project)?;
+    let project_dir = project.open_dir()?;
     let recorded_files = &mut stores.new_lock.files;
     recorded_files.extend(relative_paths.map(fs::to_slash_path));
     recorded_files.retain(|name| project_dir.exists(Path::new(name)).unwrap_or(false));

@@ -92,7 +92,7 @@ impl Stores {
             BuildMode::Frozen | BuildMode::Plan => None,
         };
 
-        // Another run may have written the lock file since the network was resolved.
+        // Reload the lock file: another run may have written it since the network was resolved.
         let lock_file = project.lock_file();
         let lock_bytes_at_open = fs::named::read(&lock_file)?;
         let mut old_lock = Lock::load(&lock_file, options.lock_policy(), problems)?;
@@ -125,7 +125,7 @@ impl Stores {
 
         let is_first_run = lock.orgs.is_empty();
         if is_first_run {
-            // The first keys and blocks work only with the choices that they were generated for.
+            // Keep these settings, because the keys and blocks just generated depend on them.
             lock.addressing = preview_lock.addressing;
             lock.system_channel = preview_lock.system_channel;
         }
@@ -183,7 +183,7 @@ impl Stores {
         self.check_no_concurrent_store_changes()?;
         self.prepare_saving(problems)?;
 
-        // A replaced network keeps its lock file to the end, so that the run can be repeated.
+        // When replacing a network, write no interim lock, so that an aborted run can be repeated.
         let replaced_network = self.set_aside_replaced_network()?;
         let interim_lock = self.interim_lock();
         if replaced_network.is_none() && interim_lock != self.old_lock {
@@ -201,7 +201,7 @@ impl Stores {
         }
 
         if !self.additions.keys.is_empty() {
-            // Git can only be asked about files that exist.
+            // Check the keys again now that they are on disk, where git can see them.
             problems.retain(|problem| {
                 !matches!(problem.code, Code::KeysNotIgnored | Code::UnsealedKeys)
             });

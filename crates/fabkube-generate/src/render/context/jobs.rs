@@ -78,13 +78,13 @@ impl ScopeBuilder<'_> {
         for (index, text) in config_map_parts(bundle_text).into_iter().enumerate() {
             let name = names::bundle_part(&agent.account, index);
             bundle_parts.push(json!({"name": name, "text": text}));
-            self.supplied().add_public_entry("files.json", text);
+            self.supplied_values().add_public_entry("files.json", text);
         }
-        self.supplied()
+        self.supplied_values()
             .omitted_when_redacted
             .add_digest(bundle_checksum);
         for rule in agent.grants.iter().flat_map(|grant| &grant.rules) {
-            self.supplied()
+            self.supplied_values()
                 .omitted_when_redacted
                 .add_list(rule.names_for_nodes());
         }
@@ -109,11 +109,11 @@ impl ScopeBuilder<'_> {
 
     /// The scope of a Job: that of its agent, with the files of its scripts.
     pub fn job_scope(&self, agent: &Agent, agent_scope: &Scope, scripts: &Scripts) -> Scope {
-        self.supplied()
+        self.supplied_values()
             .add_public_entry("current", &agent.workload.name);
         for files in scripts.config_maps.values() {
             for (name, content) in files.text.iter().chain(&files.binary) {
-                self.supplied().add_public_entry(name, content);
+                self.supplied_values().add_public_entry(name, content);
             }
         }
 
@@ -131,13 +131,13 @@ impl ScopeBuilder<'_> {
             })
             .collect();
 
-        let mut redundant_values = agent_scope.supplied.omitted_when_redacted.clone();
+        let mut omitted_values = agent_scope.supplied.omitted_when_redacted.clone();
         let name_digest = agent.workload.name.rsplit('-').next().unwrap_or_default();
-        redundant_values.add_digest(name_digest);
-        redundant_values.add_digest(&scripts.checksum);
-        redundant_values.add_list(&file_sources);
-        redundant_values.add_list(&certificate_sources);
-        self.supplied().omitted_when_redacted = redundant_values;
+        omitted_values.add_digest(name_digest);
+        omitted_values.add_digest(&scripts.checksum);
+        omitted_values.add_list(&file_sources);
+        omitted_values.add_list(&certificate_sources);
+        self.supplied_values().omitted_when_redacted = omitted_values;
 
         let mut variables: Vec<_> = agent_scope.variables.clone().into_iter().collect();
         variables.extend([

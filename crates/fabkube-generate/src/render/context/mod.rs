@@ -149,7 +149,7 @@ impl<'a> ScopeBuilder<'a> {
         }
     }
 
-    fn supplied(&self) -> MutexGuard<'_, SuppliedValues> {
+    fn supplied_values(&self) -> MutexGuard<'_, SuppliedValues> {
         self.supplied.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -207,7 +207,7 @@ impl<'a> ScopeBuilder<'a> {
 
         lazy_scopes
             .into_par_iter()
-            // By default, one thread can end up with a quarter of the scopes while the others wait.
+            // Use small batches, or one thread can get a quarter of the scopes while others idle.
             .with_max_len(4)
             .map(|build_scope| map(build_scope(&self.fork())))
             .collect()
@@ -228,7 +228,7 @@ impl<'a> ScopeBuilder<'a> {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
             variables,
-            supplied: std::mem::take(&mut self.supplied()),
+            supplied: std::mem::take(&mut self.supplied_values()),
         }
     }
 
@@ -497,8 +497,8 @@ impl<'a> ScopeBuilder<'a> {
                     .insert(file, self.encode_public_file(tls_roots));
             }
 
-            // Peers read overrides only when they start. An outdated one for a current address
-            // would cut them off, but a running peer no longer dials the former addresses.
+            // Peers read overrides only at startup, so restart them when the override of a current
+            // address changes. Former addresses need no restart: a running peer does not dial them.
             if is_current_address {
                 identity.restart_checksum = self.checksum([
                     identity.restart_checksum.as_bytes(),

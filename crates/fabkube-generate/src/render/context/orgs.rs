@@ -176,7 +176,7 @@ impl ScopeBuilder<'_> {
 
     /// A scope for each chaincode server of an org, with the server's package ID and TLS files.
     pub(super) fn chaincode_scopes(&self, org: &Org, package_ids: &PackageIds) -> Vec<Scope> {
-        // Only servers with TLS have a certificate and a key, and these are in the same order.
+        // There is one certificate and key for each server with TLS, in the order of the servers.
         let mut tls_pairs = self
             .material
             .public()

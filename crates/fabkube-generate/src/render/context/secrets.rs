@@ -79,7 +79,7 @@ impl ScopeBuilder<'_> {
     }
 
     fn tls_volume(&self, files: &TlsFiles<'_>) -> SecretVolume {
-        // Kubernetes requires both entries in a TLS Secret, but they can be empty.
+        // Kubernetes requires `tls.key` in a TLS Secret, so write an empty one if there is no key.
         let private_key = match files.key {
             Some(key) => self.secret_placeholder(key),
             None => self.encode_public_text("tls.key", ""),
@@ -144,7 +144,9 @@ impl ScopeBuilder<'_> {
             Masking::ForDisplay => "<checksum>".to_owned(),
             Masking::ForRendering => {
                 let digest = checksum(parts);
-                self.supplied().omitted_when_redacted.add_digest(&digest);
+                self.supplied_values()
+                    .omitted_when_redacted
+                    .add_digest(&digest);
                 digest
             }
         }
@@ -194,7 +196,7 @@ impl ScopeBuilder<'_> {
     pub(super) fn encode_public_file(&self, bytes: &[u8]) -> String {
         match self.masking {
             Masking::ForDisplay => "<base64>".to_owned(),
-            Masking::ForRendering => self.supplied().add_file(bytes),
+            Masking::ForRendering => self.supplied_values().add_file(bytes),
         }
     }
 
@@ -202,7 +204,7 @@ impl ScopeBuilder<'_> {
     /// `key`.
     pub(super) fn encode_public_text(&self, key: &str, text: &str) -> String {
         let encoded = BASE64_STANDARD.encode(text);
-        self.supplied().add_public_entry(key, &encoded);
+        self.supplied_values().add_public_entry(key, &encoded);
         encoded
     }
 
@@ -211,7 +213,7 @@ impl ScopeBuilder<'_> {
     pub(super) fn secret_placeholder(&self, secret: &Secret) -> String {
         match self.masking {
             Masking::ForDisplay => "<secret>".to_owned(),
-            Masking::ForRendering => self.supplied().add_secret(secret),
+            Masking::ForRendering => self.supplied_values().add_secret(secret),
         }
     }
 }

@@ -41,13 +41,13 @@ impl VolumeRun<'_> {
     /// is only a warning, because the data is restored, and `apply` may have the cure.
     pub(crate) async fn wait_for_catch_up(
         &self,
-        restored_part: &RestorablePart<'_>,
+        restored_subset: &RestorablePart<'_>,
     ) -> Result<(), Error> {
-        // Emptied peers have no channels before `apply`.
-        let mut pending_peers: Vec<_> = restored_part
+        // Skip peers that are not in the backup: they are empty until `apply` joins them again.
+        let mut pending_peers: Vec<_> = restored_subset
             .targets
             .iter()
-            .filter(|target| restored_part.index.has_volumes_of(target.workload))
+            .filter(|target| restored_subset.index.has_volumes_of(target.workload))
             .filter_map(|target| self.desired_peer(&target.workload.key))
             .collect();
         if pending_peers.is_empty() {
@@ -59,12 +59,13 @@ impl VolumeRun<'_> {
         let mut backoff = Backoff::new(self.timeout);
         let mut max_heights = BTreeMap::new();
         loop {
-            // This comes before the observation, which must not see a peer that is yet to restart.
+            // A peer restarts to leave catch-up mode. Check that first, so that the observation
+            // below is from after the restart.
             let restarted_peers = self.peers_out_of_catch_up_mode(&pending_peers).await;
             let observed = self.observe_network().await?;
             pending_peers.retain(|peer| {
                 let is_done = restarted_peers.contains(&peer.key)
-                    && backup::has_caught_up(peer, &restored_part.targets, &observed);
+                    && backup::has_caught_up(peer, &restored_subset.targets, &observed);
                 !is_done
             });
             if pending_peers.is_empty() {
@@ -79,7 +80,8 @@ impl VolumeRun<'_> {
                 let max_height = max_heights.entry(&peer.key).or_insert(0);
                 let no_awaited_orderers = &[];
                 let is_behind = !backup::has_caught_up(peer, no_awaited_orderers, &observed);
-                // A peer that only follows a busy channel must not prolong the wait indefinitely.
+                // Progress resets the timeout only while a peer is behind, or a busy channel would
+                // prolong the wait indefinitely.
                 if height > *max_height && is_behind {
                     *max_height = height;
                     backoff = Backoff::new(self.timeout);

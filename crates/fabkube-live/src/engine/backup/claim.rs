@@ -88,7 +88,7 @@ impl ClaimStore {
             if !is_transient_in_pod(&error) || !backoff.wait_for_retry().await {
                 return Err(store_error(error));
             }
-            // If this fails, so does the next attempt.
+            // An error can be ignored here, because the next attempt then fails too.
             let _ = self.replace_dead_helper().await;
         }
     }

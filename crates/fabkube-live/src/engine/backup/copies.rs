@@ -92,7 +92,7 @@ impl<'a> VolumeRun<'a> {
 
         let mut results = stream::iter(tasks).buffer_unordered(CONCURRENT_NODES);
         while let Some(result) = results.next().await {
-            // A pod that cannot be read now gets another pass before its stop.
+            // Ignore cluster errors: an unfinished copy is retried before its node is stopped.
             match result {
                 Ok(()) | Err(Error::Cluster(_)) => {}
                 Err(error) => return Err(error),

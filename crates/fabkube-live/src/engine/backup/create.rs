@@ -37,7 +37,7 @@ impl Draft<'_> {
 
         let has_skipped_all_nodes = self.index.volumes.is_empty() && !self.index.flaws.is_empty();
         if has_skipped_all_nodes {
-            // The Job does not repeat a refusal. Each attempt could lose two more nodes.
+            // Return a refusal, which the Job does not retry: each retry could break more nodes.
             let help = advice!(
                 "{} shows why; correct that, and make another backup",
                 command::status()
@@ -78,7 +78,7 @@ impl<'a> VolumeRun<'a> {
     }
 
     async fn report_what_was_saved(&self, name: &str, error: &Error) {
-        // The index may have been written, even if the answer was lost.
+        // Despite the error, the index may have been written, so ask the store.
         match self.store.find_index(name).await {
             Ok(None) => {
                 let has_files = self
@@ -164,8 +164,8 @@ impl<'a> VolumeRun<'a> {
     }
 
     async fn new_draft(&self, input: &PlanInput, name: &str) -> Result<Draft<'a>, Error> {
-        // A refusal means a damaged index. Other errors prove nothing: S3 answers 403 for a missing
-        // file if the user may not list the bucket.
+        // `Refused` means that an index exists but is damaged. Other errors prove nothing: S3
+        // returns 403 for a missing file if the user may not list the bucket.
         let is_name_taken = matches!(
             self.store.find_index(name).await,
             Ok(Some(_)) | Err(Error::Refused(_))
@@ -266,13 +266,13 @@ impl<'a> VolumeRun<'a> {
         let started_at = Instant::now();
         let (choice, _) = self
             .observe_until_ok(|observed| {
-                // The backup has already waited for a dead orderer.
-                let is_hopeless =
+                // Give up early if an orderer is dead: `wait_for_nodes` has already waited for it.
+                let should_give_up =
                     stops.has_dead_orderer() && started_at.elapsed() > RETRY_TIME_LIMIT;
                 match stops.choose_orderer(observed, &target_heights) {
                     Ok(orderer) => Ok(Ok(orderer)),
                     // The outer `Ok` ends the wait.
-                    Err(reason) if is_hopeless => Ok(Err(Error::TimedOut(reason))),
+                    Err(reason) if should_give_up => Ok(Err(Error::TimedOut(reason))),
                     Err(reason_to_wait) => Err(reason_to_wait),
                 }
             })
@@ -330,7 +330,7 @@ impl<'a> VolumeRun<'a> {
         for workload in workloads {
             draft.stops.record_saved(workload);
         }
-        // The index describes the channels as the last saved ledger has them.
+        // Update the index's channel state, which must match the most recently saved ledger.
         let has_saved_ledger = !workloads.iter().any(|workload| workload.is_broker());
         if has_saved_ledger {
             let observed = draft.stops.baseline();

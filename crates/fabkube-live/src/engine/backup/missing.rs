@@ -26,7 +26,7 @@ impl MissingStatefulSets<'_> {
             let Some(workload) = observed.workloads.get(*key) else {
                 return Err(format!("{key}: not deployed"));
             };
-            // A volume that was kept may be damaged, so a crashing pod counts as started.
+            // A crashing pod counts as started: it may crash on the data that the restore replaces.
             let started_pods = workload
                 .pods
                 .iter()

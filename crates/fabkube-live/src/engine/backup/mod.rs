@@ -415,7 +415,7 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<T, Error> {
         let cluster = &self.live.cluster;
         let claim = stateful_set.claim(volume, ordinal);
-        // The helper of a failed attempt may still write to the volume.
+        // Delete any helper pod of a failed attempt, which may still be writing to the volume.
         let claims = BTreeSet::from([claim.clone()]);
         cluster
             .delete_helper_pods(&self.live.desired.name, &claims, self.timeout)

@@ -69,7 +69,7 @@ impl BackupStore {
             return Ok(Author::Unrelated);
         };
         let Ok(origin) = serde_json::from_slice::<Origin>(&bytes) else {
-            // Another version of fabkube has written it, which may run anywhere.
+            // The file is from another version of fabkube. To be safe, assume another cluster.
             return Ok(Author::OtherCluster);
         };
 

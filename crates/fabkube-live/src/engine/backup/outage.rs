@@ -23,7 +23,7 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<SavedBackup, Error> {
         let cluster = &self.live.cluster;
         let namespaces = self.live.scope().managed_namespaces();
-        // The Leases of another network, or of a missing namespace, must not be touched.
+        // Check that this network is deployed here before taking any Lease.
         let no_missing_workloads = BTreeSet::new();
         self.check_deployed_and_list_claims(&no_missing_workloads)
             .await?;
@@ -36,7 +36,7 @@ impl<'a> VolumeRun<'a> {
             };
             let is_outage = match error {
                 LeaseNotRenewed => true,
-                // Once the backup has begun, an outage shows in the renewal of its Leases first.
+                // Once there is a draft, a real outage is reported as `LeaseNotRenewed` instead.
                 Unreachable { .. } => draft.is_none(),
                 _ => false,
             };
@@ -49,7 +49,7 @@ impl<'a> VolumeRun<'a> {
                     .await
                     .unwrap_or_else(|error| Err(error.into()));
             } else if matches!(error, LeaseTakenOver(_)) {
-                // The other run may have restored volumes, or freed parts.
+                // Start over: the run that took the Lease may have changed volumes or the store.
                 if let Some(old_draft) = &draft
                     && !self.is_committed(old_draft).await.unwrap_or(false)
                 {
@@ -57,7 +57,7 @@ impl<'a> VolumeRun<'a> {
                         .note(&format!("reading all volumes again: {error}"));
                     draft = None;
                 }
-                // Keeping some Leases while waiting for an earlier one could deadlock.
+                // Release all Leases, because taking them out of order could deadlock.
                 cluster.release_leases(&namespaces).await;
                 result = self.take_leases_and_save(input, name, &mut draft).await;
             } else {

@@ -90,7 +90,7 @@ pub(super) async fn pack(
     let (result, _content) = run_in_worker(content, compress).await?;
     let mut compressed = result.map_err(internal_error)?;
 
-    // The exact size would identify a file that the store knows. gzip ignores trailing zeros.
+    // Pad the data, because its exact size could reveal its content. gzip ignores trailing zeros.
     compressed.resize(padded_size(compressed.len()), 0);
 
     let key = key.clone();
@@ -123,7 +123,7 @@ pub(super) async fn unpack(
             .take(PART_SIZE as u64 + 1)
             .read_to_end(&mut content)
             .ok()?;
-        // age notices a change in the padding only when that is read.
+        // Read the padding too, because decryption authenticates only the bytes that are read.
         io::copy(&mut decoder.into_inner(), &mut io::sink()).ok()?;
         (part_id(&content, &key) == id).then_some(content)
     };

@@ -66,7 +66,7 @@ impl<'a> Pool<'a> {
     pub(super) async fn open(store: &'a BackupStore, origin: Origin) -> Result<Self, Error> {
         let mut files = store.pool_files(origin.pool).await?;
         let wrong_size_parts = store.parts_with_wrong_size(origin.pool, &files).await?;
-        // Parts that are forgotten here are written again when a backup needs them.
+        // Treat parts with a wrong size as missing, so that they are uploaded again if needed.
         files.part_sizes.retain(|id, size| {
             parts::is_possible_file_size(*size) && !wrong_size_parts.contains(id)
         });
@@ -119,7 +119,7 @@ impl<'a> Pool<'a> {
 
         let was_flagged_as_damaged = self.files.borrow_mut().damaged_parts.remove(&id);
         if was_flagged_as_damaged {
-            // If the flag stays, the next backup only writes the part once more.
+            // A failure is harmless: the next backup would just upload the part again.
             let _ = self
                 .store
                 .delete_files(&[damage_flag_path(self.origin.pool, id)])
@@ -159,7 +159,7 @@ impl<'a> Pool<'a> {
             .map(|id| self.file_size(*id).unwrap_or_default())
             .collect();
 
-        // The exact sizes may differ, because another cluster can have written the same parts.
+        // Accept any plausible size, because another cluster may have rewritten the same parts.
         let mut stored_parts = self.store.pool_files(index.pool).await?.part_sizes;
         stored_parts.retain(|_, size| parts::is_possible_file_size(*size));
         if let Some(id) = index.parts.iter().find(|id| !stored_parts.contains_key(id)) {

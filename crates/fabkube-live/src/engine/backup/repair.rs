@@ -136,20 +136,23 @@ impl VolumeRun<'_> {
                 })
                 .collect();
             let stateful_sets = self.stop_workloads(&workloads).await?;
-            let Some((first_node, other_consenters)) = stateful_sets.split_first() else {
+            let Some((first_stateful_set, other_stateful_sets)) = stateful_sets.split_first()
+            else {
                 return Ok(RepairOutcome::Repaired);
             };
 
             let outcome = match cure {
-                Cure::RebuildDatabases(node) => self.discard_databases(node, first_node).await?,
+                Cure::RebuildDatabases(node) => {
+                    self.discard_databases(node, first_stateful_set).await?
+                }
                 Cure::DeleteLedgers(node) => {
-                    self.discard_ledgers(node, first_node, accepted_cures)
+                    self.discard_ledgers(node, first_stateful_set, accepted_cures)
                         .await?;
                     RepairOutcome::Repaired
                 }
                 Cure::QuorumRecovery(recovery) => {
                     // The survivor is the first of the nodes to stop.
-                    self.recover_quorum(recovery, first_node, other_consenters)
+                    self.recover_quorum(recovery, first_stateful_set, other_stateful_sets)
                         .await?;
                     RepairOutcome::Repaired
                 }
@@ -179,9 +182,13 @@ impl VolumeRun<'_> {
                 return Ok(RepairOutcome::Repaired);
             }
 
-            let find_snapshots = in_folder!("find . -name bootstrappingSnapshot.info");
+            let find_snapshots_script = in_folder!("find . -name bootstrappingSnapshot.info");
             let snapshots = self
-                .exec(helper_pod, find_snapshots, &[chains_folder(node.role)])
+                .exec(
+                    helper_pod,
+                    find_snapshots_script,
+                    &[chains_folder(node.role)],
+                )
                 .await?;
             let has_joined_from_snapshot = !snapshots.is_empty();
             if has_joined_from_snapshot {
@@ -203,9 +210,13 @@ impl VolumeRun<'_> {
         accepted_cures: &[Cure<'_>],
     ) -> Result<(), Error> {
         self.with_data_helper_pod(stateful_set, async |helper_pod: &Key| {
-            let list_channels = in_folder!("ls");
+            let list_channels_script = in_folder!("ls");
             let channels = self
-                .exec(helper_pod, list_channels, &[chains_folder(node.role)])
+                .exec(
+                    helper_pod,
+                    list_channels_script,
+                    &[chains_folder(node.role)],
+                )
                 .await?;
             for channel in channels.lines() {
                 let Some(block) = self.last_block(helper_pod, node.role, channel).await? else {
@@ -237,11 +248,11 @@ impl VolumeRun<'_> {
     ) -> bool {
         let desired = &self.live.desired;
         for node in &desired.nodes {
-            let is_emptied = accepted_cures.iter().any(|cure| match cure {
+            let will_be_emptied = accepted_cures.iter().any(|cure| match cure {
                 Cure::DeleteLedgers(emptied_node) => emptied_node.key == node.key,
                 _ => false,
             });
-            if node.role != Role::Orderer || is_emptied {
+            if node.role != Role::Orderer || will_be_emptied {
                 continue;
             }
             // The first orderer that has a block with this number decides.
@@ -252,7 +263,7 @@ impl VolumeRun<'_> {
             }
         }
 
-        // The orderers of other companies cannot be asked.
+        // Other companies' orderers cannot be queried. If there are any, assume they have it.
         desired.channel(channel).is_some_and(|desired_channel| {
             let has_no_own_orderer = desired
                 .nodes_of(desired_channel)
@@ -275,11 +286,11 @@ impl VolumeRun<'_> {
         let snapshot_dir = format!("etcdraft/snapshot/{channel}");
         let block_dir = format!("chains/{channel}");
         let join_file = format!("pendingops/join/{channel}.join");
-        let raft_log_dirs = [wal_dir.as_str(), &snapshot_dir];
+        let consensus_log_dirs = [wal_dir.as_str(), &snapshot_dir];
 
         let mut copied_dirs = Vec::new();
         if recovery.is_raft {
-            copied_dirs.extend(raft_log_dirs);
+            copied_dirs.extend(consensus_log_dirs);
         }
         copied_dirs.push(block_dir.as_str());
         let replaced_paths = [
@@ -318,10 +329,10 @@ impl VolumeRun<'_> {
             .await?;
         }
 
-        // A BFT log belongs to one node, so all nodes start without one.
+        // A BFT log cannot be copied between nodes, so the survivor starts without one too.
         if !recovery.is_raft {
             self.with_data_helper_pod(survivor, async |pod| {
-                self.discard(survivor, pod, &raft_log_dirs).await
+                self.discard(survivor, pod, &consensus_log_dirs).await
             })
             .await?;
         }
@@ -397,29 +408,29 @@ impl VolumeRun<'_> {
         self.with_helper_pod(stateful_set, "data", ONLY_POD_ORDINAL, work)
     }
 
-    /// Empties a peer's CouchDB, and then deletes these paths of its volume in `data_helper`.
+    /// Empties a peer's CouchDB, and then deletes these paths of its volume in `data_helper_pod`.
     /// Blocks without a state are harmless, but a state without its blocks is not.
     async fn discard_state(
         &self,
         stateful_set: &StatefulSet,
-        data_helper: &Key,
+        data_helper_pod: &Key,
         paths: &[&str],
     ) -> Result<(), Error> {
-        self.discard_external_state(&stateful_set.key, data_helper)
+        self.discard_external_state(&stateful_set.key, data_helper_pod)
             .await?;
         if stateful_set.data_volumes().any(|name| name == "couchdb") {
             self.with_helper_pod(
                 stateful_set,
                 "couchdb",
                 ONLY_POD_ORDINAL,
-                async |couchdb_helper| {
-                    self.discard(stateful_set, couchdb_helper, WHOLE_VOLUME)
+                async |couchdb_helper_pod| {
+                    self.discard(stateful_set, couchdb_helper_pod, WHOLE_VOLUME)
                         .await
                 },
             )
             .await?;
         }
-        self.discard(stateful_set, data_helper, paths).await
+        self.discard(stateful_set, data_helper_pod, paths).await
     }
 
     /// Deletes `paths` from the volume in the helper `pod`, or everything if `paths` is empty.

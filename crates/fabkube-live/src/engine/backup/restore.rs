@@ -76,16 +76,16 @@ impl<'a> VolumeRun<'a> {
                 .note("the nodes stay stopped until you run the restore again");
         }
 
-        let restored_part = result?;
+        let restored_subset = result?;
         if restoration.accepts_old_keys {
             // The peers are still stopped, so there is nothing to wait for.
-            return Ok(restored_part);
+            return Ok(restored_subset);
         }
 
-        // Peers that start empty are not ready before they join their channels.
-        self.observe_until_ok(|observed| check_running(&restored_part.targets, observed))
+        // Wait for running rather than ready: an emptied peer must first rejoin its channels.
+        self.observe_until_ok(|observed| check_running(&restored_subset.targets, observed))
             .await?;
-        Ok(restored_part)
+        Ok(restored_subset)
     }
 
     /// The part of a restore that needs the Leases.
@@ -106,11 +106,11 @@ impl<'a> VolumeRun<'a> {
             .store
             .find_restorable_part(index, targets, restoration.unusable_copies, self.progress)
             .await;
-        let restorable_part = refuse_risks(unaccepted_risks, verification)?;
+        let restorable_subset = refuse_risks(unaccepted_risks, verification)?;
 
         let marker = RestoreMarker {
             backup: index.name.clone(),
-            stateful_sets: restorable_part
+            stateful_sets: restorable_subset
                 .targets
                 .iter()
                 .map(|target| target.workload.key.clone())
@@ -118,16 +118,16 @@ impl<'a> VolumeRun<'a> {
         };
         self.check_covers_unfinished_restore(&marker).await?;
 
-        for target in &restorable_part.targets {
+        for target in &restorable_subset.targets {
             journal.add(
                 &format!("restore `{}`", index.name),
                 &target.workload.key.name,
             );
         }
         journal.begin(self.live).await;
-        self.replace_data(restoration, &restorable_part, &marker)
+        self.replace_data(restoration, &restorable_subset, &marker)
             .await?;
-        Ok(restorable_part)
+        Ok(restorable_subset)
     }
 
     /// The reasons why a restore in this cluster needs consent, even if the backup is intact.
@@ -225,10 +225,10 @@ impl<'a> VolumeRun<'a> {
     async fn replace_data(
         &self,
         restoration: &Restoration<'_, 'a>,
-        restorable_part: &RestorablePart<'a>,
+        restorable_subset: &RestorablePart<'a>,
         marker: &RestoreMarker,
     ) -> Result<(), Error> {
-        let RestorablePart { index, targets } = restorable_part;
+        let RestorablePart { index, targets } = restorable_subset;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = self.live.scope().managed_namespaces();
@@ -237,12 +237,12 @@ impl<'a> VolumeRun<'a> {
             .set_or_clear_restore_marker(&desired.name, &namespaces, Some(marker))
             .await?;
         Box::pin(self.deploy_missing_stateful_sets(&restoration.missing)).await?;
-        // Another tool may have deployed the Secrets just now.
+        // Check again, because another tool may have deployed the Secrets in the meantime.
         self.check_secrets_writable(restoration.manifests, targets)
             .await?;
         self.create_claims(targets).await?;
 
-        // All stop first, so that none receives newer data from another.
+        // Stop all nodes first, so that a restored node cannot fetch newer blocks from another.
         self.progress.note("stopping the nodes");
         let workloads: Vec<_> = targets.iter().map(|target| target.workload).collect();
         let stateful_sets = self.stop_workloads(&workloads).await?;
@@ -430,7 +430,7 @@ impl<'a> VolumeRun<'a> {
             if !is_managed && !is_in_cluster {
                 continue;
             }
-            // The Job must not accept the files from before a revocation again.
+            // These digests predate a revocation, so the Job must not take them for up to date.
             if restoration.accepts_old_keys {
                 digests = digests.with_unfinished_mark();
             }

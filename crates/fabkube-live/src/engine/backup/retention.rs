@@ -33,7 +33,7 @@ impl BackupStore {
 
         let mut expiry = Expiry::default();
         let mut pruned = Pruned::default();
-        // After the prefix, names begin with their time, so the newest backup comes first.
+        // Go from newest to oldest. The names sort by time, because a timestamp follows the prefix.
         for name in names.into_iter().rev() {
             let is_from_this_cluster = self.author(&name, own_origin).await? == Author::ThisCluster;
             let verdict = match self.find_index(&name).await {
@@ -43,7 +43,7 @@ impl BackupStore {
                 {
                     match &index_file.summary {
                         Some(summary) => expiry.judge(summary, keep_count),
-                        // Format 3 has no series.
+                        // An index in format version 3 has no summary to identify its series.
                         None => Verdict::OtherSeries,
                     }
                 }

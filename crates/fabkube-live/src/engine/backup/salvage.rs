@@ -93,7 +93,7 @@ impl BackupStore {
                 continue;
             };
             if is_ordering_service(workload) {
-                // This flags all damaged parts in the store, so that the next backup reuses none.
+                // A full verification flags all damaged parts, so that no new backup reuses them.
                 let _ = self.verify(index, progress).await;
                 return Err(lost_ordering_service_problem(index, workload, &reason).into());
             }
@@ -112,15 +112,15 @@ impl BackupStore {
             refuse_risks(risks, orderer_check)?;
         }
 
-        let mut restorable_part = RestorablePart {
+        let mut restorable_subset = RestorablePart {
             index: index.clone(),
             targets: targets.to_vec(),
         };
         for node in &lost_nodes {
             progress.note(&format!("warning: {}", node.describe()));
-            restorable_part.discard_copy_of(node);
+            restorable_subset.discard_copy_of(node);
         }
-        Ok(restorable_part)
+        Ok(restorable_subset)
     }
 
     async fn lost_nodes_problem(

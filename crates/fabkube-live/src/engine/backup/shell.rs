@@ -246,7 +246,7 @@ fn parse_files(text: &[u8]) -> Option<Vec<ListedEntry>> {
             return None;
         }
 
-        // A file that has just changed could change again without getting another ctime.
+        // Don't trust a very recent ctime: the file could change again within the same clock tick.
         let is_settled = parse_number::<i64>(ctime)? < settled_before;
         let change_stamp =
             is_settled.then(|| String::from_utf8_lossy(inode_and_exact_ctime).into_owned());

@@ -198,7 +198,7 @@ impl BackupStore {
             .find(|node| node.key.namespace == *namespace)
             .ok_or_else(|| Error::Store(format!("the namespace `{namespace}` has no node")))?;
 
-        // With their Job, the nodes would take transactions that a restore then deletes.
+        // The advice disables the Job, or the nodes would accept transactions that a restore loses.
         let help = advice!(
             "a claim can only be read beside the nodes, so start them without their Job: {}",
             command::piped_to_kubectl("render")
@@ -319,7 +319,7 @@ impl BackupStore {
         };
         let payload = match result {
             Err(object_store::Error::NotFound { .. }) => return Ok(None),
-            // An oversized file is not read. As an empty one, it counts as damaged.
+            // Return an oversized file as empty, which callers treat as damaged.
             Ok(file) if file.meta.size > max_bytes as u64 => return Ok(Some(Vec::new())),
             result => result.map_err(store_error)?.payload,
         };
@@ -410,7 +410,7 @@ impl BackupStore {
             return claim.delete(&paths).await;
         }
 
-        // object_store neither lists nor deletes these files.
+        // object_store hides its temporary files, so delete them through the file system.
         if let Some(local_dir) = &self.local_dir {
             let folder = std::path::Path::new(folder);
             for name in local_dir.list(folder).map_err(store_error)? {

@@ -128,7 +128,7 @@ fn tar_headers(entry: &Entry) -> Vec<u8> {
     // Every path gets a long-name record, so the name in the header is only a placeholder.
     let mut blocks = long_name_record(EntryType::GNULongName, &entry.path);
     let (kind, mode, size) = match &entry.kind {
-        // A later archive may have to write into the folder.
+        // Keep folders writable, because a later archive may add files to them.
         EntryKind::Folder => (EntryType::Directory, entry.mode | 0o700, 0),
         EntryKind::File(_) => (EntryType::Regular, entry.mode, entry.size),
         EntryKind::Link(target) => {

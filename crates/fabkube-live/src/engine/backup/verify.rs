@@ -110,7 +110,7 @@ impl BackupStore {
             return Ok(sizes);
         };
 
-        // The cause may have damaged parts of other backups too, which the next one would reuse.
+        // Other parts in the pool may be damaged too, and a new backup must not reuse them.
         progress.note("the backup is damaged, so all other parts in the store are checked too");
         let mut other_parts = self.stored_parts(index.pool).await?;
         other_parts.retain(|stored_id| !index.parts.contains(stored_id));
@@ -214,7 +214,7 @@ impl<'a> VolumeVerifier<'a> {
                 Err(Error::Refused(problem)) => problem,
                 Err(error) => return Err(error),
             };
-            // An unmounted folder, or a proxy without its server, reports every file as missing.
+            // If the index is gone too, the fault is in the store, such as an unmounted folder.
             if self.store.find_index(&index.name).await?.is_none() {
                 return Err(Error::Store(format!(
                     "`{}` has disappeared from it",

@@ -149,7 +149,7 @@ impl VolumeCopy {
             .filter_map(|entry| entry.path.strip_prefix(prefix.as_bytes()))
             .collect();
         if tokens.is_empty() {
-            // If the file is not created, the next backup begins another series, and expires none.
+            // Failing to create the file is safe: the next backup then just starts a new series.
             let token = format!("{:016x}", OsRng.next_u64());
             shell
                 .try_to_create(format!("{prefix}{token}").as_bytes())
@@ -157,7 +157,7 @@ impl VolumeCopy {
             return Ok(token);
         }
 
-        // Files that were copied from another volume can include a second token.
+        // There can be several tokens if files were copied from another volume, so combine them.
         let token = String::from_utf8_lossy(&tokens.concat()).into_owned();
         self.entries
             .retain(|listed_entry| !listed_entry.entry.path.starts_with(prefix.as_bytes()));

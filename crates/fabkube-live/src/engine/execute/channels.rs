@@ -70,7 +70,7 @@ impl Executor<'_> {
             result => result.map_err(at_node(orderer))?,
         }
 
-        // The orderer deletes the ledger in the background.
+        // Wait until the orderer has deleted the ledger, which it does in the background.
         loop {
             let channels = client.channels().await.map_err(at_node(orderer))?;
             let is_still_listed = channels.iter().any(|name| name == channel);

@@ -215,7 +215,7 @@ impl Executor<'_> {
             .exec_until_dropped(peer_script(pod, MARK_UNJOINS_SCRIPT, &arguments))
             .await?;
         cluster.delete_pod(pod, pod_uid).await?;
-        // The next plan shows whether the peer has left.
+        // Ignore the script's result: the next observation shows whether the peer has left.
         let _ = tokio::time::timeout(STOP_TIMEOUT, marker_script.finish()).await;
         Ok(())
     }
@@ -237,8 +237,8 @@ impl Executor<'_> {
             .cloned()
             .collect();
 
-        // A backup's helper pod may still mount the volumes. Agents may not delete it, but it soon
-        // ends once its backup is gone.
+        // A backup's helper pod may still mount the volumes. Agents lack the permission to delete
+        // it, and rely on it exiting when idle.
         if !scope.is_agent() {
             cluster
                 .delete_helper_pods(&desired.name, &workload_claims, STOP_TIMEOUT)

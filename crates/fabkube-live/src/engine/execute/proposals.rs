@@ -59,8 +59,8 @@ impl<'a> ProposalHandler<'a> {
             .await?;
 
         let mut ignored_problems = Problems::new();
-        let place = Place::cli_option(channel);
-        Ok(SignableUpdate::from_bytes(&update_bytes, place, &mut ignored_problems).ok())
+        let dummy_place = Place::cli_option(channel);
+        Ok(SignableUpdate::from_bytes(&update_bytes, dummy_place, &mut ignored_problems).ok())
     }
 
     /// Compares a proposal with the running channel and with the files.
@@ -122,7 +122,7 @@ impl<'a> ProposalHandler<'a> {
         on_wait: impl Fn(&str),
     ) -> Result<(), Error> {
         let Executor { live, observed, .. } = self.executor;
-        // A Lease needs its namespace, and new ones are not created yet.
+        // Skip namespaces without workloads: they may not exist yet, so cannot hold a Lease.
         let mut existing_namespaces = live.scope().managed_namespaces();
         existing_namespaces.retain(|namespace| {
             observed

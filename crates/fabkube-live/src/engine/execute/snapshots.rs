@@ -30,7 +30,7 @@ impl Executor<'_> {
         let pod = node.pod();
         let import_dir = format!("{}/snapshots/import", Paths::STANDARD.peer_data);
 
-        // A killed run may have started the import.
+        // First wait for any import that an interrupted run has started.
         let is_already_imported = wait_for_import(&peer, channel)
             .await
             .map_err(at_node(node))?;

@@ -110,7 +110,7 @@ impl Executor<'_> {
         };
         broadcast_creation.await.map_err(at_node(node))?;
 
-        // A denial also shows that the channel exists.
+        // "Access denied" also proves that the channel now exists.
         self.wait_for_config(node, channel, |answer| match answer {
             Ok(_) => true,
             Err(failure) => is_denied(&failure),
@@ -239,8 +239,8 @@ impl Executor<'_> {
         )
         .map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
 
-        // Any signer may have to be the sender: in maintenance mode only orderers may send, and
-        // policies can exclude administrators.
+        // Fall back to all other signers as senders: in maintenance mode only orderer orgs may
+        // send, and policies can exclude administrators.
         let all_msp_ids: Vec<_> = self.live.limits.signers.iter().cloned().collect();
         let senders = self
             .signers(preferred_msp_ids)
@@ -307,12 +307,13 @@ impl Executor<'_> {
             .map(|admin| admin as &dyn Signer)
             .collect();
 
+        // Each repetition of an MSP ID asks for one more administrator of that org.
         for (position, msp_id) in msp_ids.iter().enumerate() {
-            let repetition = msp_ids[..position]
+            let earlier_occurrences = msp_ids[..position]
                 .iter()
                 .filter(|id| *id == msp_id)
                 .count();
-            if repetition == 0 {
+            if earlier_occurrences == 0 {
                 continue;
             }
             let additional_admin = self
@@ -320,7 +321,7 @@ impl Executor<'_> {
                 .additional_admins
                 .iter()
                 .filter(|admin| admin.identity().mspid == *msp_id)
-                .nth(repetition - 1);
+                .nth(earlier_occurrences - 1);
             if let Some(admin) = additional_admin {
                 signers.push(admin.as_ref() as &dyn Signer);
             }

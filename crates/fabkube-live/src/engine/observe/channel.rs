@@ -74,7 +74,7 @@ pub(super) async fn observe(
         comparison,
         foreign_rights: rights_of_others,
         chaincodes,
-        // These only lead to a note, so a failed query is not reported.
+        // Unlisted chaincodes are only informational, so a failed query is ignored.
         unlisted_chaincodes: unlisted_chaincodes(&joined_nodes, desired)
             .await
             .unwrap_or_default(),
@@ -83,12 +83,12 @@ pub(super) async fn observe(
 
 /// The approvals of the committed chaincodes that the files lack, by name. Empty for a plan.
 async fn unlisted_chaincodes(
-    members_highest_first: &[&NodeProbe<'_>],
+    nodes_highest_first: &[&NodeProbe<'_>],
     desired: &desired::DesiredChannel,
 ) -> QueryResult<BTreeMap<String, Approvals>> {
     let mut unlisted = BTreeMap::new();
-    // Plans do not need these chaincodes, so they ask no peer.
-    let highest_peer = members_highest_first
+    // Skip the queries when observing for a plan, which ignores unlisted chaincodes.
+    let highest_peer = nodes_highest_first
         .iter()
         .filter(|probe| !probe.live.is_for_plans())
         .find_map(|probe| match &probe.client {
@@ -114,12 +114,12 @@ async fn unlisted_chaincodes(
 
 /// Observes each chaincode of a channel, by name. Empty if no member is a connected peer.
 async fn observe_chaincodes(
-    members_highest_first: &[&NodeProbe<'_>],
+    nodes_highest_first: &[&NodeProbe<'_>],
     desired: &desired::DesiredChannel,
     channel_height: u64,
 ) -> BTreeMap<String, QueryResult<ObservedChaincode>> {
     let channel = &desired.name;
-    let peers: Vec<_> = members_highest_first
+    let peers: Vec<_> = nodes_highest_first
         .iter()
         .filter_map(|probe| match &probe.client {
             Ok(Client::Peer(peer)) => Some((*probe, peer)),
@@ -185,11 +185,14 @@ fn foreign_rights(
     running_config.foreign_rights(&own_orgs)
 }
 
-/// The channel's configuration, from the first of the `members` that may read it. `None` if no
+/// The channel's configuration, from the first of the `joined_nodes` that may read it. `None` if no
 /// member can be asked as an administrator.
-async fn fetch_config(members: &[&NodeProbe<'_>], channel: &str) -> Option<QueryResult<Config>> {
+async fn fetch_config(
+    joined_nodes: &[&NodeProbe<'_>],
+    channel: &str,
+) -> Option<QueryResult<Config>> {
     let mut last_answer = None;
-    for probe in members {
+    for probe in joined_nodes {
         let can_fetch_blocks = matches!(probe.client, Ok(Client::Peer(_) | Client::Orderer { .. }));
         if !can_fetch_blocks {
             continue;
@@ -237,11 +240,11 @@ async fn instantiated_definition(
 /// Observes a chaincode in a channel: its committed definition, the orgs' approvals, and whether it
 /// is initialized.
 async fn observe_chaincode(
-    queried: &QueriedPeers<'_>,
+    queried_peers: &QueriedPeers<'_>,
     desired: &desired::DesiredChaincode,
 ) -> QueryResult<ObservedChaincode> {
-    let channel = queried.channel;
-    let peer = queried.highest_peer;
+    let channel = queried_peers.channel;
+    let peer = queried_peers.highest_peer;
     let mut observed = ObservedChaincode::default();
     if desired.lifecycle == Lifecycle::Instantiation {
         observed.committed = instantiated_definition(peer, channel, desired).await?;
@@ -262,7 +265,7 @@ async fn observe_chaincode(
     }
 
     let committed_sequence = next_sequence - 1;
-    let may_come_from_fabric_1_4 = committed_sequence <= 1 && queried.can_list_instantiated;
+    let may_come_from_fabric_1_4 = committed_sequence <= 1 && queried_peers.can_list_instantiated;
     if desired.definition.init_required && may_come_from_fabric_1_4 {
         let instantiated = peer.instantiated_chaincodes(channel).await?;
         observed.is_instantiated = instantiated.iter().any(|info| info.name == desired.name);
@@ -271,21 +274,20 @@ async fn observe_chaincode(
     let committed = observed.committed.as_ref();
     let is_desired_committed = committed.is_some_and(|committed| committed.matches(desired));
     let has_desired_content = committed.is_some_and(|committed| committed.has_content_of(desired));
-    // Only a plan knows the packages.
-    let has_packages = queried
+    let has_packages = queried_peers
         .plan_facts
         .is_some_and(|facts| !facts.packages_of(channel, &desired.name).is_empty());
     if is_desired_committed && !has_packages {
         return Ok(observed);
     }
 
-    // A new definition replaces the current approvals too, so a plan must know whose they are.
-    let is_for_plan = queried.plan_facts.is_some();
+    // A plan needs the current approvals even of an outdated definition, which it would replace.
+    let is_for_plan = queried_peers.plan_facts.is_some();
     let needs_current_approvals = has_desired_content || (is_for_plan && committed.is_some());
     observed.approvals_by_org = if needs_current_approvals {
-        fetch_current_approvals(queried, &desired.name, committed_sequence).await?
+        fetch_current_approvals(queried_peers, &desired.name, committed_sequence).await?
     } else {
-        queried
+        queried_peers
             .peers_by_org
             .keys()
             .map(|&org| (org.to_owned(), OrgApprovals::default()))
@@ -300,51 +302,55 @@ async fn observe_chaincode(
         let endorsing_peers = desired
             .orgs
             .iter()
-            .find_map(|org| queried.peers_by_org.get(&**org));
+            .find_map(|org| queried_peers.peers_by_org.get(&**org));
         if let Some(peers) = endorsing_peers
             && desired.definition.init_required
         {
             observed.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
-        if is_desired_committed && !queried.has_partners {
+        if is_desired_committed && !queried_peers.has_partners {
             return Ok(observed);
         }
     }
 
-    add_pending_approvals(queried, desired, next_sequence, &mut observed).await;
+    add_pending_approvals(queried_peers, desired, next_sequence, &mut observed).await;
     Ok(observed)
 }
 
 /// What each org has approved for the committed sequence of a chaincode, by MSP ID.
 async fn fetch_current_approvals(
-    queried: &QueriedPeers<'_>,
+    queried_peers: &QueriedPeers<'_>,
     chaincode: &str,
     sequence: i64,
 ) -> QueryResult<BTreeMap<String, OrgApprovals>> {
-    let requests = queried.peers_by_org.iter().map(|(org, peers)| async move {
-        let mut approvals = OrgApprovals::default();
-        match fetch_approved_definition(peers, queried.channel, chaincode, sequence).await {
-            Err(Error::NoPrivateData(_)) => approvals.is_lost = true,
-            answer => approvals.current = answer?,
-        }
-        Ok((org.to_string(), approvals))
-    });
+    let requests = queried_peers
+        .peers_by_org
+        .iter()
+        .map(|(org, peers)| async move {
+            let mut approvals = OrgApprovals::default();
+            match fetch_approved_definition(peers, queried_peers.channel, chaincode, sequence).await
+            {
+                Err(Error::NoPrivateData(_)) => approvals.is_lost = true,
+                answer => approvals.current = answer?,
+            }
+            Ok((org.to_string(), approvals))
+        });
     run_concurrently(requests).await.into_iter().collect()
 }
 
 /// Adds the approvals of the definition in the files, which would get `next_sequence`.
 async fn add_pending_approvals(
-    queried: &QueriedPeers<'_>,
+    queried_peers: &QueriedPeers<'_>,
     desired: &desired::DesiredChaincode,
     next_sequence: i64,
     observed: &mut ObservedChaincode,
 ) {
-    let channel = queried.channel;
+    let channel = queried_peers.channel;
     let requests = observed
         .approvals_by_org
         .iter_mut()
         .map(|(org, org_approvals)| async move {
-            let peers = &queried.peers_by_org[org.as_str()];
+            let peers = &queried_peers.peers_by_org[org.as_str()];
             org_approvals.next =
                 fetch_approved_definition(peers, channel, &desired.name, next_sequence)
                     .await
@@ -356,8 +362,8 @@ async fn add_pending_approvals(
         sequence: next_sequence,
         ..desired.definition.clone()
     };
-    // If this query fails, the chaincode is still reported as not committed.
-    let readiness = queried
+    // A failed query is ignored: it only hides which orgs have approved so far.
+    let readiness = queried_peers
         .highest_peer
         .commit_readiness(channel, &next_definition)
         .await;

@@ -132,7 +132,7 @@ async fn fetch_channel_hashes(
                 return Err(error);
             }
             Err(error @ Error::Refused(_)) => fetched.last_refusal = Some(error),
-            // A follower delivers no blocks, and a peer from a snapshot lacks old ones.
+            // Other errors are normal for a follower, or for a peer that joined from a snapshot.
             Err(_) => {}
         }
     }

@@ -187,7 +187,7 @@ impl Live {
                 }
             }
 
-            // An agent speaks only for the orgs of its namespace.
+            // Accept only the signatures of the orgs in this namespace.
             let signatures = bookkeeping
                 .signatures
                 .into_iter()
@@ -256,7 +256,7 @@ fn newest_records(
     project: &ProjectFacts,
     mut records: Vec<(&str, Record)>,
 ) -> BTreeMap<String, Record> {
-    // Each agent counts its own revisions, so those of different namespaces are not comparable.
+    // Agents number their revisions independently, so with agents the namespace decides first.
     let is_agent = scope.is_agent();
     let has_operator = !scope.desired.operator_namespaces().is_empty();
     let prefers_own_namespace = is_agent || project.jobs_run_fabkube || has_operator;

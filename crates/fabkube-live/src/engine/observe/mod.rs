@@ -143,7 +143,7 @@ async fn raise_to_announced_heights(
             }
             _ => None,
         });
-        // The answer is optional, because discovery can be disabled.
+        // Errors are ignored, because the discovery service may be disabled.
         *height = run_concurrently(requests)
             .await
             .into_iter()
@@ -207,7 +207,7 @@ async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(),
         .map(|org| async move { (org, live.cluster.read_secret(&org.msp_secret).await) });
     for (org, answer) in run_concurrently(requests).await {
         let files = match answer {
-            // Without the Secret, the nodes' TLS certificates still reveal another network.
+            // Skipping is safe: the nodes' TLS certificates also show whose network this is.
             Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
             answer => answer?,
         };
@@ -247,7 +247,7 @@ async fn observe_outdated_secrets(
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => BTreeMap::new(),
                 answer => answer?,
             };
-            // A revocation changes no digest, but the next pod cannot start without the CRL.
+            // The digest does not cover CRLs, so also check that no mounted file is missing.
             let has_all_mounted_files = observed.workloads[&node.key]
                 .secret_items
                 .iter()

@@ -127,13 +127,13 @@ impl<'a> NodeProbe<'a> {
             return;
         }
 
-        // Until it restarts, its admin port knows only the administrator's old certificate.
+        // The admin port rejects a renewed admin certificate until the orderer restarts.
         if let Err(admin_error) = &self.observed.ledgers
             && pod.state == PodState::Ready
             && !matches!(admin_error, Error::Timeout(_))
             && let Ok(mut ledgers) = deliver_client.query_ledgers(channels).await
         {
-            // A missing channel may still exist, because a follower delivers no blocks.
+            // A follower delivers no blocks, so report missing channels as errors, not as absent.
             for channel in channels {
                 ledgers
                     .entry(channel.clone())
@@ -353,13 +353,14 @@ impl<'a> NodeProbe<'a> {
             if !input.channels.genesis.contains_key(&channel.name) {
                 continue;
             }
-            let name = &channel.name;
-            let (Some(Ok(ledger)), Ok(client)) = (ledgers.get_mut(name), &self.client) else {
+            let channel_name = &channel.name;
+            let (Some(Ok(ledger)), Ok(client)) = (ledgers.get_mut(channel_name), &self.client)
+            else {
                 continue;
             };
 
             let cached_hash = self.live.with_session(self.node, |session| {
-                session.genesis_hashes.get(name).cloned()
+                session.genesis_hashes.get(channel_name).cloned()
             });
             if let Some(hash) = cached_hash {
                 ledger.genesis_data_hash = hash;
@@ -367,8 +368,8 @@ impl<'a> NodeProbe<'a> {
             }
 
             let blocks = match client {
-                Client::Peer(peer) => peer.blocks(name),
-                Client::Orderer { orderer, .. } => orderer.blocks(name),
+                Client::Peer(peer) => peer.blocks(channel_name),
+                Client::Orderer { orderer, .. } => orderer.blocks(channel_name),
                 Client::Anonymous(_) => continue,
             };
             let hash = match blocks.get(BlockPosition::Number(0)).await {
@@ -380,7 +381,7 @@ impl<'a> NodeProbe<'a> {
             };
             ledger.genesis_data_hash.clone_from(&hash);
             self.live.with_session(self.node, |session| {
-                session.genesis_hashes.insert(name.clone(), hash);
+                session.genesis_hashes.insert(channel_name.clone(), hash);
             });
         }
     }
@@ -531,7 +532,7 @@ async fn presents_outdated_key(
             let pem = fabric_proto::pem::write("CERTIFICATE", &der);
             key_fingerprint(pem.as_bytes()) != node.tls_key_fingerprint
         }
-        // If the org has replaced its CA, the node has a new key too.
+        // If the org has replaced a CA, an unknown issuer means that the node has its old key.
         Err(Error::UnknownAuthority) => live
             .desired
             .orgs
@@ -577,7 +578,8 @@ async fn add_consensus_state(
     run_concurrently(ledgers.iter_mut().map(|(channel, ledger)| async move {
         let Ok(ledger) = ledger else { return };
         ledger.is_leader = leadership.get(channel.as_str()).copied();
-        // Only a leader announces this number (not in Fabric 1.4), so it proves that one exists.
+        // Only a leader announces the count of active consenters (since Fabric 2), so a count above
+        // zero proves that there is a leader.
         let active_consenters = active_by_channel
             .get(channel.as_str())
             .filter(|count| **count > 0);

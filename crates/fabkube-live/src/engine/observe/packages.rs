@@ -57,7 +57,7 @@ pub(super) async fn query_runnable(
     }
 
     match peer.endorsers(channel, &chaincode.name).await {
-        // Without discovery, nothing shows a lack of endorsers.
+        // If discovery is disabled, assume that there are enough endorsers.
         Ok(_) | Err(Error::Unsupported(_)) => Ok(Runnable::Yes),
         Err(Error::NoEndorsers(_)) => Ok(Runnable::NoEndorsers),
         Err(error) => Err(error),

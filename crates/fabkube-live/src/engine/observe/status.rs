@@ -55,7 +55,7 @@ impl Live {
                 .is_some_and(|error| !matches!(error, Error::NoRoute(_)));
             let route_error = match self.check_route(node).await {
                 Err(error) => Some(error),
-                // The route works, so the node itself is at fault.
+                // The node was silent twice over a working route, so it is itself at fault.
                 Ok(()) if was_silent_despite_route => None,
                 Ok(()) => Some(Error::NoRoute("the connection is unreliable".to_owned())),
             };

@@ -75,10 +75,10 @@ impl<'a> Inserts<'a> {
     }
 
     fn add_block(&mut self, block: &Block) -> Result<(), Error> {
-        let number = to_sql_integer(block.number());
+        let block_number = to_sql_integer(block.number());
         let hashes = block.hashes();
         let values = params![
-            number,
+            block_number,
             block.hash(),
             hashes.validation_codes,
             hashes.commit_hash
@@ -95,7 +95,7 @@ impl<'a> Inserts<'a> {
         }
 
         self.insert_transaction_counts
-            .execute([number, POSITIONS_PER_BLOCK])?;
+            .execute([block_number, POSITIONS_PER_BLOCK])?;
         Ok(())
     }
 

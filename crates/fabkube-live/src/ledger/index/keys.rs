@@ -22,7 +22,7 @@ const MAX_KEY_BYTES: usize = 4096;
 const UPPER_BOUND_SUFFIX: &[u8] = &[0xff; 33];
 
 /// The SQL clauses that select the writes of one key before a position.
-const FROM_KEY_WRITES: &str =
+const FROM_WRITES_WHERE_KEY: &str =
     "FROM writes WHERE chaincode = ? AND collection = ? AND key = ? AND position < ?";
 
 /// A key with its current value.
@@ -77,7 +77,7 @@ pub(super) fn abbreviate_key(key: &[u8]) -> Vec<u8> {
     [&key[..MAX_KEY_BYTES], &Sha256::digest(key)].concat()
 }
 
-/// The parameters of [`FROM_KEY_WRITES`].
+/// The parameters of [`FROM_WRITES_WHERE_KEY`].
 fn key_params(key: &StateKey, before: Height) -> (&str, &str, Vec<u8>, i64) {
     let stored = abbreviate_key(&key.key);
     (
@@ -90,7 +90,7 @@ fn key_params(key: &StateKey, before: Height) -> (&str, &str, Vec<u8>, i64) {
 
 /// Whether private data is gone at this age in blocks. Peers purge it with block
 /// `written + blockToLive + 1` (fabric `core/ledger/pvtdatapolicy/btlpolicy.go`).
-fn has_expired(definition: &StoredDefinition, collection: &str, age: u64) -> bool {
+fn is_private_data_expired(definition: &StoredDefinition, collection: &str, age: u64) -> bool {
     let lifetime = definition
         .collection(collection)
         .map_or(0, |config| config.block_to_live);
@@ -144,7 +144,7 @@ impl LedgerIndex {
                     .query_row(next_name_query, parameters, |row| row.get(0))?;
             match next_name {
                 Some(name) if name.as_str() > last_name => names.push(name),
-                // The query asks for a greater name, so any other answer could loop forever.
+                // Only a damaged index returns names out of order. Going on could loop forever.
                 Some(_) => return Err(Error::DamagedIndex),
                 None => return Ok(names),
             }
@@ -175,19 +175,19 @@ impl LedgerIndex {
         let mut entries = Vec::new();
         for collection in &collections {
             for prefix in selection.prefixes() {
-                let mut start = abbreviate_key(&prefix);
-                let end = [&start[..], UPPER_BOUND_SUFFIX].concat();
+                let mut start_key = abbreviate_key(&prefix);
+                let end_key = [&start_key[..], UPPER_BOUND_SUFFIX].concat();
                 let resumes_here = *collection == cursor.collection && !cursor.key.is_empty();
                 if resumes_here {
                     let first_key_after_cursor = [&abbreviate_key(&cursor.key)[..], b"\0"].concat();
-                    start = start.max(first_key_after_cursor);
+                    start_key = start_key.max(first_key_after_cursor);
                 }
 
                 let mut rows = statement.query(params![
                     chaincode,
                     collection,
-                    start,
-                    end,
+                    start_key,
+                    end_key,
                     self.end_position()
                 ])?;
                 while entries.len() < limit
@@ -196,7 +196,9 @@ impl LedgerIndex {
                     let StoredWrite { key, height, value } = StoredWrite::read(row)?;
                     let age_in_blocks = self.height - height.block;
                     let is_init_marker = key == INIT_MARKER_KEY.as_bytes();
-                    if has_expired(&definition, collection, age_in_blocks) || is_init_marker {
+                    if is_private_data_expired(&definition, collection, age_in_blocks)
+                        || is_init_marker
+                    {
                         continue;
                     }
                     let Some(value) = value else {
@@ -249,13 +251,13 @@ impl LedgerIndex {
         // The public state is stored under the empty collection name.
         let collection = selection.collection.clone().unwrap_or_default();
         for candidate in candidates {
-            let start = abbreviate_key(&candidate);
-            let end = [&start, end_suffix].concat();
+            let start_key = abbreviate_key(&candidate);
+            let end_key = [&start_key, end_suffix].concat();
             let parameters = params![
                 selection.chaincode,
                 collection,
-                start,
-                end,
+                start_key,
+                end_key,
                 self.end_position()
             ];
             let stored_key = self
@@ -286,7 +288,7 @@ impl LedgerIndex {
         let end_position = self.end_position_before(before);
         // `is_kept` marks the writes that change only the key's policy.
         let mut statement = self.database.prepare(&format!(
-            "SELECT ifnull(long_key, key), position, value, checksum {FROM_KEY_WRITES}
+            "SELECT ifnull(long_key, key), position, value, checksum {FROM_WRITES_WHERE_KEY}
              AND NOT is_kept
              ORDER BY position DESC LIMIT ?"
         ))?;
@@ -337,7 +339,7 @@ impl LedgerIndex {
         before: Height,
     ) -> Result<Option<Vec<u8>>, Error> {
         let mut statement = self.database.prepare(&format!(
-            "SELECT ifnull(long_key, key), position, value, checksum {FROM_KEY_WRITES}
+            "SELECT ifnull(long_key, key), position, value, checksum {FROM_WRITES_WHERE_KEY}
              ORDER BY position DESC LIMIT 1"
         ))?;
         let parameters = key_params(key, before);
@@ -352,7 +354,7 @@ impl LedgerIndex {
         if is_private {
             let definition = self.chaincode_definition_before(&key.chaincode, before)?;
             let age_in_blocks = before.block.saturating_sub(last_write.height.block);
-            if has_expired(&definition, &key.collection, age_in_blocks) {
+            if is_private_data_expired(&definition, &key.collection, age_in_blocks) {
                 return Ok(None);
             }
         }
@@ -366,15 +368,17 @@ impl LedgerIndex {
         key: &StateKey,
         before: Height,
     ) -> Result<Option<KeyPolicy>, Error> {
-        // Deleting a key also removes its policy.
+        // Deleting a key also removes its policy, so deletions (a NULL value) count as changes.
         let query = format!(
-            "SELECT position, policy {FROM_KEY_WRITES} AND (policy IS NOT NULL OR value IS NULL)
-             ORDER BY position DESC LIMIT 1"
+            "SELECT position, policy {FROM_WRITES_WHERE_KEY}
+             AND (policy IS NOT NULL OR value IS NULL) ORDER BY position DESC LIMIT 1"
         );
         let parameters = key_params(key, before);
         let last_change: Option<(i64, Option<Vec<u8>>)> = self
             .database
-            .query_row(&query, parameters, |row| Ok((row.get(0)?, row.get(1)?)))
+            .query_row(&query, parameters, |row| {
+                Ok((row.get("position")?, row.get("policy")?))
+            })
             .optional()?;
         let Some((position, Some(policy))) = last_change else {
             return Ok(None);

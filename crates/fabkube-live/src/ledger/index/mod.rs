@@ -191,7 +191,7 @@ impl LedgerIndex {
                      ORDER BY position";
         let mut statement = self.database.prepare(query)?;
         let rows = statement.query_map([self.end_position()], |row| {
-            let Height { block, index } = decode_height(row.get(0)?);
+            let Height { block, index } = decode_height(row.get("position")?);
             Ok(format!("{block}.{index}"))
         })?;
         let positions = rows.collect::<Result<Vec<_>, _>>()?;
@@ -252,12 +252,12 @@ impl LedgerIndex {
         let mut statement = self.database.prepare(query)?;
         let rows = statement.query_map([to_sql_integer(self.height)], |row| {
             Ok(TransactionGroup {
-                time: row.get(0)?,
-                msp_id: row.get(1)?,
-                chaincode: row.get(2)?,
+                time: row.get("time")?,
+                msp_id: row.get("msp_id")?,
+                chaincode: row.get("chaincode")?,
                 count: Count {
-                    valid: row.get::<_, u32>(3)?.into(),
-                    invalid: row.get::<_, u32>(4)?.into(),
+                    valid: row.get::<_, u32>("valid")?.into(),
+                    invalid: row.get::<_, u32>("invalid")?.into(),
                 },
             })
         })?;

@@ -27,7 +27,8 @@ impl BackupIndex {
         desired: &Desired,
         cluster_digests: &BTreeMap<Key, Digests>,
     ) -> BTreeMap<Key, Digests> {
-        // Digests that the backup lacks are newer than the channels, and only stop the Job.
+        // Digests that the backup lacks are newer than the restored channels. Mark them as
+        // unfinished, so that the Job's scripts accept no files.
         let mut restored: BTreeMap<_, _> = cluster_digests
             .keys()
             .map(|key| (key.clone(), Digests::default().with_unfinished_mark()))
@@ -37,8 +38,8 @@ impl BackupIndex {
             let config_map_name = names::digests_config_map(&desired.name, &channel.name);
             for node in desired.nodes_of(channel) {
                 let namespace = &node.key.namespace;
-                if let Some(backed_up) = self.channel_digests(&channel.name, namespace) {
-                    restored.insert(Key::new(namespace, &config_map_name), backed_up);
+                if let Some(backed_up_digests) = self.channel_digests(&channel.name, namespace) {
+                    restored.insert(Key::new(namespace, &config_map_name), backed_up_digests);
                 }
             }
         }

@@ -59,7 +59,7 @@ impl BackupIndex {
             > (desired_version.major, desired_version.minor);
         let is_major_upgrade = saved_version.major < desired_version.major;
 
-        // Only peers of Fabric 2 can skip the stages of an upgrade.
+        // A major upgrade needs stages, unless only peers of Fabric 2 or later are restored.
         let restores_orderers = super::has_saved_orderers(input.scope(), self);
         let needs_staged_upgrade =
             is_major_upgrade && (restores_orderers || saved_version.major < 2);
@@ -98,7 +98,8 @@ impl BackupIndex {
             return Ok(());
         };
 
-        // Only a gain counts, because a channel without consenters in the files can inherit them.
+        // Consenters that only the backup has are no mismatch: a channel that lists none in the
+        // files can inherit them.
         let had_consenters = saved_membership.quorum().is_some();
         let has_gained_consenters = !had_consenters && !channel.consenters.is_empty();
         if saved_membership.is_bft() != channel.is_bft || has_gained_consenters {
@@ -128,9 +129,7 @@ impl BackupIndex {
         let key_digests: BTreeSet<_> = record
             .orderers
             .iter()
-            .filter_map(|name| record.key_digests.get(name))
-            // The digest of the TLS key comes first.
-            .filter_map(|digests| digests.split(' ').next())
+            .filter_map(|name| record.tls_key_digest(name))
             .map(str::to_owned)
             .collect();
         let quorum = key_digests.len() / 2 + 1;
@@ -150,26 +149,26 @@ impl BackupIndex {
         };
 
         let is_saved_consenter = |key: &str| saved_key_digests.contains(&digest(key.as_bytes()));
-        let mut usable_consenters = 0;
+        let mut usable_count = 0;
         for orderer in desired.orderers_of(channel) {
             let has_same_key = orderer
                 .tls_key_fingerprint
                 .as_deref()
                 .is_some_and(is_saved_consenter);
             if has_same_key {
-                usable_consenters += 1;
+                usable_count += 1;
                 continue;
             }
             let matching_retired_keys = retired_keys.iter().find(|keys| {
                 keys.holder == orderer.common_name && is_saved_consenter(keys.tls_key())
             });
             if let Some(keys) = matching_retired_keys {
-                usable_consenters += 1;
+                usable_count += 1;
                 adjustments.retired_keys.push((orderer, keys));
             }
         }
 
-        if usable_consenters >= quorum {
+        if usable_count >= quorum {
             return Ok(());
         }
         if channel.has_other_consenters {
@@ -178,7 +177,7 @@ impl BackupIndex {
         }
         let message = format!(
             "the backup `{}` needs the keys of {quorum} of its consenters for `{}`, but your \
-             project has {usable_consenters}",
+             project has {usable_count}",
             self.name, channel.name
         );
         let help = "if they have got new keys since, put their folders `renewed-…` back into \

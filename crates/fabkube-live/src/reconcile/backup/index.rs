@@ -27,7 +27,7 @@ const OLDEST_FORMAT: u32 = 3;
 const TAR_FORMAT: u32 = 2;
 
 /// The last published commit of fabkube that reads [`TAR_FORMAT`].
-const LAST_TAR_READER: &str = "d78a0ea9";
+const LAST_TAR_COMMIT: &str = "d78a0ea9";
 
 /// The table of contents of a backup: its network, channels, records and volumes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -107,6 +107,7 @@ pub enum FlawKind {
     /// The backup lacks the node's volumes.
     Skipped,
     /// The node did not work again after its volumes were saved, so they may be damaged.
+    #[serde(rename = "notBack")]
     NotBack,
 }
 
@@ -217,11 +218,11 @@ impl IndexFile {
     pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
         if self.has_tar_format() {
             let reason = format!(
-                "has format 2; the last commit of fabkube that reads it is {LAST_TAR_READER}"
+                "has format 2; the last commit of fabkube that reads it is {LAST_TAR_COMMIT}"
             );
             return Err(BackupIndex::unusable_problem(name, &reason).help(format!(
                 "to use it, build that version in fabkube's repository: `git checkout \
-                 {LAST_TAR_READER} && cargo build --release --locked`"
+                 {LAST_TAR_COMMIT} && cargo build --release --locked`"
             )));
         }
 
@@ -312,7 +313,7 @@ impl BackupIndex {
     /// The index of a new backup, with the CAs and genesis blocks of the files, but without volumes
     /// and records. `created` is in seconds since 1970.
     pub fn new(name: &str, input: &PlanInput, created: i64) -> Self {
-        let authorities = input
+        let active_cas_by_org = input
             .scope()
             .managed_orgs()
             .map(|org| {
@@ -329,7 +330,7 @@ impl BackupIndex {
             name: name.to_owned(),
             network: input.desired.name.clone(),
             created,
-            authorities,
+            authorities: active_cas_by_org,
             genesis_hashes: genesis_hashes(input),
             ..Self::default()
         }

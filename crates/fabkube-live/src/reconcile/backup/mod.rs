@@ -34,6 +34,8 @@ use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
+const MAX_LISTED_NODES: usize = 5;
+
 /// The height of each channel, by its name.
 pub(crate) type Heights = BTreeMap<String, u64>;
 
@@ -105,7 +107,7 @@ pub(crate) fn raft_consenters_by_channel(
             {
                 membership.is_raft() && membership.consenter_keys.contains(key)
             } else {
-                // The running channel cannot be compared, so go by the files.
+                // The membership or the node's key is unknown, so rely on the project's files.
                 !channel.is_bft && desired.is_consenter(node, channel)
             }
         };
@@ -204,7 +206,7 @@ pub fn restore_targets<'a>(
         check_orderers_not_skipped(scope, index)?;
     }
 
-    let mut stateful_sets: Vec<_> = scope
+    let mut workloads: Vec<_> = scope
         .stateful_sets()
         .filter(|workload| {
             // After a rollback, a node without saved volumes must not keep its newer blocks.
@@ -213,14 +215,14 @@ pub fn restore_targets<'a>(
         })
         .collect();
     if rolls_back_orderers {
-        stateful_sets.extend(added_nodes);
+        workloads.extend(added_nodes);
     }
 
-    let targets: Vec<_> = stateful_sets
+    let targets: Vec<_> = workloads
         .into_iter()
-        .map(|stateful_set| RestoreTarget {
-            workload: stateful_set,
-            channels_without_logs: channels_without_raft_log(index, stateful_set).collect(),
+        .map(|workload| RestoreTarget {
+            workload,
+            channels_without_logs: channels_without_raft_log(index, workload).collect(),
         })
         .collect();
     if targets.is_empty() {
@@ -306,7 +308,10 @@ pub(crate) fn check_unrestored_nodes(
 
     let message = format!(
         "{} would keep newer blocks, because your files lack them",
-        list_at_most(5, unrestored_nodes.iter().map(|key| &key.name))
+        list_at_most(
+            MAX_LISTED_NODES,
+            unrestored_nodes.iter().map(|key| &key.name)
+        )
     );
     let help = advice!(
         "use the files of the running network, or first remove these nodes with {}",
@@ -335,14 +340,14 @@ pub(crate) fn check_orderers_have_blocks(
             })
     };
 
-    let lost_channel = targets
+    let channel_with_lost_blocks = targets
         .iter()
         .filter_map(|target| desired.node(&target.workload.key))
         .flat_map(|peer| &peer.channels)
         .filter_map(|name| desired.channel(name))
         .filter(|channel| !channel.has_other_consenters)
         .find(|channel| orderers_lack_blocks(channel));
-    let Some(channel) = lost_channel else {
+    let Some(channel) = channel_with_lost_blocks else {
         return Ok(());
     };
 
@@ -399,7 +404,10 @@ pub(crate) fn check_external_couchdbs(
     let message = format!(
         "the restore would overwrite the external CouchDB of {}, which the saved network may \
          still use in another cluster or namespace",
-        list_at_most(5, affected_peers.iter().map(|peer| &peer.key.name))
+        list_at_most(
+            MAX_LISTED_NODES,
+            affected_peers.iter().map(|peer| &peer.key.name)
+        )
     );
     let help = "for a drill, give each peer another `couchdb.external.address`, and deploy that if \
                 the peers already exist; once no other network uses the databases, add \
@@ -433,13 +441,13 @@ pub(crate) fn has_caught_up(
 
     peer.channels
         .iter()
-        .filter(|name| ledgers.contains_key(*name))
-        .all(|name| {
+        .filter(|channel_name| ledgers.contains_key(*channel_name))
+        .all(|channel_name| {
             // Restored orderers determine the channel's height, so one of them must have answered.
-            let is_height_known = !restores_orderers(targets) || has_orderer_answered(name);
+            let is_height_known = !restores_orderers(targets) || has_orderer_answered(channel_name);
             let has_all_blocks = observed
-                .ledger(peer, name)
-                .zip(observed.channels.get(name))
+                .ledger(peer, channel_name)
+                .zip(observed.channels.get(channel_name))
                 .is_some_and(|(ledger, channel)| ledger.height >= channel.height);
             is_height_known && has_all_blocks
         })

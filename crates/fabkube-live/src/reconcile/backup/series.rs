@@ -75,8 +75,8 @@ impl Expiry {
             return Verdict::OtherSeries;
         }
 
-        // The newest backup is judged first. Flawed backups must not expire whole ones, or the
-        // reverse.
+        // Only backups of the same kind as the newest one (which is judged first) can expire, so
+        // that backups marked as flawed never displace complete ones, or the reverse.
         let is_newest_marked = *self.is_newest_marked.get_or_insert(backup.is_marked);
         if backup.is_marked != is_newest_marked {
             return Verdict::Kept;

@@ -143,7 +143,7 @@ impl<'a> Stops<'a> {
             return Some(NextStop::Workloads(vec![workload]));
         }
 
-        // The orderer, Kafka and ZooKeeper can only be restored together.
+        // The orderer, Kafka and ZooKeeper can only be restored together, so save all or none.
         if brokers.iter().any(|broker| self.is_dead(broker)) {
             return None;
         }
@@ -173,8 +173,7 @@ impl<'a> Stops<'a> {
             has_lost_a_node = true;
         }
 
-        // Do not wait for chaincodes then: without the lost node, they may never have enough
-        // endorsers.
+        // Without the lost node, chaincodes may never have enough endorsers, so don't wait.
         if has_lost_a_node {
             return None;
         }
@@ -237,11 +236,14 @@ impl<'a> Stops<'a> {
                 new.height < old.height || (is_leaderless && !was_leaderless)
             }
         };
-        let lost_channel = node
+        let regressed_channel = node
             .channels
             .iter()
             .find(|channel| has_regressed(channel))?;
-        Some(format!("{}: does not serve `{lost_channel}`", node.key))
+        Some(format!(
+            "{}: does not serve `{regressed_channel}`",
+            node.key
+        ))
     }
 
     fn has_lost_chaincodes(&self, node: &DesiredNode, observed: &Observed) -> bool {
@@ -337,11 +339,11 @@ impl<'a> Stops<'a> {
             .map(|workload| &workload.key)
             .chain(self.unsaved_orderer().map(|orderer| &orderer.key))
             .map(|key| flaw(key, FlawKind::Skipped));
-        let not_restarted = self
+        let unrecovered = self
             .saved
             .intersection(&self.dead)
             .map(|key| flaw(key, FlawKind::NotBack));
-        not_restarted.chain(skipped).collect()
+        unrecovered.chain(skipped).collect()
     }
 }
 
@@ -380,7 +382,8 @@ fn can_spare_a_consenter(
         height
     };
 
-    // A run without an org's administrator knows its orderers only from their metrics.
+    // Without an org's admin credentials, only metrics show that its orderers work. `Quorum`
+    // treats their votes as doubtful, so add them here.
     let unconfirmed_votes = quorum
         .consenters_with(Vote::Doubtful)
         .filter(|node| {

@@ -71,7 +71,7 @@ pub(crate) fn next_cures<'a>(
     applied_cures: &[Cure<'_>],
 ) -> Result<Vec<Cure<'a>>, Problem> {
     let desired = scope.desired;
-    let mut cures: Vec<Cure<'a>> = Vec::new();
+    let mut node_cures: Vec<Cure<'a>> = Vec::new();
     for node in scope.managed_nodes() {
         let deepest_damage = damages
             .iter()
@@ -88,14 +88,14 @@ pub(crate) fn next_cures<'a>(
             }
             Cure::QuorumRecovery(_) => false,
         });
-        cures.push(choose_node_cure(desired, observed, node, depth, last_cure)?);
+        node_cures.push(choose_node_cure(desired, observed, node, depth, last_cure)?);
     }
 
     // Nodes are cured before quorums, because a cured node may have the longest ledger.
-    if cures.is_empty() {
+    if node_cures.is_empty() {
         return next_quorum_recoveries(scope, observed, damages, applied_cures);
     }
-    Ok(cures)
+    Ok(node_cures)
 }
 
 /// A recovery for each channel that has lost its quorum, has a survivor, and has not had one yet.
@@ -176,8 +176,8 @@ fn check_blocks_exist_elsewhere(
     }
 
     for channel in &desired.channels {
-        let name = &channel.name;
-        if !node.channels.contains(name) {
+        let channel_name = &channel.name;
+        if !node.channels.contains(channel_name) {
             continue;
         }
         if channel.has_other_consenters {
@@ -188,13 +188,14 @@ fn check_blocks_exist_elsewhere(
         let height_elsewhere = desired
             .orderers_of(channel)
             .filter(|orderer| orderer.key != node.key)
-            .filter_map(|orderer| Some(observed.ledger(orderer, name)?.height))
+            .filter_map(|orderer| Some(observed.ledger(orderer, channel_name)?.height))
             .max();
-        let channel_height = observed.channel_height(name);
+        let channel_height = observed.channel_height(channel_name);
         let has_full_copy = height_elsewhere.is_some_and(|height| height >= channel_height);
         if !has_full_copy {
             let message = format!(
-                "`{}` cannot be emptied, because no other orderer has all blocks of `{name}`",
+                "`{}` cannot be emptied, because no other orderer has all blocks of \
+                 `{channel_name}`",
                 node.key
             );
             let help = "if other orderers are down, start them, and run this command again; \
@@ -220,9 +221,10 @@ fn plan_quorum_recovery<'a>(
         .map(|node| &node.key.name)
         .collect();
     if !silent_nodes.is_empty() {
+        let max_listed = 5;
         let message = format!(
             "{} did not answer, and may have blocks of `{channel_name}` that {} lacks",
-            list_at_most(5, silent_nodes.iter()),
+            list_at_most(max_listed, silent_nodes.iter()),
             survivor.key
         );
         let help = advice!(

@@ -63,7 +63,7 @@ fn compare_ledgers<'a>(
         commit_hash_fork_block: None,
     };
 
-    // Clients have been told what the peers have, so peers count more than orderers.
+    // Clients have already seen the peers' blocks, so a group with peers outranks one without.
     let rank_group = |_hash: &[u8], group: &[&DesiredNode]| {
         (
             has_role(group, Role::Peer),
@@ -129,7 +129,7 @@ impl<'a> ForkSearch<'a> {
         );
 
         let channel = self.channel.to_owned();
-        // The groups are disjoint, so their first nodes identify them.
+        // Two groups are either identical or disjoint, so comparing their first nodes is enough.
         let majority_has_most_valid = group_with_most_valid.first().map(|node| &node.key)
             == majority.first().map(|node| &node.key);
         if majority_has_most_valid {

@@ -82,7 +82,7 @@ pub(crate) fn diagnose(scope: RunScope<'_>, observed: &Observed) -> Vec<Damage> 
         .collect();
     for channel in &desired.channels {
         let forks = forks::find(desired, observed, channel);
-        // Heights mean nothing if the blocks differ.
+        // `diagnose_ordering` compares ledger heights, which is meaningless if the blocks differ.
         let have_same_blocks = forks.iter().all(Damage::is_state_fork);
         if have_same_blocks && let Some(damage) = diagnose_ordering(scope, observed, channel) {
             damages.push(damage);
@@ -165,6 +165,7 @@ fn diagnose_stale_state(
         .cloned()?;
 
     // A peer usually empties its CouchDB when it starts without any ledger, or leaves a channel.
+    // If it has lost only this ledger, neither has happened, and the old state remains.
     let has_other_ledgers = !ledgers.is_empty();
     let channel_exists = observed.channels.contains_key(&lost_channel);
     let has_missed_cleanup = has_other_ledgers && channel_exists;
@@ -189,7 +190,7 @@ fn is_known_to_lack_ledger(
     orderer: &DesiredNode,
     channel: &str,
 ) -> bool {
-    // The orderer of a partner may only have failed to answer.
+    // A partner's orderer that seems to lack the ledger may just have failed to answer.
     if scope.is_partner_namespace(&orderer.key.namespace) {
         return false;
     }
@@ -207,13 +208,13 @@ fn diagnose_ordering(
     observed: &Observed,
     channel: &DesiredChannel,
 ) -> Option<Damage> {
-    let name = &channel.name;
+    let channel_name = &channel.name;
     // A channel with only its genesis block has nothing to lose.
-    if observed.channel_height(name) <= 1 {
+    if observed.channel_height(channel_name) <= 1 {
         return None;
     }
-    let membership = observed.membership(name)?;
-    // Orderers read the blocks that they lack from Kafka again.
+    let membership = observed.membership(channel_name)?;
+    // Kafka orderers recover missing blocks from Kafka, so they cannot lose any.
     if membership.is_kafka() {
         return None;
     }
@@ -223,7 +224,7 @@ fn diagnose_ordering(
         return None;
     }
     diagnose_lost_blocks(scope, observed, channel, &quorum)
-        .or_else(|| diagnose_lost_quorum(scope, observed, name, &quorum))
+        .or_else(|| diagnose_lost_quorum(scope, observed, channel_name, &quorum))
 }
 
 fn diagnose_lost_blocks(
@@ -232,20 +233,26 @@ fn diagnose_lost_blocks(
     channel: &DesiredChannel,
     quorum: &Quorum<'_>,
 ) -> Option<Damage> {
-    let name = &channel.name;
-    let height_of = |node: &DesiredNode| observed.ledger(node, name).map(|ledger| ledger.height);
-    let has_no_ledger = |node: &DesiredNode| is_known_to_lack_ledger(scope, observed, node, name);
-    let owns_all_consenters = quorum.own_consenters.len() == quorum.size;
-    let are_all_heights_known = owns_all_consenters
-        && quorum
+    let channel_name = &channel.name;
+    let height_of = |node: &DesiredNode| {
+        observed
+            .ledger(node, channel_name)
+            .map(|ledger| ledger.height)
+    };
+    let has_no_ledger =
+        |node: &DesiredNode| is_known_to_lack_ledger(scope, observed, node, channel_name);
+    let has_external_consenters = quorum.own_consenters.len() < quorum.size;
+    let has_unknown_height = has_external_consenters
+        || quorum
             .own_consenters
             .iter()
-            .all(|node| height_of(node).is_some() || has_no_ledger(node));
-    if !are_all_heights_known {
+            .any(|node| height_of(node).is_none() && !has_no_ledger(node));
+    if has_unknown_height {
         return None;
     }
 
-    // A block reaches a peer only after a consenter has stored it.
+    // A block reaches a peer only after a consenter has stored it, so if a peer is ahead of all
+    // consenters, they have lost blocks.
     let max_peer_height = scope
         .desired
         .nodes_of(channel)
@@ -253,7 +260,7 @@ fn diagnose_lost_blocks(
         .filter_map(height_of)
         .max()
         .unwrap_or(0)
-        .min(observed.channel_height(name));
+        .min(observed.channel_height(channel_name));
     let max_orderer_height = quorum
         .own_consenters
         .iter()
@@ -262,7 +269,7 @@ fn diagnose_lost_blocks(
         .max()
         .unwrap_or(0);
     (max_orderer_height < max_peer_height).then(|| Damage::LostBlocks {
-        channel: name.clone(),
+        channel: channel_name.clone(),
         first: max_orderer_height,
         last: max_peer_height - 1,
         are_replaced: false,
@@ -281,7 +288,7 @@ fn diagnose_lost_quorum(
         .filter(|node| is_known_to_lack_ledger(scope, observed, node, channel))
         .map(|node| node.key.clone())
         .collect();
-    // Of two consenters, each has all blocks, so the other one simply joins again.
+    // With two consenters, both store every block, so the empty one can simply rejoin.
     let can_rejoin = quorum.size == 2 && empty_consenters.len() == 1;
     let intact_count = quorum.size - empty_consenters.len();
     let has_quorum = intact_count >= quorum.needed_votes;
@@ -403,7 +410,9 @@ impl Damage {
             Self::LostQuorum {
                 empty_consenters, ..
             } => {
-                let orderers = list_at_most(5, empty_consenters.iter().map(|node| &node.name));
+                let max_listed = 5;
+                let orderers =
+                    list_at_most(max_listed, empty_consenters.iter().map(|node| &node.name));
                 format!("has lost its quorum with the ledgers of {orderers}")
             }
         }

@@ -74,7 +74,8 @@ impl Planner<'_> {
             .any(|(step, objection)| objection.is_some() && !step.hazards.is_empty());
 
         for (step, objection) in plan.steps.iter_mut().zip(objections) {
-            // Repairs continue. All other steps need the record, which would note a blocked change.
+            // Only repairs continue without consent. Other steps need the channel's record to be
+            // written first, and that would also record the blocked change.
             let may_continue = step.action.is_repair() || step.action == Action::Wait;
             if let Some(problem) = objection {
                 step.wait = Some(Wait::EarlierSteps);
@@ -93,7 +94,7 @@ impl Planner<'_> {
             if self.observed.workloads.contains_key(key) {
                 self.unapplied_workloads.contains(key)
             } else {
-                // Of the workloads that do not exist, only nodes hold up the plan.
+                // A missing workload holds up the plan only if it is a node.
                 self.desired.node(key).is_some()
             }
         };

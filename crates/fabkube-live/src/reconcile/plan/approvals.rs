@@ -34,25 +34,30 @@ impl<'a> Planner<'a> {
         chaincode: &DesiredChaincode,
         draft: &mut Draft<'a>,
     ) {
-        let name = &chaincode.name;
+        let chaincode_name = &chaincode.name;
         let record_predates_package_tracking = view.stored_record.is_some_and(|record| {
             record.values.contains_key(&record_key(chaincode))
-                && !record.approvals.contains_key(name)
+                && !record.approvals.contains_key(chaincode_name)
         });
 
-        let approvals_by_org = draft.record.approvals.entry(name.clone()).or_default();
+        let approvals_by_org = draft
+            .record
+            .approvals
+            .entry(chaincode_name.clone())
+            .or_default();
         for peer in &view.peers {
             let msp_id = &peer.msp_id;
-            // Another agent changes this approval, so the entry would get outdated.
+            // Another agent manages this org's approval, so drop its entry before it goes stale.
             if self.scope.is_agent() && !self.scope.manages(&peer.org) {
                 approvals_by_org.remove(msp_id);
                 continue;
             }
 
             let digests = self.digests_in_namespace_of(peer, view);
-            let own_approvals = approvals_by_org.entry(msp_id.clone()).or_insert_with(|| {
+            let recorded_approvals = approvals_by_org.entry(msp_id.clone()).or_insert_with(|| {
                 let predates_package_tracking = record_predates_package_tracking
-                    || digests.is_some_and(|digests| digests.predates_package_tracking(name));
+                    || digests
+                        .is_some_and(|digests| digests.predates_package_tracking(chaincode_name));
                 // Older versions of fabkube approved packages without listing them.
                 OwnApprovals {
                     has_ever_matched_files: predates_package_tracking,
@@ -60,10 +65,10 @@ impl<'a> Planner<'a> {
                     ..OwnApprovals::default()
                 }
             });
-            if digests.is_some_and(|digests| digests.has_approval(name, msp_id)) {
-                own_approvals.has_ever_matched_files = true;
+            if digests.is_some_and(|digests| digests.has_approval(chaincode_name, msp_id)) {
+                recorded_approvals.has_ever_matched_files = true;
             }
-            own_approvals.add_package(self.desired_package(view, chaincode, msp_id));
+            recorded_approvals.add_package(self.desired_package(view, chaincode, msp_id));
         }
     }
 
@@ -76,14 +81,14 @@ impl<'a> Planner<'a> {
         let Some(recorded_by_org) = draft.record.approvals.get_mut(&rollout.chaincode.name) else {
             return;
         };
-        for (msp_id, own_approvals) in recorded_by_org {
+        for (msp_id, recorded_approvals) in recorded_by_org {
             let desired_package = self.desired_package(rollout.view, rollout.chaincode, msp_id);
             let is_desired = |approval: &Definition| package_id(approval) == desired_package;
             if let Some(observed_approvals) = rollout.observed.approvals_by_org.get(msp_id)
                 && observed_approvals.current.as_ref().is_some_and(is_desired)
                 && observed_approvals.next.as_ref().is_none_or(is_desired)
             {
-                *own_approvals = OwnApprovals::with_only_package(desired_package);
+                *recorded_approvals = OwnApprovals::with_only_package(desired_package);
             }
         }
     }
@@ -101,8 +106,8 @@ impl<'a> Planner<'a> {
             .managed_msp_ids(rollout)
             .into_iter()
             .filter_map(|msp_id| {
-                let own_approvals = recorded_by_org.get(msp_id)?;
-                Some((msp_id, self.approver(rollout, msp_id, own_approvals)))
+                let recorded_approvals = recorded_by_org.get(msp_id)?;
+                Some((msp_id, self.approver(rollout, msp_id, recorded_approvals)))
             })
             .collect();
         let has_foreign_approver = approvers
@@ -112,7 +117,8 @@ impl<'a> Planner<'a> {
             return BTreeMap::new();
         }
 
-        // The unseen approvals count too, or each org that catches up would need new consent.
+        // Include the orgs whose approval is not visible yet. Otherwise the user would be asked
+        // for consent again whenever the peers of one of them catch up.
         approvers
             .into_iter()
             .filter(|(_, approver)| matches!(approver, Approver::Foreign | Approver::Unseen))
@@ -162,7 +168,7 @@ impl<'a> Planner<'a> {
 
         let first_peer = rollout.peers_by_org[msp_id][0];
         let digests = self.digests_in_namespace_of(first_peer, rollout.view);
-        let is_foreign = |approval: &Definition| {
+        let has_unrecorded_package = |approval: &Definition| {
             let package = package_id(approval);
             let is_from_job = digests.is_some_and(|digests| {
                 digests.has_package(&rollout.chaincode.name, msp_id, package)
@@ -170,11 +176,18 @@ impl<'a> Planner<'a> {
             package != NO_PACKAGE && !recorded_approvals.has_package(package) && !is_from_job
         };
 
-        // Once fabkube approves for an org, a lost approval is its own, and one for the next
-        // sequence can be left from reverted files.
-        let has_doubtful_approval =
-            observed_approvals.is_lost || observed_approvals.next.as_ref().is_some_and(is_foreign);
-        let is_current_foreign = observed_approvals.current.as_ref().is_some_and(is_foreign);
+        // These two cases are suspicious only until the org's approval first matches the files.
+        // After that, a lost approval is fabkube's, and one for the next sequence may be left over
+        // from an edit that was reverted.
+        let has_doubtful_approval = observed_approvals.is_lost
+            || observed_approvals
+                .next
+                .as_ref()
+                .is_some_and(has_unrecorded_package);
+        let is_current_foreign = observed_approvals
+            .current
+            .as_ref()
+            .is_some_and(has_unrecorded_package);
         if is_current_foreign
             || (has_doubtful_approval && !recorded_approvals.has_ever_matched_files)
         {
@@ -197,7 +210,8 @@ impl<'a> Planner<'a> {
             msp_id: msp_id.to_owned(),
             chaincode: chaincode.name.clone(),
         };
-        // The old package is not part of the ID, because it may be seen only after the consent.
+        // The hazard's ID omits the old package, which may become visible only after the user has
+        // consented to that ID.
         harm.into_hazard(&[
             view.name(),
             &chaincode.name,

@@ -52,7 +52,8 @@ impl<'a> Planner<'a> {
                 _ if has_no_transactions => &undefined_chaincode,
                 _ => {
                     keep_recorded_definition(view, chaincode, draft);
-                    // Without an error, or with outdated peers, the peers' own steps explain this.
+                    // Only an error needs its own wait step. If the answer is missing or a peer is
+                    // outdated, the steps for the peers already show what the plan waits for.
                     if let Some(Err(error)) = answer
                         && !view.peers.iter().any(|peer| self.is_outdated(peer))
                     {
@@ -99,14 +100,14 @@ impl<'a> Planner<'a> {
         let may_need_init = matches!(rollout.observed.is_initialized, Some(Ok(false) | Err(_)));
         let is_desired_committed = committed.is_some_and(|committed| committed.matches(chaincode));
         let is_in_effect = is_desired_committed && !self.has_lost_approval(rollout);
-        let foreign_approvals = self.foreign_approval_hazards(rollout, draft);
+        let foreign_approval_hazards = self.foreign_approval_hazards(rollout, draft);
         let mut steps = match chaincode.lifecycle {
             Lifecycle::Instantiation if is_desired_committed => Vec::new(),
             Lifecycle::Instantiation => self.instantiation_step(rollout).into_iter().collect(),
-            // A pending `Init` precedes further commits, which a first definition can need to reach
-            // its `sequence`. After them, it would look like an upgrade.
+            // A first definition can need several commits to reach its `sequence`. Call `Init`
+            // before the further ones, or the call would be taken for that of an upgrade.
             Lifecycle::Definition if is_in_effect || may_need_init => {
-                self.post_commit_steps(rollout, &foreign_approvals)
+                self.post_commit_steps(rollout, &foreign_approval_hazards)
             }
             Lifecycle::Definition => self.approve_and_commit_steps(rollout, draft),
         };
@@ -137,7 +138,7 @@ impl<'a> Planner<'a> {
             self.plan_endorser_waits(rollout, draft);
         }
         let must_wait = draft.awaits_config_update || !view.accepts_transactions();
-        for step in self.guard_foreign_approvals(rollout, steps, foreign_approvals) {
+        for step in self.guard_foreign_approvals(rollout, steps, foreign_approval_hazards) {
             draft.plan.add(step.deferred_if(must_wait));
         }
     }
@@ -194,8 +195,8 @@ impl<'a> Planner<'a> {
                 .get(org)
                 .and_then(|approvals| approvals.next.as_ref())
                 .is_some_and(|approval| approval.source != desired_approval.source);
-            // If the org has lost this approval, its hash still counts, and it cannot approve
-            // again.
+            // An approval that the org's peers have lost is not repeated: its hash in the ledger
+            // still counts, and Fabric would reject the duplicate.
             if !observed.is_next_approved_by(org) || has_other_package {
                 steps.push(
                     self.approval_step(rollout, org, desired_approval)
@@ -255,7 +256,7 @@ impl<'a> Planner<'a> {
     fn post_commit_steps(
         &self,
         rollout: &Rollout<'_, 'a>,
-        foreign_approvals: &BTreeMap<&str, Hazard>,
+        foreign_approval_hazards: &BTreeMap<&str, Hazard>,
     ) -> Vec<Step> {
         let Rollout {
             chaincode,
@@ -274,7 +275,7 @@ impl<'a> Planner<'a> {
                     .current
                     .as_ref()
                     .is_none_or(|approval| approval.source != desired_approval.source),
-                None => foreign_approvals.contains_key(org),
+                None => foreign_approval_hazards.contains_key(org),
             };
             if !has_approved {
                 steps.push(self.approval_step(rollout, org, desired_approval));
@@ -286,7 +287,8 @@ impl<'a> Planner<'a> {
 
         let is_approving = !steps.is_empty();
         match &observed.is_initialized {
-            // Peers cannot tell until their org has approved a package that they have.
+            // While approvals are pending, an error is expected: a peer can check for `Init` only
+            // after its org has approved an installed package.
             Some(Err(error)) if !is_approving => {
                 let reason = format!("cannot find out whether it is initialized: {error}");
                 steps.push(Step::wait_only(&chaincode.name, reason));
@@ -310,7 +312,7 @@ impl<'a> Planner<'a> {
         } = rollout.chaincode;
         let endorser = self
             .managed_among(&rollout.view.peers)
-            .find(|endorser| self.runnable(rollout, endorser) == Some(Runnable::Yes));
+            .find(|peer| self.runnable(rollout, peer) == Some(Runnable::Yes));
         let call = if rollout.observed.is_first_version() {
             LifecycleCall::Init
         } else {
@@ -384,7 +386,7 @@ impl<'a> Planner<'a> {
         let name = &chaincode.name;
         let channel = view.name();
         let chaincode_orgs: BTreeSet<_> = chaincode.orgs.iter().collect();
-        let other_orgs: Vec<_> = self.unmanaged_msp_ids(view).into_iter().collect();
+        let unmanaged_orgs: Vec<_> = self.unmanaged_msp_ids(view).into_iter().collect();
 
         for peer in self.managed_among(&view.peers) {
             let should_run_chaincode =
@@ -395,7 +397,7 @@ impl<'a> Planner<'a> {
             let step = match self.runnable(rollout, peer) {
                 Some(Runnable::Yes) => continue,
                 Some(Runnable::NoEndorsers) => Step {
-                    awaited_orgs: other_orgs.clone(),
+                    awaited_orgs: unmanaged_orgs.clone(),
                     ..Step::wait_only(
                         &peer.key,
                         format!("has not found enough endorsers of `{name}` in `{channel}`"),
@@ -428,7 +430,7 @@ fn keep_uncommitted_digests<'a>(rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>
     let is_committed_definition_unchanged =
         last_committed_digest == Some(&definition_digest(&committed.content));
     if is_committed_definition_unchanged {
-        // The order stays, so that an unchanged record is not written again.
+        // Keep the old digests first, so that an unchanged record is not written again.
         let added_digests = new_digests
             .iter()
             .filter(|digest| !old_digests.contains(digest));

@@ -142,7 +142,7 @@ impl<'a> Planner<'a> {
     }
 
     fn namespaces_to_record(&self) -> BTreeSet<String> {
-        // A namespace stays until its last object is deleted.
+        // A namespace stays in the record until its last object is deleted.
         let leftover_namespaces = self
             .observed
             .inventory
@@ -179,7 +179,7 @@ impl<'a> Planner<'a> {
             }
         }
 
-        // Those that the files still have are not removed.
+        // A chaincode counts as removed only if the files no longer have it.
         for chaincode in &view.desired.chaincodes {
             once_deployed.remove(&chaincode.name);
         }
@@ -224,7 +224,7 @@ impl<'a> Planner<'a> {
 
     /// Adds a waiting step for each managed consenter or peer that does not serve the channel.
     fn plan_node_health_waits(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
-        let name = view.name();
+        let channel = view.name();
         let quorum = &view.quorum;
         let external_msp_ids = self.external_msp_ids(view);
 
@@ -236,7 +236,7 @@ impl<'a> Planner<'a> {
             let Some(ledger) = self
                 .observed
                 .ledgers(node)
-                .and_then(|ledgers| ledgers.get(name))
+                .and_then(|ledgers| ledgers.get(channel))
             else {
                 continue;
             };
@@ -248,18 +248,20 @@ impl<'a> Planner<'a> {
 
             let step = match ledger {
                 Err(Error::Denied(_)) if !external_msp_ids.is_empty() => {
-                    wait_for_external_orgs(format!("is not a member of `{name}` yet"))
+                    wait_for_external_orgs(format!("is not a member of `{channel}` yet"))
                 }
-                Err(error) => wait(format!("cannot read `{name}`: {error}")),
+                Err(error) => wait(format!("cannot read `{channel}`: {error}")),
                 Ok(ledger) if ledger.is_refused_by_orderers => wait_for_external_orgs(format!(
-                    "is refused by the orderers of `{name}`, as if removed"
+                    "is refused by the orderers of `{channel}`, as if removed"
                 )),
                 Ok(ObservedLedger {
                     deliver_error: Some(error),
                     ..
-                }) => wait(format!("does not deliver the blocks of `{name}`: {error}")),
+                }) => wait(format!(
+                    "does not deliver the blocks of `{channel}`: {error}"
+                )),
                 Ok(ledger) if ledger.is_passive && view.has_consenter(node) => {
-                    wait(format!("does not order `{name}` yet"))
+                    wait(format!("does not order `{channel}` yet"))
                 }
                 Ok(ledger) if !ledger.is_passive && view.lags(node, ledger) => {
                     wait(self.lag_reason(node, view))

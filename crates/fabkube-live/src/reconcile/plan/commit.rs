@@ -135,13 +135,14 @@ fn choose_endorsers<'a>(
         return Some(peers);
     }
 
-    // A set repeats an MSP ID for each peer that it needs from that org.
+    // An endorser set lists an org's MSP ID once for each peer that it needs from that org.
     let endorser_sets = rule.endorser_sets(&msp_ids);
     let needed_msp_ids = endorser_sets.first()?;
     let mut endorsers = Vec::new();
-    for repeated_id in needed_msp_ids.chunk_by(PartialEq::eq) {
-        let org_peers = peers.iter().filter(|peer| peer.msp_id == repeated_id[0]);
-        endorsers.extend(org_peers.take(repeated_id.len()));
+    for same_org_ids in needed_msp_ids.chunk_by(PartialEq::eq) {
+        let needed_peer_count = same_org_ids.len();
+        let org_peers = peers.iter().filter(|peer| peer.msp_id == same_org_ids[0]);
+        endorsers.extend(org_peers.take(needed_peer_count));
     }
     Some(endorsers)
 }

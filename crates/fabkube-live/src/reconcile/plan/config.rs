@@ -86,7 +86,8 @@ impl<'a> Planner<'a> {
                 .push(maintenance_mode_problem(view.name()));
         }
 
-        // Updates wait for a new BFT consenter, which would not notice that it lacks one block.
+        // Defer updates while a consenter joins: with BFT, it would not notice that it has missed
+        // the update's block.
         let is_joining = |node: &DesiredNode| {
             !view.lists_old_key_of(node) && self.observed.is_passive(node, view.name())
         };
@@ -137,7 +138,8 @@ impl<'a> Planner<'a> {
             return;
         }
 
-        // With this origin, the setting is overwritten after consent, instead of being kept.
+        // A change made only in the channel is kept. Treat these as conflicts instead, so that they
+        // are overwritten after consent.
         for difference in differences {
             if grants_foreign_right(difference) {
                 difference.origin = DifferenceOrigin::Both;
@@ -300,7 +302,8 @@ impl<'a> Planner<'a> {
             wanted_digest,
         } = setting;
         let is_missing_from_channel = running_digest.is_none();
-        // Other companies add a member without its anchor peers, even when they add it again.
+        // Other companies add (or re-add) a member without its anchor peers, so missing anchor
+        // peers are not a deliberate change to the channel.
         if is_missing_from_channel && key.is_value_named("AnchorPeers") && view.is_shared() {
             return DifferenceOrigin::Files;
         }
@@ -328,10 +331,12 @@ impl<'a> Planner<'a> {
         let old_record = view.settled_record();
         let has_new_tls_key = setting.has_new_tls_key(comparison, old_record);
         let was_key_changed_by_others = has_new_tls_key && origin == DifferenceOrigin::Channel;
-        // The Job cannot read a BFT channel, so its digests can have a key that was replaced.
+        // Without a record, the origin comes from the Job's digests. The Job cannot read a BFT
+        // channel, so they can still list a key that has been replaced.
         let restores_old_key = was_key_changed_by_others && old_record.is_none();
 
-        // A partner removes its lost consenter, and adds it again.
+        // A partner repairs its lost consenter by removing it and adding it again, so a missing
+        // one is not somebody else's change.
         let is_added_again =
             setting.running_digest.is_none() && self.partner_consenter(view, setting.key).is_some();
         let is_own_consenter_change =
@@ -360,9 +365,9 @@ impl<'a> Planner<'a> {
         if let Some(msp_id) = difference.revoking_msp_id() {
             return nodes.any(|node| node.msp_id == msp_id && self.may_use_old_key(node, view));
         }
-        let needs_current_nodes =
+        let needs_up_to_date_nodes =
             difference.key.is_value_named("Capabilities") || difference.key.is_value_named("MSP");
-        needs_current_nodes
+        needs_up_to_date_nodes
             && nodes.any(|node| self.is_outdated(node) || self.may_use_old_key(node, view))
     }
 
@@ -389,7 +394,8 @@ impl<'a> Planner<'a> {
             return None;
         }
 
-        // The digest of the result is unknown, and must not look like somebody else's change.
+        // The MSP's digest after this partial update is unknown. Mark it so, or the next plan would
+        // take the update for somebody else's change.
         draft.record.mark_origin_unknown(difference.key.to_string());
         let edit = Edit::Revoke {
             msp: difference.key.clone(),
@@ -417,7 +423,7 @@ impl<'a> Planner<'a> {
             step.details.extend(difference.diff_lines());
             step.hazards.extend(difference.hazards(view.name(), orgs));
         }
-        // The notes about users follow all lines of the diff.
+        // A second loop, so that the notes about locked-out users come after the whole diff.
         for difference in differences {
             step.details.extend(difference.locked_out_users_line(orgs));
             let adds_group =
@@ -537,8 +543,9 @@ fn default_anchors_reason(
         return None;
     }
 
+    let max_listed = 5;
     Some(format!(
         "configtx.yaml has no anchor peers for {}, so each gets its first peer",
-        list_at_most(5, orgs_without_anchors.iter())
+        list_at_most(max_listed, orgs_without_anchors.iter())
     ))
 }

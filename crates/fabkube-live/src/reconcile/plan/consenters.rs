@@ -78,8 +78,8 @@ impl<'a> Planner<'a> {
             }
         }
 
-        // The removal is an update, which needs a quorum. With a system channel, orderers cannot
-        // join on request.
+        // A lost orderer is replaced by removing it, which needs a quorum, and joining it again,
+        // which is impossible with a system channel.
         let can_replace = view.is_raft()
             && !self.desired.has_system_channel()
             && quorum.size - lost_orderers.len() >= quorum.needed_votes;
@@ -186,7 +186,7 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) -> Option<Wait> {
         let quorum = &view.quorum;
-        // Of two consenters, each has all blocks, because every block needs both.
+        // With two consenters, every block needs both votes, so either one has all blocks.
         let synced_ledgers: Vec<_> = quorum
             .own_consenters
             .iter()
@@ -216,10 +216,14 @@ impl<'a> Planner<'a> {
             return Some(Wait::EarlierSteps);
         }
 
+        let max_listed = 5;
         let message = format!(
             "`{}` has lost its quorum with the ledgers of {}",
             view.name(),
-            list_at_most(5, empty_consenters.iter().map(|node| &node.key.name))
+            list_at_most(
+                max_listed,
+                empty_consenters.iter().map(|node| &node.key.name)
+            )
         );
         let problem = Problem::new(Code::Damage, message)
             .help("restore their volumes from a backup (`fabkube explain damage`)");
@@ -241,7 +245,7 @@ impl<'a> Planner<'a> {
         draft: &Draft<'a>,
     ) -> Vec<Step> {
         let quorum = &view.quorum;
-        let first_added_key = differences
+        let first_added_entry = differences
             .iter()
             .find(|difference| difference.running.is_none())
             .map(|difference| difference.key);
@@ -266,13 +270,13 @@ impl<'a> Planner<'a> {
                 step.title = format!("add consenter {name}");
                 step.effect = Effect::Add;
                 let adds_second_consenter =
-                    quorum.size == 1 && Some(difference.key) == first_added_key;
+                    quorum.size == 1 && Some(difference.key) == first_added_entry;
                 step.interrupts = adds_second_consenter;
                 step = step.with_wait(self.consenter_addition_wait(node, view, draft));
             } else if change.operation == Operation::Remove {
                 step.title = format!("remove consenter {name}");
                 step.effect = Effect::Remove;
-                // The leader may be one that the files no longer have.
+                // A consenter that is not in the files is not observed, so it may be the leader.
                 step.interrupts = change.is_leader || node.is_none();
                 if lost_orderers.iter().any(|orderer| orderer.key.name == name) {
                     step.hazards.clear();
@@ -280,7 +284,7 @@ impl<'a> Planner<'a> {
                 }
                 // A working consenter stays until its successors vote, peers know their addresses,
                 // and no peer's gateway sends transactions to it.
-                let has_pending_additions = first_added_key.is_some();
+                let has_pending_additions = first_added_entry.is_some();
                 let must_stay = change.is_working
                     && (has_pending_additions
                         || view.replaces_all_endpoints()
@@ -293,8 +297,8 @@ impl<'a> Planner<'a> {
             {
                 step.title = format!("replace the key of consenter {name}");
                 step.interrupts = change.is_leader;
-                // This wait comes before that for signatures, so that others sign only when it is
-                // due.
+                // Override any wait for signatures, so that other orgs are asked to sign only once
+                // the key can be replaced.
                 step.wait = self.key_replacement_wait(node, view).or(step.wait);
             } else {
                 step.title = format!("change consenter {name}");
@@ -416,7 +420,8 @@ impl<'a> Planner<'a> {
 
         let quorum = &view.quorum;
         let new_quorum = view.membership()?.quorum_for_size(quorum.size + 1)?;
-        // A single consenter can never supply the quorum of two, so that pause is accepted.
+        // Going from one consenter to two always pauses ordering until the new one votes, so never
+        // require more votes than there are consenters now.
         let needed_votes = new_quorum.min(quorum.size);
         (quorum.available_votes < needed_votes).then(|| view.quorum_wait())
     }
@@ -436,7 +441,7 @@ impl<'a> Planner<'a> {
             .count();
         let is_working = match own_node {
             Some(node) => self.ordering_ledger(node, view).is_some(),
-            // This guess can be out of date. Only Raft refuses a removal that costs the quorum
+            // The apparent vote can be stale. Only Raft refuses a removal that costs the quorum
             // (`UnacceptableQuorumLoss` in Fabric), which makes a wrong guess harmless.
             None if view.is_raft() => {
                 let vote = self.apparent_vote(difference.key, difference.consenter_address(), view);
@@ -445,7 +450,8 @@ impl<'a> Planner<'a> {
             None => true,
         };
 
-        // The leader's count includes the consenters of others, but can be some seconds old.
+        // The votes that the leader reports include external consenters, but can be some seconds
+        // old, so use the higher of the two counts.
         let reported_other_votes = if is_working {
             quorum.available_votes.saturating_sub(1)
         } else {

@@ -38,7 +38,8 @@ pub(super) fn check_definition(
     let name = &chaincode.name;
     let definition = &chaincode.definition;
     let new_digest = definition_digest(definition);
-    // The first definition may replace an instantiation of Fabric 1.4, but that cannot be compared.
+    // A first definition has nothing to be compared with, even if it replaces an instantiation of
+    // Fabric 1.4.
     let Some(committed) = committed else {
         let old_digest = None;
         draft
@@ -106,7 +107,7 @@ pub(super) fn check_definition(
         return None;
     }
 
-    // With the sequence, consent for one change is not valid for the same change a year later.
+    // Hazard IDs include the sequence, so that consent does not cover a later repeat of the change.
     let sequence = sequence_after(committed).to_string();
     let change_identity = [view.name(), name, &sequence, &old_digest, &new_digest];
     let hazards = harms
@@ -133,7 +134,7 @@ fn actual_origin(
     let desired_sequence = chaincode.definition.sequence.unsigned_abs();
     let has_v2_lifecycle = committed.sequence.is_some();
     if has_v2_lifecycle && desired_sequence >= sequence_after(committed) {
-        // A user who writes the next sequence knows the committed definition.
+        // A user who writes the next sequence means to replace the committed definition.
         return DifferenceOrigin::Files;
     }
 
@@ -193,6 +194,7 @@ fn rolls_back(
             .digests
             .iter()
             .any(|digests| digests.has_version(&chaincode.name, version));
+    // If the versions cannot be ordered, one that has run before counts as the older.
     committed.version != *version
         && is_older_version(version, &committed.version).unwrap_or(has_run_before)
 }

@@ -75,7 +75,7 @@ impl<'a> Difference<'a> {
             lines.push(words.join(" "));
         }
 
-        // The descriptions omit rare details, but no difference may be invisible.
+        // `describe` omits some rare fields. If only those differ, still show a line.
         if lines.is_empty() {
             lines.push(format!("~ {label}"));
         }

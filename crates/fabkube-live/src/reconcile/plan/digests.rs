@@ -29,6 +29,7 @@ impl<'a> Planner<'a> {
             return plan;
         }
 
+        // Mark the digests as unfinished before the network changes, in case the run is aborted.
         let marking_steps = self.unfinished_mark_steps(&wanted_digests);
         if !marking_steps.is_empty() {
             for step in plan.steps.iter_mut().filter(|step| changes_network(step)) {
@@ -42,14 +43,14 @@ impl<'a> Planner<'a> {
     fn unfinished_mark_steps(&self, wanted_digests: &BTreeMap<Key, Digests>) -> Vec<Step> {
         let managed_namespaces = self.scope.managed_namespaces();
         let mut marking_steps = Vec::new();
-        for (key, digests) in &self.observed.inventory.digests {
+        for (key, old_digests) in &self.observed.inventory.digests {
             let will_be_outdated = match wanted_digests.get(key) {
-                Some(new_digests) => digests != new_digests,
+                Some(new_digests) => old_digests != new_digests,
                 // The files no longer have this channel, but an agent never removes one.
                 None => !self.scope.is_agent(),
             };
-            let unfinished_digests = digests.with_unfinished_mark();
-            let is_already_marked = unfinished_digests == *digests;
+            let unfinished_digests = old_digests.with_unfinished_mark();
+            let is_already_marked = unfinished_digests == *old_digests;
             if will_be_outdated
                 && !is_already_marked
                 && managed_namespaces.contains(key.namespace.as_str())

@@ -70,7 +70,7 @@ impl<'a> Planner<'a> {
             }
             if (is_stale || will_lose_endpoint) && self.scope.manages(&peer.org) {
                 draft.has_stale_gateways |= is_stale;
-                // The pod must be in the record, and the peer must restart with the new config.
+                // Restart only once the record lists the pod, and the peer has the new config.
                 let can_restart = is_recorded_as_stale && self.synced_ledger(peer, view).is_some();
                 draft.gateway_restarts.insert(&peer.key, can_restart);
             }

@@ -36,8 +36,8 @@ impl<'a> Planner<'a> {
             groups.entry(group).or_default().push(difference);
         }
 
-        if let Some(consenters) = groups.get_mut(&UpdateGroup::Consensus) {
-            consenters.sort_by_key(|difference| difference.consenter_address());
+        if let Some(consenter_changes) = groups.get_mut(&UpdateGroup::Consensus) {
+            consenter_changes.sort_by_key(|difference| difference.consenter_address());
         }
         if let Some(after_consensus) = groups.get_mut(&UpdateGroup::AfterConsensus) {
             // Changes of ordering orgs come last.

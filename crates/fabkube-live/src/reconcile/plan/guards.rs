@@ -20,7 +20,7 @@ pub(crate) fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> O
             .or_else(|| other_genesis_problem(input, observed));
     };
 
-    // The volume's mark names other genesis blocks, but its ledgers can refute that.
+    // The volume's mark names other genesis blocks, but it may be wrong, so the ledgers decide.
     if let Some(problem) = other_genesis_problem(input, observed) {
         return Some(problem);
     }
@@ -69,7 +69,8 @@ fn foreign_ca_evidence(desired: &Desired, observed: &Observed) -> Option<String>
         ));
     }
 
-    // The Secrets prove nothing if they cannot be read, or if kubectl has just overwritten them.
+    // Matching Secrets do not prove ownership, because kubectl may just have overwritten them, so a
+    // record must match too.
     let inventory = &observed.inventory;
     let has_read_org_secret = !observed.ca_fingerprints.is_empty();
     let is_ownership_proven = has_read_org_secret
@@ -105,8 +106,8 @@ fn foreign_volume_evidence(desired: &Desired, observed: &Observed) -> Option<Str
         .map(|node| node.key.claim_for_template("data"))
         .find(|claim| inventory.claims.contains_key(claim))?;
     Some(format!(
-        "the volume `{}/{claim}` belongs to another project's network, with other CAs",
-        claim.namespace
+        "the volume `{}/{}` belongs to another project's network, with other CAs",
+        claim.namespace, claim.name
     ))
 }
 
@@ -116,12 +117,12 @@ fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<Str
             return Some(format!(
                 "the {} `{}/{}` belongs to the network `{network}`, but `network.name` in your \
                  files is `{}`",
-                object.kind, object.key.namespace, object.key, desired.name
+                object.kind, object.key.namespace, object.key.name, desired.name
             ));
         }
     }
 
-    // Two projects can have the same name, and no organization in common.
+    // A network with the same name is another project's if it shares no node or org with the files.
     let (deployed_node, _) = observed
         .workloads
         .iter()
@@ -218,10 +219,10 @@ impl Planner<'_> {
             .max();
 
         self.managed_nodes().find_map(|node| {
-            // After `destroy`, only the volumes and the record are left.
             let has_pod = self.pod(node).is_some();
             let running_version = match self.observed.version(node) {
                 Some(version) => version,
+                // After `destroy`, the volumes remain, and only the record has their version.
                 None if !has_pod && !self.is_new(node) => recorded_version?,
                 None => return None,
             };

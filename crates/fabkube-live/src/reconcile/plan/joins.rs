@@ -105,7 +105,8 @@ impl<'a> Planner<'a> {
             .count();
         let is_only_running_channel = running_channel_count == 1;
         let has_only_genesis_block = view.height == 1;
-        // Orderers have a system channel as soon as they start, even if it can never get a leader.
+        // Orderers have the system channel as soon as they start, even if it can never elect a
+        // leader. So an unused one is checked like a new channel.
         let is_unused_system_channel = view.desired.created_by == CreatedBy::SystemBlock
             && has_only_genesis_block
             && view.stored_record.is_none()
@@ -212,7 +213,7 @@ impl<'a> Planner<'a> {
                         draft.plan.add_for_node(node, step);
                     }
                 }
-                // With a system channel, orderers cannot join on request.
+                // With a system channel, the channel participation API cannot join orderers.
                 LedgerPresence::Absent | LedgerPresence::NewNode if has_system_channel => {
                     if is_consenter && view.observed.is_some() {
                         let reason = format!("has not received `{name}` from the other orderers");
@@ -237,9 +238,9 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) -> Step {
         let is_consenter = view.quorum.has_consenter(node);
-        // Blocks that only an unreachable node has must not be created a second time.
+        // An unreachable node may have blocks, so joining from the genesis block could fork.
         let is_channel_state_known = view.is_new || view.comparison.is_some();
-        // A follower delivers no blocks, so nobody could read a channel that only it has.
+        // A consenter must join a new channel first, because a follower delivers no blocks.
         let awaits_first_consenter =
             view.is_new && self.manages_any(&view.quorum.own_consenters) && !is_consenter;
         let awaits_removal = lost_orderers.iter().any(|orderer| orderer.key == node.key);
@@ -308,7 +309,7 @@ impl<'a> Planner<'a> {
                 None => self.genesis_join_step(peer, view),
             };
 
-            // A peer that is about to get a snapshot must not start with all blocks instead.
+            // If another peer of the org may yet provide a snapshot, don't join from genesis.
             let awaits_source = wants_snapshot
                 && snapshot_source.is_none()
                 && orgs_with_possible_ledger.contains(&peer.org);
@@ -386,7 +387,7 @@ impl<'a> Planner<'a> {
         let mut unrecorded_channels = BTreeSet::new();
         let version = self.desired.version;
         for node in self.managed_nodes() {
-            // Fabric lets orderers keep all channels that the system channel has created.
+            // While there is a system channel, Fabric does not let orderers leave any channel.
             if node.role == Role::Orderer && self.desired.has_system_channel() {
                 continue;
             }

@@ -58,8 +58,8 @@ impl ChannelView<'_> {
     /// The step that asks for consent if `next_record` has another key for backups. It counts
     /// as a removal, so that `operator.allow` cannot permit it: a pull request can write that too.
     pub(super) fn backup_key_change_step(&self, next_record: &Record) -> Option<Step> {
-        let record = self.stored_record?;
-        let old_key = record.backup_key.as_ref()?;
+        let stored_record = self.stored_record?;
+        let old_key = stored_record.backup_key.as_ref()?;
         let new_key = next_record.backup_key.as_ref()?;
         if new_key == old_key {
             return None;
@@ -67,8 +67,8 @@ impl ChannelView<'_> {
 
         let action = Action::WriteRecord(Box::new(Record {
             backup_key: Some(new_key.clone()),
-            revision: record.revision.saturating_add(1),
-            ..record.clone()
+            revision: stored_record.revision.saturating_add(1),
+            ..stored_record.clone()
         }));
         let reason = format!("the cluster has {old_key}, and your files have {new_key}");
         let hazard = Harm::ChangesBackupKey.into_hazard(&[self.name(), old_key, new_key]);
@@ -79,10 +79,10 @@ impl ChannelView<'_> {
     /// The step that asks for consent if `next_record` lacks revocations. Nodes would lose them
     /// at their next start.
     pub(super) fn undo_revocations_step(&self, next_record: &Record) -> Option<Step> {
-        let record = self.stored_record?;
+        let stored_record = self.stored_record?;
         let no_revocations = BTreeSet::new();
         let mut hazards = Vec::new();
-        for (msp_id, revocations) in &record.revoked {
+        for (msp_id, revocations) in &stored_record.revoked {
             let kept_revocations = next_record.revoked.get(msp_id).unwrap_or(&no_revocations);
             let lost_revocations: Vec<_> = revocations
                 .difference(kept_revocations)
@@ -102,8 +102,8 @@ impl ChannelView<'_> {
 
         let action = Action::WriteRecord(Box::new(Record {
             revoked: next_record.revoked.clone(),
-            revision: record.revision.saturating_add(1),
-            ..record.clone()
+            revision: stored_record.revision.saturating_add(1),
+            ..stored_record.clone()
         }));
         let step = Step::new(action, Effect::Remove, "undo revocations", &self.name());
         Some(Step {
@@ -127,14 +127,15 @@ impl<'a> Planner<'a> {
             .copied()
             .min_by_key(|node| self.rotation_order(node, views));
 
-        // The consenter that had the previous turn looks healthy until it restarts.
-        let awaits_restart = rotated_orderers.iter().any(|orderer| {
+        // The previously rotated consenter looks healthy until it restarts with its new key, so the
+        // next rotation must wait for that restart.
+        let awaits_previous_restart = rotated_orderers.iter().any(|orderer| {
             channels_ordered_by(orderer, views).any(|view| view.has_consenter(orderer))
                 && !self.has_up_to_date_pod(orderer)
         });
         let has_begun = next_consenter
             .is_some_and(|node| self.has_begun_rotation(node, views) || !self.is_ready(node));
-        let rotating_consenter = if has_begun || !awaits_restart {
+        let rotating_consenter = if has_begun || !awaits_previous_restart {
             next_consenter
         } else {
             None
@@ -312,7 +313,8 @@ impl<'a> Planner<'a> {
     pub(super) fn record_keys(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
         let key_digests = &mut draft.record.key_digests;
         let old_digests = key_digests.clone();
-        // The key of a consenter that the files no longer have shows whether it still votes.
+        // Keep the digests of consenters even if the files no longer have them: `apparent_vote`
+        // needs them to tell whether such a consenter still votes.
         key_digests.retain(|name, _| view.may_have_consenter_named(name));
 
         for &node in view.orderers.iter().chain(&view.peers) {

@@ -13,7 +13,7 @@ impl Planner<'_> {
         // A volume restored from a snapshot has ledgers but no mark, and may be another network's.
         // One matching genesis block is proof for all nodes, because their later blocks are
         // compared with each other.
-        let has_seen_genesis_block = self
+        let has_matching_genesis_block = self
             .desired
             .nodes
             .iter()
@@ -30,7 +30,7 @@ impl Planner<'_> {
             };
             let old_mark = observed_claim.mark.as_ref();
             let has_matching_mark = old_mark.is_some_and(|mark| mark.matches(&desired_mark));
-            let has_verified_blocks = has_seen_genesis_block && self.has_shown_blocks(node);
+            let has_verified_blocks = has_matching_genesis_block && self.has_shown_blocks(node);
             let belongs_to_network =
                 has_matching_mark || has_verified_blocks || self.observed.has_no_ledgers(node);
             if !belongs_to_network {
@@ -38,20 +38,20 @@ impl Planner<'_> {
             }
 
             // The volume is ours, so a mark that says otherwise has the wrong genesis blocks.
-            let wrong_blocks = match old_mark {
+            let wrong_fingerprints = match old_mark {
                 Some(old_mark) if !has_matching_mark => old_mark.genesis_fingerprints.clone(),
                 _ => BTreeSet::new(),
             };
             let mut new_mark = desired_mark.merged_with(old_mark);
             new_mark
                 .genesis_fingerprints
-                .retain(|block| !wrong_blocks.contains(block));
+                .retain(|fingerprint| !wrong_fingerprints.contains(fingerprint));
             if old_mark != Some(&new_mark) {
                 nodes_to_mark.insert(&node.key);
                 let action = Action::MarkVolume {
                     claim,
                     mark: new_mark,
-                    wrong_blocks,
+                    wrong_blocks: wrong_fingerprints,
                 };
                 plan.add(Step::new(action, Effect::None, "mark volume", &node.key));
             }
@@ -89,6 +89,7 @@ impl Planner<'_> {
 
         let has_node_without_pod = pending_nodes.iter().any(|node| self.pod(node).is_none());
         if has_node_without_pod {
+            // A node must run to report its genesis block, so keep the steps that start it.
             plan.steps.retain(|step| {
                 matches!(
                     step.action.kind(),

@@ -174,7 +174,8 @@ impl<'a> Planner<'a> {
             .all(|orderer| self.synced_ledger(orderer, view).is_some());
         let Some(end_maintenance) = self.state_change_step_if_needed(view, ConsensusState::Normal)
         else {
-            // Maintenance mode has ended. Peers get no blocks during it, so only orderers can tell.
+            // Maintenance mode has ended. Peers get no blocks during maintenance and may show an
+            // older config, so the migration counts as finished only if the orderers are synced.
             if are_orderers_synced {
                 draft.record.migration = None;
             }

@@ -66,31 +66,31 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         ..planner
     };
 
-    let objects = planner.plan_objects();
-    let channels = planner.plan_channels(&views);
+    let object_changes = planner.plan_objects();
+    let channel_changes = planner.plan_channels(&views);
     let departures = planner.plan_departures(&views);
     let restart_reasons = RestartReasons {
-        migrating_orderers: channels.migrating_orderers,
-        gateway_restarts: channels.gateway_restarts,
+        migrating_orderers: channel_changes.migrating_orderers,
+        gateway_restarts: channel_changes.gateway_restarts,
         channels_to_leave: departures.channels_to_leave,
-        awaits_objects: objects.are_changing || channels.undoes_revocations,
+        awaits_objects: object_changes.are_changing || channel_changes.undoes_revocations,
     };
 
     let mut plan = Plan::refused(planner.unusable_admin_problems());
     plan.obstacles
         .extend(planner.damage.iter().map(Damage::to_problem));
     plan.damage.clone_from(&planner.damage);
-    plan.append(objects.plan);
+    plan.append(object_changes.plan);
     plan.append(planner.plan_stale_secret_waits());
     if let Some(problem) = planner.version_jump_problem() {
         plan.refuse(problem);
     }
     plan.append(planner.plan_starts());
     plan.append(planner.plan_installs());
-    plan.append(channels.plan);
+    plan.append(channel_changes.plan);
     plan.append(departures.plan);
 
-    // These stages depend on what else happens.
+    // These stages come last, because they depend on the steps planned so far.
     plan.append(planner.plan_restarts(&views, &restart_reasons, &plan));
     plan.append(planner.plan_readiness_waits(&plan));
     plan.append(planner.plan_deletions(&views, &plan));

@@ -67,7 +67,7 @@ impl<'a> Planner<'a> {
             plan.refuse(problem);
         }
 
-        let other_tool_help = if self.is_rotating_orderer_keys() {
+        let help_for_tool = if self.is_rotating_orderer_keys() {
             take_over_help
         } else {
             skip_manifests_help
@@ -83,7 +83,7 @@ impl<'a> Planner<'a> {
             if let Some(problem) = apply_refusal(object, state) {
                 plan.refuse(problem);
             }
-            match apply_step(object, state, other_tool_help) {
+            match apply_step(object, state, help_for_tool) {
                 Some(step) if self.key_rotation.holds_back_object(object, self.facts) => {
                     plan.add(step.deferred());
                 }
@@ -289,7 +289,7 @@ impl<'a> Planner<'a> {
 
             let step = step.with_reason("not in your files");
             match component {
-                // An old operator goes at once, because it would undo the changes of this run.
+                // Delete an old operator immediately, or it would undo the changes of this run.
                 names::OPERATOR => plan.add(step),
                 _ => deferrable_steps.push(step),
             }
@@ -352,11 +352,12 @@ fn refuse_volume_change_once(message: String, remedy: &str, plan: &mut Plan) {
     plan.refuse(Problem::new(Code::ImmutableVolume, message).help(help));
 }
 
-/// The step that makes an object equal to its manifest. `tool_help` is for objects of other tools.
+/// The step that makes an object equal to its manifest. `help_for_tool` is for objects of other
+/// tools.
 fn apply_step(
     object: &ObjectKey,
     state: &ObjectState,
-    tool_help: fn(&str) -> String,
+    help_for_tool: fn(&str) -> String,
 ) -> Option<Step> {
     let ObjectKey { kind, key } = object;
     let (effect, verb) = match state {
@@ -381,7 +382,7 @@ fn apply_step(
     if let ObjectState::Changed(change) = state {
         step.details.clone_from(&change.fields);
         if let Some(other_tool) = change.applier {
-            step.details.push(tool_help(other_tool));
+            step.details.push(help_for_tool(other_tool));
         }
         step.last_writer.clone_from(&change.last_writer);
         if change.outdated_claim_templates.is_some() {
@@ -431,10 +432,10 @@ fn apply_refusal(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
         ObjectState::NameTaken => {
-            let namespace = &key.namespace;
+            let Key { namespace, name } = key;
             let message = format!(
                 "the address of another company's node would replace the {kind} \
-                 `{namespace}/{key}`"
+                 `{namespace}/{name}`"
             );
             let help = "ask that company to use another namespace, or to set a `host` in \
                         `expose`, and import its new file";
@@ -457,7 +458,7 @@ fn is_use_ending(package_use: &PackageUse, views: &[ChannelView<'_>]) -> bool {
 
 /// Refuses to delete an orderer that stays a consenter, because the channel would lose a vote.
 fn check_not_consenter(orderer: &Key, views: &[ChannelView<'_>], plan: &mut Plan) {
-    let address_prefix = format!("{}.{}.", orderer.name, orderer.namespace);
+    let service_dns_prefix = format!("{}.{}.", orderer.name, orderer.namespace);
     for view in views {
         let Some(comparison) = view.comparison else {
             continue;
@@ -466,7 +467,7 @@ fn check_not_consenter(orderer: &Key, views: &[ChannelView<'_>], plan: &mut Plan
             .wanted
             .values()
             .filter_map(Setting::consenter_address)
-            .any(|address| address.starts_with(&address_prefix));
+            .any(|address| address.starts_with(&service_dns_prefix));
         if stays_consenter {
             let message = format!(
                 "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",

@@ -24,14 +24,14 @@ impl Planner<'_> {
                 .get(&peer.key)
                 .and_then(|node| node.packages.as_ref());
             let wait = match package_query {
-                // A restart can bring the builder that the package needs.
+                // Install after a pending restart, which may add the builder that a package needs.
                 Some(Ok(_)) => self.is_outdated(peer).then_some(Wait::EarlierSteps),
                 Some(Err(error)) if !self.is_outdated(peer) => {
                     plan.add_for_node(peer, Step::wait_only(&peer.key, error.to_string()));
                     continue;
                 }
                 None if self.is_new(peer) => Some(Wait::EarlierSteps),
-                // Its packages are unknown until it answers or has restarted.
+                // The peer's packages are unknown until it answers or has restarted.
                 Some(Err(_)) | None => continue,
             };
 
@@ -45,7 +45,9 @@ impl Planner<'_> {
                     node: peer.key.clone(),
                     package: package_id.clone(),
                 };
-                let label = package_id.split(':').next().unwrap_or_default();
+                let label = package_id
+                    .split_once(':')
+                    .map_or(package_id.as_str(), |(label, _hash)| label);
                 let step = Step::new(action, Effect::Add, format!("install `{label}`"), &peer.key);
                 plan.add_for_node(peer, step.with_wait(wait.clone()));
             }

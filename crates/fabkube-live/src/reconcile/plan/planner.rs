@@ -196,7 +196,7 @@ impl<'a> Planner<'a> {
         if let Some(Ok(ledger)) = ledger {
             return LedgerPresence::Present(ledger);
         }
-        // Only its own agent can tell a follower from an empty orderer.
+        // Only the partner's agent can tell whether its orderer is a follower or has no ledger.
         if self.scope.is_partner_namespace(&node.key.namespace) {
             return LedgerPresence::Unknown;
         }
@@ -228,7 +228,7 @@ impl<'a> Planner<'a> {
             return Some("its manifest has not been applied yet");
         }
 
-        // The operator becomes ready only after this run.
+        // The operator becomes ready only after this run, so a running pod is enough.
         if workload.is_operator() {
             let is_running =
                 deployed.pods.iter().any(|pod| pod.is_running) && !deployed.is_changing;

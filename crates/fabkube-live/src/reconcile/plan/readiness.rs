@@ -64,8 +64,8 @@ impl Planner<'_> {
         for workload in scope.managed_workloads() {
             let is_unobserved_peer = workload.component == Role::Peer.as_str()
                 && !observed.nodes.contains_key(&workload.key);
-            // Without all chaincodes, a peer or a server may never be ready. A peer must then only
-            // come up far enough to be observed.
+            // If the run deploys only some chaincodes, peers and chaincode servers may never become
+            // ready. In that case, wait for a peer only until it can be observed.
             let must_become_ready = deploys_all_chaincodes
                 || workload.component == Role::Orderer.as_str()
                 || is_unobserved_peer;

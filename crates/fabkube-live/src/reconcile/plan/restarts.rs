@@ -45,8 +45,8 @@ impl<'a> Planner<'a> {
             }
         }
 
-        let mut orderers = Vec::new();
-        let mut peers = Vec::new();
+        let mut orderers_to_restart = Vec::new();
+        let mut peers_to_restart = Vec::new();
         let mut roles_with_rejected_key = BTreeSet::new();
         for node in self.managed_nodes() {
             let needs_restart = self.is_outdated(node)
@@ -62,18 +62,18 @@ impl<'a> Planner<'a> {
                 step.wait = Some(Wait::EarlierSteps);
                 plan.add_for_node(node, step);
             } else if self.has_rejected_key(node, views) {
-                // It cannot work with that key, so it need not wait for its turn.
+                // The node cannot work with a rejected key anyway, so restart it immediately.
                 roles_with_rejected_key.insert(node.role);
                 plan.add_for_node(node, self.restart_step(node, reasons));
             } else if node.role == Role::Orderer {
-                orderers.push(node);
+                orderers_to_restart.push(node);
             } else {
-                peers.push(node);
+                peers_to_restart.push(node);
             }
         }
 
-        // A restart and a change of consenters could each keep the quorum, but not together. And an
-        // orderer has to leave the system channel before it starts without one.
+        // Orderers wait for membership changes: a restart during a consenter change could cost the
+        // quorum, and an orderer must leave the system channel before it starts without one.
         let must_orderers_wait = !migrating_nodes.is_empty()
             || roles_with_rejected_key.contains(&Role::Orderer)
             || earlier_plan
@@ -84,13 +84,13 @@ impl<'a> Planner<'a> {
         // If a restarted node fails, the new settings may be the cause, so no more peers get them.
         let fails_with_new_settings =
             |node| self.has_up_to_date_pod(node) && self.refuses_blocks(node);
-        let must_peers_wait = !orderers.is_empty()
+        let must_peers_wait = !orderers_to_restart.is_empty()
             || !roles_with_rejected_key.is_empty()
             || self.managed_nodes().any(fails_with_new_settings);
         let peers_wait = must_peers_wait.then_some(Wait::EarlierSteps);
 
-        plan.append(self.plan_orderer_restarts(orderers, orderers_wait, views, reasons));
-        plan.append(self.plan_peer_restarts(peers, peers_wait.as_ref(), views, reasons));
+        plan.append(self.plan_orderer_restarts(orderers_to_restart, orderers_wait, views, reasons));
+        plan.append(self.plan_peer_restarts(peers_to_restart, peers_wait.as_ref(), views, reasons));
         plan
     }
 
@@ -163,13 +163,14 @@ impl<'a> Planner<'a> {
 
         let unready_peer_wait = self.unready_peer_wait();
         let mut plan = Plan::default();
-        let mut is_turn_taken = false;
+        let mut has_chosen_next_peer = false;
         for node in peers {
             let org_peers = &peers_by_org[&node.org];
             let mut step = self.restart_step(node, reasons);
-            let has_other_reason =
+            let has_non_gateway_reason =
                 self.is_outdated(node) || reasons.channels_to_leave.contains_key(&node.key);
-            if !has_other_reason && let Some(can_restart) = reasons.gateway_restarts.get(&node.key)
+            if !has_non_gateway_reason
+                && let Some(can_restart) = reasons.gateway_restarts.get(&node.key)
             {
                 step = step
                     .with_reason("its gateway would keep using removed orderers")
@@ -181,13 +182,13 @@ impl<'a> Planner<'a> {
                     is_only_peer || org_peers.iter().all(|sibling| uses_revoked_key(sibling));
                 step = step
                     .with_wait(wait.cloned())
-                    .deferred_if(is_turn_taken)
+                    .deferred_if(has_chosen_next_peer)
                     .with_wait(unready_peer_wait.clone());
                 if step.wait.is_none() {
                     step.wait = org_peers
                         .iter()
                         .find_map(|sibling| self.sibling_peer_wait(node, sibling, views));
-                    is_turn_taken = true;
+                    has_chosen_next_peer = true;
                 }
             }
             plan.add_for_node(node, step);
@@ -315,8 +316,8 @@ impl<'a> Planner<'a> {
             quorum.available_votes
         };
         // If the quorum needs every consenter, it is enough that all others work.
-        let other_consenters = quorum.size - 1;
-        let is_vote_needed = remaining_votes < quorum.needed_votes.min(other_consenters);
+        let other_consenter_count = quorum.size - 1;
+        let is_vote_needed = remaining_votes < quorum.needed_votes.min(other_consenter_count);
         (has_unmanaged_consenters && quorum.may_have_leader && is_vote_needed)
             .then(|| view.quorum_wait())
     }
@@ -324,15 +325,15 @@ impl<'a> Planner<'a> {
     /// Whether a consenter does not work now, but may do so without a restart.
     fn is_worth_waiting_for(&self, node: &DesiredNode, view: &ChannelView<'a>) -> bool {
         let quorum = &view.quorum;
-        // An outdated pod can have a wrong setting or an expired certificate, or not know the
-        // administrator yet. It may still vote, and gets its own turn.
+        // Don't wait for an outdated pod that refuses to deliver blocks: only its own restart fixes
+        // an old setting, certificate or administrator, and it may still vote until then.
         if self.refuses_blocks(node) && self.is_ready(node) {
             return !self.is_outdated(node);
         }
         if let Some(ledger) = self.ordering_ledger(node, view) {
-            // After its restart, it must have found the leader, if there is one.
-            let misses_leader = ledger.has_leader == Some(false) && quorum.may_have_leader;
-            return misses_leader && !self.is_outdated(node);
+            // Wait until a restarted consenter has found the leader, if there is one.
+            let has_not_found_leader = ledger.has_leader == Some(false) && quorum.may_have_leader;
+            return has_not_found_leader && !self.is_outdated(node);
         }
 
         // Without a quorum, only a pod that is running or restarting is worth the wait. A missing

@@ -39,21 +39,22 @@ impl Planner<'_> {
             plan.add(Step::wait_only(secret, reason));
         }
 
+        let max_listed = 5;
         let message = format!(
             "another controller owns these Secrets, and their data differs from your files: {}",
-            list_at_most(5, due_secrets.keys().map(|secret| &secret.name))
+            list_at_most(max_listed, due_secrets.keys().map(|secret| &secret.name))
         );
         let mut help = Advice::default();
-        let mut select_options = String::new();
+        let mut show_only_args = String::new();
         if !postponed_secrets.is_empty() {
             // The suggested commands must render only the Secrets that are due.
             help += "consenters get their new keys one at a time, so ";
             for secret in due_secrets.keys() {
-                select_options += " -s ";
-                select_options += &command::shell_quoted(format!("Secret/{}", secret.name));
+                show_only_args += " -s ";
+                show_only_args += &command::shell_quoted(format!("Secret/{}", secret.name));
             }
         }
-        help += update_secrets_help(&due_secrets, &select_options);
+        help += update_secrets_help(&due_secrets, &show_only_args);
         plan.obstacles
             .push(Problem::new(Code::StaleSecret, message).help(help));
         plan
@@ -70,11 +71,11 @@ impl Planner<'_> {
     }
 }
 
-/// How to update these Secrets. `select_options` has the options with which `render` prints only
+/// How to update these Secrets. `show_only_args` has the options with which `render` prints only
 /// them, or is empty if it may print all.
-fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, select_options: &str) -> Advice {
+fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, show_only_args: &str) -> Advice {
     let render_command =
-        |secrets_mode| command::fabkube(format!("render --secrets {secrets_mode}{select_options}"));
+        |secrets_mode| command::fabkube(format!("render --secrets {secrets_mode}{show_only_args}"));
     let mut external_secrets = BTreeMap::<_, Vec<_>>::new();
     let mut other_controller_kind = None;
     for (secret, controller) in secrets {

@@ -51,11 +51,11 @@ impl<'a> Planner<'a> {
             .filter(|signature| signature.edit == edit)
             .map(|signature| signature.msp_id.as_str())
             .collect();
-        let missing_admins =
+        let find_missing_admins =
             |admins: &[&str]| Rule::missing_admins(policies.iter().copied(), admins);
-        let are_enough = |admins: &[&str]| missing_admins(admins).is_none();
+        let satisfy_policies = |admins: &[&str]| find_missing_admins(admins).is_none();
         let admins = self.admins_with(published_signers.iter().copied());
-        let mut missing_signers = missing_admins(&admins);
+        let mut missing_signers = find_missing_admins(&admins);
 
         let members = view.member_msp_ids().unwrap_or_default();
         let policy_orgs: BTreeSet<_> = policies
@@ -74,7 +74,7 @@ impl<'a> Planner<'a> {
         // An agent has no second administrator, so it asks for one only if no other org can help.
         if let Some(missing_signers) = &mut missing_signers
             && self.scope.is_agent()
-            && are_enough(&self.admins_with(policy_orgs))
+            && satisfy_policies(&self.admins_with(policy_orgs))
         {
             missing_signers.retain(|msp_id| !self.signs_for(msp_id));
         }
@@ -89,7 +89,7 @@ impl<'a> Planner<'a> {
             .any(|msp_id| !published_signers.contains(msp_id.as_str()));
         let lacks_signatures = missing_signers.is_some();
         let should_ask_partners = lacks_signatures
-            && are_enough(&self.admins_with(signers_with_partners))
+            && satisfy_policies(&self.admins_with(signers_with_partners))
             && has_unpublished_signer;
 
         let action = Action::Update {
@@ -125,16 +125,16 @@ impl<'a> Planner<'a> {
         policies: &[&'a Rule],
         mut admins: Vec<&str>,
     ) -> Vec<String> {
-        let missing_admins =
+        let find_missing_admins =
             |admins: &[&str]| Rule::missing_admins(policies.iter().copied(), admins);
-        let missing_if_all_sign = missing_admins(&admins);
+        let missing_if_all_sign = find_missing_admins(&admins);
 
         // `admins` begins with the additional administrators. Try without each of them.
         let additional_admin_count = self.scope.limits.additional_admins.len();
         let mut needed_admins = Vec::new();
         for index in (0..additional_admin_count).rev() {
             let msp_id = admins.remove(index);
-            if missing_admins(&admins) != missing_if_all_sign {
+            if find_missing_admins(&admins) != missing_if_all_sign {
                 admins.push(msp_id);
                 needed_admins.push(msp_id.to_owned());
             }
@@ -239,7 +239,8 @@ impl<'a> Planner<'a> {
                 let consenter = view.comparison?.running.get(&key)?;
                 Some(vec![&consenter.required_signers])
             }
-            // Each agent with orderers changes the state itself, and none revokes only users.
+            // Neither edit needs cosigning: each agent with orderers switches maintenance mode
+            // itself, and agents never send a separate update to revoke users.
             Edit::State(_) | Edit::Revoke { .. } => None,
         }
     }

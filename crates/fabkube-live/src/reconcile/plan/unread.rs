@@ -33,13 +33,13 @@ impl<'a> Planner<'a> {
         }
 
         let has_synced_peer = self.has_synced_peer(view);
-        let are_definitions_read = view.desired.chaincodes.iter().all(|chaincode| {
+        view.desired.chaincodes.iter().any(|chaincode| {
             let answer = view
                 .observed
                 .and_then(|channel| channel.chaincodes.get(&chaincode.name));
-            has_synced_peer && matches!(answer, Some(Ok(_)))
-        });
-        !are_definitions_read
+            let is_definition_read = has_synced_peer && matches!(answer, Some(Ok(_)));
+            !is_definition_read
+        })
     }
 
     /// Whether any peer has the channel's highest known block.

@@ -76,7 +76,8 @@ impl<'a> ChannelView<'a> {
             .map(|setting| setting.digest.as_str());
         let files_equal_genesis =
             self.genesis_settings.is_some() && genesis_digest == wanted_digest;
-        // The Job also finishes without some updates, such as that of a renewed certificate.
+        // The Job skips some updates, such as a renewed certificate, so its digests prove that a
+        // value was in the channel only if the Job can apply that kind of change.
         let would_job_have_applied_it = if is_addition {
             key.is_member_or_consenter()
         } else {
@@ -96,7 +97,7 @@ impl<'a> ChannelView<'a> {
             Some(_) => genesis_digest.is_none(),
             None => key.is_value_named("AnchorPeers"),
         };
-        // A member that the genesis block lacks may have come and gone since.
+        // A member that the genesis block lacks may have been added and deliberately removed since.
         let is_new_value = is_addition && was_absent_at_genesis && !key.is_member_or_consenter();
         if is_new_value {
             DifferenceOrigin::Files

@@ -115,7 +115,8 @@ impl<'a> ChannelView<'a> {
             };
         }
 
-        // Scripts have set another value, and somebody has put back the one in the record.
+        // The running value is not one that the Job's scripts deployed. If it is the one in the
+        // record, somebody has undone the scripts' change.
         let matches_record = self
             .stored_record
             .and_then(|record| record.values.get(subject))
@@ -195,7 +196,7 @@ impl<'a> Planner<'a> {
             .collect();
         for view in &mut views {
             if self.is_moving_into_cluster(view) {
-                // Its nodes still show an old configuration, on which no step may be based.
+                // The channel's nodes still report an old config, so don't plan any step from it.
                 view.comparison = None;
             }
         }
@@ -268,7 +269,7 @@ impl<'a> Planner<'a> {
             .desired
             .nodes_of(channel)
             .any(|node| node.role == Role::Orderer);
-        // Peers join only after the record lists an orderer, so they need not answer before.
+        // Peers join only after the record lists an orderer, so until then none has the channel.
         let is_being_created = channel.created_by == CreatedBy::Block
             && has_own_orderers
             && record.is_some()
@@ -281,7 +282,7 @@ impl<'a> Planner<'a> {
             .nodes_of(channel)
             .all(|node| match self.ledger_presence(node, &channel.name) {
                 LedgerPresence::Absent | LedgerPresence::NewNode => true,
-                // If a partner's nodes have the channel, its record says so.
+                // A partner's node cannot be checked, so rely on the record to list its orderers.
                 LedgerPresence::Unknown => {
                     !has_recorded_orderer && self.scope.is_partner_namespace(&node.key.namespace)
                 }

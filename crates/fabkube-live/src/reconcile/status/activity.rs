@@ -17,7 +17,7 @@ pub(super) const MAX_REASON_CHARS: usize = 400;
 
 /// Whether a run has ended in the middle of a change. The scripts then accept no manifests.
 pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
-    // The digests of a removed channel stay unfinished, so that no Job creates it again.
+    // Ignore removed channels: their digests stay unfinished so that no Job recreates them.
     let has_unfinished_change = desired.channels.iter().any(|channel| {
         let config_map_name = names::digests_config_map(&desired.name, &channel.name);
         observed
@@ -65,7 +65,7 @@ impl<'a> Diagnosis<'a> {
         for namespace in &operator_namespaces {
             self.check_operator(namespace);
         }
-        // The operator replaces the Jobs, but kubectl leaves the last one behind.
+        // With an operator, any Job is a leftover that kubectl did not delete, so it is ignored.
         if operator_namespaces.is_empty() {
             for (namespace, job) in &activity.jobs {
                 self.check_job(namespace, job);
@@ -96,7 +96,7 @@ impl<'a> Diagnosis<'a> {
             };
 
             let workload_key = Key::new(&pod.namespace, workload_name);
-            // A node that the files lack has a finding of its own.
+            // Nodes that are missing from the files are reported separately.
             let is_node = self
                 .observed
                 .workloads
@@ -137,7 +137,7 @@ impl<'a> Diagnosis<'a> {
                 "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
                  values.yaml, and apply the manifests again",
             ),
-            // The Job has read a ledger, which outweighs the annotations of the volume claims.
+            // Checked first, because a ledger is better evidence than a volume claim's annotation.
             JobState::Failed(reason) if advises_fetching_genesis_block(reason) => {
                 let message = "a ledger has another genesis block than the Job's manifests";
                 let help = advice!(
@@ -148,7 +148,7 @@ impl<'a> Diagnosis<'a> {
                 );
                 Cause::JobFailed.finding(message, help)
             }
-            // The Job's advice to delete the volumes is meant for the other project.
+            // Omit the reason: its advice to delete the volumes would destroy this network.
             JobState::Failed(reason) if self.is_failure_of_other_network(reason) => {
                 let message = "the Job of another network's manifests has failed";
                 Cause::JobFailed.finding(message, Self::redeploy_help())
@@ -193,7 +193,7 @@ impl<'a> Diagnosis<'a> {
 
         let advises_apply = reason.contains(": run `fabkube apply`");
         if advises_apply || awaits_apply(self.desired, self.observed) {
-            // The same Job would only say that again.
+            // Rerunning the Job would not help: it would only ask for `fabkube apply`.
             return advice!("run {}", command::apply());
         }
 
@@ -246,8 +246,8 @@ impl<'a> Diagnosis<'a> {
         let reason = run.reason.as_deref().unwrap_or_default();
         let reason_lines: Vec<_> = reason.lines().map(str::to_owned).collect();
         let mut finding = finding.with_details(&reason_lines);
-        // Once the operator is ready, the network has matched the files, and other findings say
-        // whether the network works.
+        // A ready operator has already brought the network in line with the files once, so a
+        // warning is enough. Other findings say whether the network works.
         if self.observed.workloads[&operator_key].is_ready() {
             finding = finding.into_warning();
         }

@@ -13,7 +13,7 @@ use time::OffsetDateTime;
 impl Diagnosis<'_> {
     /// Reports a scheduled backup that has failed or is overdue.
     pub(super) fn check_backups(&mut self, now: OffsetDateTime) {
-        let Some(key) = &self.project.backup_cron_job else {
+        let Some(cron_job_key) = &self.project.backup_cron_job else {
             return;
         };
         let Some(backups) = &self.observed.activity.backups else {
@@ -30,7 +30,10 @@ impl Diagnosis<'_> {
                 advice!("apply your manifests, or run {}", command::apply()),
             )),
             ScheduledBackups::Deployed(cron_job) => {
-                let runs = BackupRuns { key, cron_job };
+                let runs = BackupRuns {
+                    key: cron_job_key,
+                    cron_job,
+                };
                 cron_job
                     .jobs
                     .iter()
@@ -39,7 +42,7 @@ impl Diagnosis<'_> {
             }
         };
         if let Some(finding) = finding {
-            self.report(key, finding.into_warning());
+            self.report(cron_job_key, finding.into_warning());
         }
     }
 }
@@ -91,8 +94,8 @@ impl BackupRuns<'_> {
         }
 
         let since = self.cron_job.no_success_since;
-        let max_pause = overdue_after(&self.cron_job.schedule)?;
-        if now - since <= max_pause {
+        let max_time_without_success = overdue_after(&self.cron_job.schedule)?;
+        if now - since <= max_time_without_success {
             return None;
         }
 

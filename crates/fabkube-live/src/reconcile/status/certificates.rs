@@ -54,7 +54,8 @@ impl Diagnosis<'_> {
                 let finding = Cause::CertificateExpired
                     .finding(format!("the {kind} expired on {expiry_date}"), help);
                 match certificate.role {
-                    // The network works without this user, and may not use this CA.
+                    // Only a warning: nodes need no client certificate, and might not
+                    // depend on a non-issuing CA.
                     EntryRole::Client | EntryRole::NonIssuingCa => finding.into_warning(),
                     _ => finding,
                 }
@@ -94,8 +95,8 @@ impl Diagnosis<'_> {
                                replaced keys since";
                 let mut finding = Cause::OlderFiles.finding(message, &help);
                 // An old checkout does no harm until it is deployed.
-                let is_deployed = has_older_secret || observed.has_only_foreign_cas(org);
-                if !is_deployed {
+                let are_old_files_deployed = has_older_secret || observed.has_only_foreign_cas(org);
+                if !are_old_files_deployed {
                     finding = finding.into_warning();
                 }
                 self.report(&org.msp_id, finding);

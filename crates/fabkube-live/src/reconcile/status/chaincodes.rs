@@ -44,7 +44,7 @@ impl Diagnosis<'_> {
             .observed
             .channels
             .get(&channel.name)
-            .and_then(|channel| channel.chaincodes.get(&chaincode.name));
+            .and_then(|observed_channel| observed_channel.chaincodes.get(&chaincode.name));
         let definitions = match query_result {
             Some(Ok(definitions)) => {
                 self.check_definition(channel, chaincode, definitions);
@@ -135,7 +135,7 @@ impl Diagnosis<'_> {
         }
 
         let unapproving_orgs: Vec<_> = match (matching_definition, &definitions.pending) {
-            // After the commit, only orgs that run the chaincode need their approval.
+            // Once the definition is committed, only the orgs that run the chaincode must approve.
             (Some(committed), _) => orgs_without_approval(committed)
                 .filter(|org| chaincode.orgs.contains(org))
                 .collect(),
@@ -241,7 +241,7 @@ impl Diagnosis<'_> {
                 .observed
                 .workloads
                 .values()
-                .any(|server| server.package_id.as_ref() == Some(package_id));
+                .any(|workload| workload.package_id.as_ref() == Some(package_id));
             let needs_server = !chaincode.servers.is_empty();
             if needs_server && !has_server {
                 let message = format!("{chaincode_label} has no server in the cluster");

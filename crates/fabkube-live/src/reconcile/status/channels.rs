@@ -112,7 +112,7 @@ impl Diagnosis<'_> {
             .observed
             .membership(channel_name)
             .map_or(0, |membership| membership.tolerated_lag(node.role));
-        // Orderers that are not consenters fetch blocks only now and then.
+        // Lag is normal for a passive orderer, which only polls for blocks now and then.
         if let Some(lag) = lag
             && lag > tolerated_lag
             && !self.observed.is_passive(node, channel_name)
@@ -177,7 +177,7 @@ impl Diagnosis<'_> {
         self.check_consenters(channel, &quorum);
 
         let consenter_count = quorum.size;
-        let down_nodes: Vec<_> = quorum
+        let down_consenters: Vec<_> = quorum
             .consenters_with(Vote::Missing)
             .map(|node| &node.key.name)
             .collect();
@@ -186,7 +186,8 @@ impl Diagnosis<'_> {
             .chain(quorum.consenters_with(Vote::Doubtful))
             .filter_map(|node| self.observed.ledger(node, &channel.name))
             .collect();
-        let unknown_count = consenter_count.saturating_sub(active_ledgers.len() + down_nodes.len());
+        let unknown_count =
+            consenter_count.saturating_sub(active_ledgers.len() + down_consenters.len());
 
         let is_leader_possible = active_ledgers.iter().any(|ledger| {
             let may_have_leader = ledger.has_leader.unwrap_or(true);
@@ -203,11 +204,11 @@ impl Diagnosis<'_> {
             let message = format!(
                 "no quorum, so no transaction commits: {needed_votes} of {consenter_count} \
                  consenters are needed, but {} cannot take part",
-                down_nodes.len()
+                down_consenters.len()
             );
             let help = format!(
                 "correct the problems of {}",
-                list_at_most(5, down_nodes.iter())
+                list_at_most(5, down_consenters.iter())
             );
             self.report(&channel.name, Cause::NoQuorum.finding(message, help));
         } else if membership.is_raft() && is_leaderless {
@@ -215,9 +216,9 @@ impl Diagnosis<'_> {
             let help = "an election takes some seconds; if it takes longer, the orderers' logs \
                         say which consenters they cannot reach; exposed orderers must reach each \
                         other's external hosts (`fabkube explain exposure`)";
-            let members = self.desired.nodes_of(channel).map(|node| &node.key);
+            let node_keys = self.desired.nodes_of(channel).map(|node| &node.key);
             let finding =
-                self.blame_unreachable_host(members, Cause::NoLeader.finding(message, help));
+                self.blame_unreachable_host(node_keys, Cause::NoLeader.finding(message, help));
             self.report(&channel.name, finding);
         }
 
@@ -231,7 +232,7 @@ impl Diagnosis<'_> {
 
     fn check_revocations(&mut self, channel: &DesiredChannel, membership: &Membership) {
         for org in &self.desired.orgs {
-            // Another company's orderer org can have the same MSP ID as ours.
+            // In this channel, the MSP ID belongs to another company's org, and not to ours.
             if channel.external_msp_ids.contains(&org.msp_id) {
                 continue;
             }
@@ -262,7 +263,7 @@ impl Diagnosis<'_> {
             .map(|(org, _)| org)
             .collect();
         let has_any_anchor = anchor_counts.values().any(|&anchors| anchors > 0);
-        // Other companies set their own anchor peers.
+        // Report only our orgs, because other companies set their own anchor peers.
         if has_any_anchor && !channel.external_msp_ids.is_empty() {
             orgs_without_anchors
                 .retain(|msp_id| self.desired.orgs.iter().any(|org| org.msp_id == **msp_id));

@@ -19,7 +19,7 @@ impl Diagnosis<'_> {
             }
             self.report(damage.subject(), finding);
         }
-        // This comes after the reports, because it suppresses further errors of these subjects.
+        // Mark the subjects only now, because `report` drops the errors of damaged subjects.
         self.findings
             .damaged_subjects
             .extend(damages.iter().map(|damage| damage.subject().clone()));

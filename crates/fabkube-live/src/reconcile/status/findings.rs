@@ -198,7 +198,7 @@ impl Findings {
         }
 
         let duplicate = self.entries.iter_mut().find(|entry| {
-            // The remedy for damage deletes the data of one node.
+            // The remedy for damage deletes one node's data, so another node must not share it.
             let has_other_remedy = entry.cause == Cause::Damaged && entry.help != finding.help;
             entry.message == finding.message
                 && entry.severity == finding.severity

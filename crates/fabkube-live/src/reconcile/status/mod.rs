@@ -192,7 +192,7 @@ impl Status {
 
 /// Corrects or removes the sorted `problems` whose usual remedy would do harm because of another.
 fn drop_misleading_help(problems: &mut Vec<Finding>) {
-    // The usual remedies would deploy these files.
+    // The help of the other problems would deploy the outdated files, so it is replaced.
     if let [worst_problem, other_problems @ ..] = problems.as_mut_slice()
         && worst_problem.cause == Cause::OlderFiles
         && worst_problem.severity == FindingSeverity::Error
@@ -203,7 +203,7 @@ fn drop_misleading_help(problems: &mut Vec<Finding>) {
         problems.retain(|problem| problem.cause != Cause::OtherNetwork);
     }
 
-    // The usual remedies would start the channels with addresses that do not resolve.
+    // With a wrong cluster domain, the usual help would create channels with unresolvable hosts.
     if problems.iter().any(Finding::blames_cluster_domain) {
         problems.retain(Finding::blames_cluster_domain);
         for problem in problems.iter_mut() {
@@ -211,7 +211,8 @@ fn drop_misleading_help(problems: &mut Vec<Finding>) {
         }
     }
 
-    // The problems that advise `apply` follow from this one, and `apply` may refuse the block.
+    // With a wrong genesis block, `apply` may refuse to run, and the problems that advise it are
+    // only symptoms.
     if problems.iter().any(Finding::blames_genesis_block) {
         problems.retain(|problem| {
             let advises_apply = problem.help.without_options().contains("fabkube apply");

@@ -94,7 +94,7 @@ impl Diagnosis<'_> {
             self.report(&node.key, finding);
         }
 
-        // An orderer cannot leave the channels that its system channel has created.
+        // With a system channel, an orderer cannot leave channels, so unlisted ones are expected.
         if node.role == Role::Orderer && self.desired.has_system_channel() {
             return;
         }

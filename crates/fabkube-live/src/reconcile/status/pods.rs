@@ -99,7 +99,7 @@ impl Diagnosis<'_> {
                 ));
             }
             PodState::Unschedulable => Self::unschedulable_finding(pod),
-            // A restart does not give the claims another class.
+            // Returns early, because new settings do not change the claims' storage class.
             PodState::UnboundClaims { .. } => {
                 return Some(self.unbound_claims_finding().with_details(&pod.details));
             }
@@ -150,7 +150,7 @@ impl Diagnosis<'_> {
             return Self::volume_owner_finding(pod, container);
         }
 
-        // Old chaincode libraries for Node.js exit without an error.
+        // Old chaincode libraries for Node.js exit with code 0 instead of starting a server.
         let starts_no_server = exit_code == 0 || pod.mentions(NO_SERVER_PHRASES);
         if container == "chaincode" && starts_no_server {
             let help = advice!(
@@ -283,7 +283,7 @@ impl Diagnosis<'_> {
                     continue;
                 };
                 let objects = objects_by_namespace.entry(&key.namespace).or_default();
-                let stateful_set = format!("sts/{key}");
+                let stateful_set = format!("sts/{}", key.name);
                 let is_stateful = desired_workload.stateful_pods > 0;
                 if is_stateful && !objects.contains(&stateful_set) {
                     objects.push(stateful_set);
@@ -306,7 +306,7 @@ impl Diagnosis<'_> {
     fn not_built_finding(pod: &ObservedPod, image: &str) -> Finding {
         let build_command = command::on_cluster("chaincode build");
         let is_local_image = image.starts_with(&format!("{}/", ImageBuild::LOCAL_REGISTRY));
-        // No registry has such an image, so the reason of the failed pull does not matter.
+        // A local image is in no registry, so it does not matter why the pull failed.
         if is_local_image {
             let message = format!("the image `{image}` has not been built for this cluster");
             return Cause::NoImage.finding(message, advice!("run {}", build_command));

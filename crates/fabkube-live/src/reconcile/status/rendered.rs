@@ -46,7 +46,7 @@ impl Status {
 
         let mut errors = findings.into_worst_first();
         if !errors.is_empty() {
-            // Problems are listed worst first.
+            // Prepend the errors, because problems are listed worst first.
             errors.append(&mut self.problems);
             self.problems = errors;
             self.health = Health::Unhealthy;
@@ -120,8 +120,8 @@ fn check_jobs(rendered: &RenderedFiles, observed: &Observed, findings: &mut Find
         return;
     }
 
-    // Only a Job's name shows changes to other objects, such as network policies. `apply`
-    // deletes the Job when it changes anything.
+    // The Job's name depends on the manifests, so it also reveals changes to objects such as
+    // network policies. `apply` leaves no stale Job: it deletes the Job when it changes anything.
     for (namespace, job) in &observed.activity.jobs {
         let is_from_other_files = !rendered.job_names.contains(&job.name);
         if job.state == JobState::Complete && is_from_other_files {

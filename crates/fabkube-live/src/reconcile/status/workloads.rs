@@ -102,7 +102,7 @@ impl Diagnosis<'_> {
     /// if no volume has a mark.
     fn namespace_with_foreign_keys(&self) -> Option<String> {
         let observed = self.observed;
-        // The Secrets are better evidence: a single pod may only have missed a change of CAs.
+        // Prefer the Secrets to a node's TLS error: the node may only have missed a change of CAs.
         let has_ca_secrets = !observed.ca_fingerprints.is_empty();
         if has_ca_secrets {
             self.desired
@@ -237,7 +237,7 @@ impl Diagnosis<'_> {
 
     fn workload_findings(&self, desired_workload: &desired::DesiredWorkload) -> Vec<Finding> {
         let key = &desired_workload.key;
-        let Some(workload) = self.observed.workloads.get(key) else {
+        let Some(observed_workload) = self.observed.workloads.get(key) else {
             if self
                 .observed
                 .forbidden_namespaces
@@ -249,31 +249,32 @@ impl Diagnosis<'_> {
             return vec![Cause::NotDeployed.finding("not deployed", help)];
         };
 
-        if workload.replicas == 0 {
+        if observed_workload.replicas == 0 {
             return vec![self.scaled_to_zero_finding(key)];
         }
-        if workload.pods.is_empty() {
+        if observed_workload.pods.is_empty() {
             let events_command = command::kubectl_in(&key.namespace, "get events");
             let finding = Cause::NoPod.finding(
                 "Kubernetes has created no pod",
                 advice!("see {}", events_command),
             );
-            return vec![finding.with_details(workload.pod_creation_failure.as_slice())];
+            return vec![finding.with_details(observed_workload.pod_creation_failure.as_slice())];
         }
 
         let mut findings = Vec::new();
-        for pod in &workload.pods {
-            let is_already_replaced = pod.state == PodState::Stopping && workload.is_ready();
+        for pod in &observed_workload.pods {
+            let is_already_replaced =
+                pod.state == PodState::Stopping && observed_workload.is_ready();
             if !is_already_replaced && let Some(finding) = self.pod_finding(key, pod) {
                 findings.push(finding);
             }
         }
 
         let is_image_known = !desired_workload.image.is_empty();
-        if is_image_known && !is_same_image(&workload.image, &desired_workload.image) {
+        if is_image_known && !is_same_image(&observed_workload.image, &desired_workload.image) {
             let message = format!(
                 "deployed with the image `{}`, but your files say `{}`",
-                workload.image, desired_workload.image
+                observed_workload.image, desired_workload.image
             );
             let help = advice!("run {}", command::apply());
             findings.push(Cause::Outdated.finding(message, help));

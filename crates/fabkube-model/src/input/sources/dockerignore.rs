@@ -15,7 +15,7 @@ struct IgnoreRule {
 
 impl IgnoreRule {
     fn parse(line: &str) -> Option<Self> {
-        // In a gitignore pattern, `**` crosses folders only as a whole component.
+        // Rewrite `**.go` as `**/*.go`: in gitignore syntax, `**` must be a whole component.
         let pattern = line
             .strip_prefix('!')
             .unwrap_or(line)
@@ -28,7 +28,7 @@ impl IgnoreRule {
                 ".." => {
                     parts.pop();
                 }
-                // Only Docker would let this match across folders.
+                // Docker lets `a**b` match across folders, which gitignore syntax cannot express.
                 _ if part != "**" && part.contains("**") => return None,
                 _ => parts.push(part),
             }

@@ -55,7 +55,7 @@ impl Filter {
 
     /// Whether to leave out a file, a link, or a whole folder.
     pub fn skips(&mut self, path: &Path) -> Result<bool, fs::Error> {
-        // In a submodule, this is a file that differs between clones.
+        // Skip `.git` even as a file, as in a submodule: its content differs between clones.
         if path.ends_with(".git") {
             return Ok(true);
         }
@@ -71,7 +71,7 @@ impl Filter {
             return Ok(is_excluded);
         }
 
-        // The user has named the folder, so a rule that ignores it as a whole does not count.
+        // A rule that ignores the whole source folder does not apply: the user chose that folder.
         let is_ignored = self.git_rules.ignores(&real_path, self.dir.real_path())?;
         if is_ignored {
             self.gitignored_paths.insert(path.to_owned());
@@ -88,7 +88,7 @@ impl Filter {
                 let is_link = target_path != path;
                 is_link && self.skips(target_path)?
             }
-            // Nothing outside the folder is included.
+            // A target outside the source folder counts as ignored.
             Err(_) => true,
         };
         if !leads_to_ignored_file {
@@ -173,7 +173,7 @@ impl Filter {
     /// Whether a file, or every file in a folder, is readable and has no private key. Files that
     /// git does not track count, too.
     fn has_no_private_key(&self, path: &Path) -> bool {
-        // What cannot be read may contain a key.
+        // Assume that an unreadable file or folder contains a key.
         let files = match self.dir.is_dir(path) {
             Ok(true) => self.dir.walk(path),
             Ok(false) => Ok(vec![path.to_owned()]),

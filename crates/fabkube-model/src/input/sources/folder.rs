@@ -92,8 +92,9 @@ impl SourceFolder {
     /// Reads a file that goes into a package or an image. `dir` is this folder, or its Go module.
     /// Fails with FK0822 if the file contains a private key, unless that is one of the test keys.
     pub fn read(&self, dir: &Dir, file: &Path) -> Result<Vec<u8>, Stop> {
-        // A build can need a hidden folder, such as `.mvn`. `Dir::read` refuses links into one.
         let path = dir.display_path(file);
+        // `at_any_path` allows hidden folders, which a build can need (such as `.mvn`). Links into
+        // them are still refused, by `dir.read` below.
         let resolved_file = Dir::at_any_path(&path)?;
         self.check_not_among_keys(&resolved_file)?;
 
@@ -139,7 +140,8 @@ impl SourceFolder {
         for file in crypto_dir.walk(Dir::itself())? {
             let certificate = match crypto_dir.read(&file) {
                 Ok(Some(certificate)) => certificate,
-                // Private keys stay unopened. Other refusals are reported with the certificates.
+                // `read` refuses private keys, which are not needed here. Other refused files are
+                // reported when the certificates are loaded.
                 Ok(None) | Err(fs::Error::Refused(_)) => continue,
                 Err(error) => return Err(error),
             };

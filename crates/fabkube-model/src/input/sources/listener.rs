@@ -4,7 +4,7 @@
 use super::{BuildContext, DOCKERFILE, Error, PORT};
 use crate::diag::{Code, Place, Problem, Stop};
 use regex::Regex;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// How chaincodes start with Fabric's libraries for one language.
 struct Library {
@@ -157,16 +157,19 @@ fn wrong_port_warning(context: &BuildContext) -> Result<Option<Problem>, Error> 
 
 impl Library {
     fn detect_start_mode(&self, context: &BuildContext) -> Result<StartMode, Error> {
-        let is_own_source = |file: &&PathBuf| {
+        let has_source_extension = |file: &Path| {
             let extension = file.extension().unwrap_or_default();
             self.extensions
                 .iter()
                 .any(|source_extension| extension == *source_extension)
-                && is_own_code(file)
         };
+        let source_files = context
+            .files
+            .iter()
+            .filter(|file| has_source_extension(file) && is_own_code(file));
 
         let mut client_call_place = None;
-        for file in context.files.iter().filter(is_own_source) {
+        for file in source_files {
             for (line_number, line) in (1..).zip(context.read_text(file)?.lines()) {
                 let code = line.split_once(" //").map_or(line, |(code, _comment)| code);
                 let is_comment = code.trim_start().starts_with(['/', '*']);

@@ -151,7 +151,7 @@ impl BuildContext {
                 let file_type = real_path.symlink_metadata()?.file_type();
                 let belongs_to_fabkube =
                     file_type.is_dir() && is_project_or_key_dir(&real_path, source, &project_dir)?;
-                // A broken link named `Dockerfile` would replace the standard one.
+                // Skip `Dockerfile`, or a broken link of that name would replace the standard one.
                 let is_dockerfile = path == Path::new(DOCKERFILE);
                 let is_build_manifest = path == Path::new(recipe.manifest_file);
                 let is_skipped = !is_build_manifest

@@ -99,7 +99,8 @@ fn go_dockerfile(context: &BuildContext) -> String {
 
 fn npm_dockerfile(context: &BuildContext) -> Result<String, Error> {
     let mut dockerfile = include_str!("node.Dockerfile").to_owned();
-    // Peers decide in the same way (fabric `core/chaincode/platforms/node/platform.go`).
+    // Use `npm ci` only with a lock file, as peers do (fabric
+    // `core/chaincode/platforms/node/platform.go`).
     let has_lock_file =
         context.has_file("package-lock.json") || context.has_file("npm-shrinkwrap.json");
     if !has_lock_file {

@@ -60,7 +60,7 @@ pub fn defaults(problems: &mut Problems) -> Option<YamlNode> {
         return Some(tree.clone());
     }
 
-    // Four fifths of the file are comments. They become empty lines, to keep the line numbers.
+    // Most lines are comments. Blanking them speeds up parsing and preserves line numbers.
     let is_comment = |line: &str| line.trim_start().starts_with('#');
     let text = DEFAULTS
         .lines()

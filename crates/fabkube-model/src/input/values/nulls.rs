@@ -34,12 +34,12 @@ pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
 /// Removes the nulls from a section whose levels are merged. Those in security contexts stay,
 /// because they still have to remove the defaults of templates.
 pub(super) fn without_applied_nulls(section: YamlNode) -> YamlNode {
-    let original_contexts =
+    let contexts_with_nulls =
         ["podSecurityContext", "securityContext"].map(|key| (key, section.get(key).cloned()));
 
     let mut section = section.without_nulls();
-    for (key, original) in original_contexts {
-        if let Some(YamlContent::Mapping(mut fields)) = original.map(|node| node.content)
+    for (key, context_with_nulls) in contexts_with_nulls {
+        if let Some(YamlContent::Mapping(mut fields)) = context_with_nulls.map(|node| node.content)
             && let Some(context) = section.get_mut(key)
         {
             fields.retain(|(_, value)| !value.is_blank());
@@ -60,7 +60,7 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
             let Some((name, field_shape)) = field else {
                 return true;
             };
-            // Such a null stays too: it means "no resources", and not "the default".
+            // Keep `resources: null` and the like: it means "none" rather than "use the default".
             let is_resources_field = matches!(*name, "resources" | "requests" | "limits");
             if is_resources_field && is_explicit_null(value) {
                 return true;
@@ -72,7 +72,7 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
             let had_only_nulls = !was_empty && is_empty_mapping(value);
             !value.is_null() && !had_only_nulls
         }),
-        // These are orgs or nodes. They inherit no entry that a null could remove.
+        // In a map of orgs or nodes, a null has no inherited entry to delete, so drop it.
         Shape::Map(item_shape) if matches!(**item_shape, Shape::Struct(_)) => {
             entries.retain_mut(|(_, value)| {
                 remove_nulls(value, item_shape);

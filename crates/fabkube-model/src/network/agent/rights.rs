@@ -78,10 +78,8 @@ impl Grant {
         mut rules: Vec<RoleRule>,
         subject_namespaces: &[&str],
     ) -> Self {
-        // Kubernetes would read an empty list of names as all objects.
-        let names_no_object =
-            |rule: &RoleRule| rule.resource_names.as_ref().is_some_and(Vec::is_empty);
-        rules.retain(|rule| !names_no_object(rule));
+        // Drop rules restricted to no objects: to Kubernetes, empty `resourceNames` allow all.
+        rules.retain(|rule| !rule.resource_names.as_ref().is_some_and(Vec::is_empty));
 
         Self {
             name: name.to_owned(),
@@ -182,7 +180,7 @@ fn kind_specific_rules(network: &Network, kind: &AgentKind) -> Vec<RoleRule> {
             RoleRule::core("events", "create"),
             RoleRule::new("apps", "deployments", "get").restricted_to([operator_name]),
         ],
-        // Argo's own container reports the result.
+        // Argo's executor sidecar needs this rule to report each step's result.
         AgentKind::Workflow => vec![RoleRule::new(
             "argoproj.io",
             "workflowtaskresults",
@@ -226,7 +224,7 @@ fn script_rules(network: &Network) -> Vec<RoleRule> {
     rules.extend([
         RoleRule::core("persistentvolumeclaims", "list"),
         RoleRule::core("configmaps", "get").restricted_to(read_only_config_maps),
-        // In the records of `apply`, the scripts only correct the genesis blocks.
+        // No `create`: the scripts only patch the genesis entry of records that `apply` wrote.
         RoleRule::core("configmaps", "get patch")
             .restricted_to(names_per_channel(network, names::channel_record)),
         RoleRule::core("configmaps", "get create patch")
@@ -255,7 +253,7 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
     rules.extend([
         RoleRule::core("secrets", "get").restricted_to_node_objects(secret_names),
         RoleRule::core("configmaps", "create patch").restricted_to(writable_config_maps),
-        // Restarts the nodes that an interrupted backup has stopped.
+        // The agent scales up the nodes that an interrupted backup has left stopped.
         RoleRule::new("apps", "statefulsets/scale", "patch")
             .restricted_to_node_objects(stateful_set_names.cloned()),
     ]);

@@ -24,13 +24,14 @@ pub(crate) fn parse_size(text: &str) -> Result<u32, String> {
         let digits = lowercase.strip_suffix(unit)?.trim_end();
         Some((digits, *unit_bytes))
     });
-    // Only digits may precede a unit. YAML allows hexadecimal and `_` only in plain numbers.
-    if let Some((digits, _)) = number_with_unit
-        && !digits.bytes().all(|byte| byte.is_ascii_digit())
-    {
-        return Err(invalid_size());
-    }
-    let (digits, unit_bytes) = number_with_unit.unwrap_or((lowercase.as_str(), 1));
+    let (digits, unit_bytes) = match number_with_unit {
+        // `parse_integer` also accepts `0x10` and `1_000`, which are invalid before a unit.
+        Some((digits, _)) if !digits.bytes().all(|byte| byte.is_ascii_digit()) => {
+            return Err(invalid_size());
+        }
+        Some((digits, unit_bytes)) => (digits, unit_bytes),
+        None => (lowercase.as_str(), 1),
+    };
 
     parse_integer(digits)
         .ok_or_else(invalid_size)?

@@ -49,15 +49,16 @@ impl Calendar {
             "@weekly" => "0 0 * * 0",
             "@monthly" => "0 0 1 * *",
             "@yearly" | "@annually" => "0 0 1 1 *",
-            fields => fields,
+            _ => text,
         };
-        let lists: Vec<&str> = text.split_whitespace().collect();
-        let [minutes, hours, days, months, weekdays] = lists[..] else {
+        let fields: Vec<&str> = text.split_whitespace().collect();
+        let [minutes, hours, days, months, weekdays] = fields[..] else {
             return None;
         };
 
-        let has_wildcard = |list: &str| {
-            list.split(',')
+        let has_wildcard = |field: &str| {
+            field
+                .split(',')
                 .any(|item| matches!(item, "*" | "?" | "*/1" | "?/1"))
         };
         Some(Self {

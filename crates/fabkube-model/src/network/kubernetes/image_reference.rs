@@ -23,7 +23,7 @@ impl<'t> ImageReference<'t> {
             None => (text, None),
         };
 
-        // A colon in the host belongs to the registry's port.
+        // Only a colon after the host starts a tag; one within it precedes the registry's port.
         let host_length = match tagged_name.split_once('/') {
             Some((first_part, _)) if is_host(first_part) => first_part.len(),
             _ => 0,

@@ -26,7 +26,8 @@ pub fn parse_quantity(text: &str) -> Option<f64> {
         .find_map(|(suffix, scale)| Some((text.strip_suffix(suffix)?, *scale)))
         .unwrap_or((text, 1.0));
 
-    // Rust also accepts `inf` and `nan`. Kubernetes allows no exponent together with a suffix.
+    // Reject what Rust would parse but Kubernetes does not: `inf`, `nan`, and an exponent
+    // followed by a suffix.
     let has_suffix = number.len() < text.len();
     let starts_like_number = number.starts_with(|c: char| c.is_ascii_digit() || c == '.');
     let has_exponent = number.contains(['e', 'E']);

@@ -135,8 +135,8 @@ impl Merger {
             return Ok(patch_items.into_iter().cloned().collect());
         };
 
-        // `leading_items` precede the old items in the result. An item with secondary keys is
-        // merged in place instead.
+        // New and patched items move to the front of the list, except that a list with secondary
+        // keys has its existing items patched in place.
         let mut leading_items = Vec::new();
         for patch_item in patch_items {
             if patch_item[merge_key].is_null() {
@@ -158,7 +158,7 @@ impl Merger {
             }
         }
 
-        // A deleted item has become null.
+        // Drop the nulls that `merge_value` returns for `$patch: delete`.
         Ok(leading_items
             .into_iter()
             .chain(old_items)

@@ -111,8 +111,8 @@ impl Patch {
     /// Changes an object, or reports why it cannot. Returns the Pod Security level of the object's
     /// pods, if they need a weaker one than before.
     pub fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
-        // The patch sees a Secret as empty. Otherwise, a pull request could copy a value to where
-        // it is printed, or guess it with `test`.
+        // Hide a Secret's data from the patch: a malicious one could copy a value into a field
+        // that is printed, or guess it with JSON Patch's `test` operation.
         let mut redacted_fields = Vec::new();
         if object["kind"] == "Secret" {
             for field in ["data", "stringData"] {
@@ -192,10 +192,10 @@ impl Patch {
 
         let mut json = serde_json::to_value(object).map_err(|error| error.to_string())?;
         for operation in operations {
-            // "Unsafe" only means that a failure is not rolled back, which a copy does not need.
+            // `patch_unsafe` only omits the rollback on failure, when `json` is discarded anyway.
             json_patch::patch_unsafe(&mut json, std::slice::from_ref(operation))
                 .map_err(|error| format!("`{}`: {}", error.path, error.kind))?;
-            // Each copy can double the object.
+            // Limit the size, because every `copy` operation can double it.
             if matches!(operation, PatchOperation::Copy(_))
                 && json.to_string().len() > MAX_OBJECT_BYTES
             {

@@ -80,7 +80,7 @@ fn check_labels(labels: &Value) -> Result<(), String> {
 
 fn check_container(container: &Value, volume_names: &[&Value]) -> Result<(), String> {
     let name = container["name"].as_str().unwrap_or_default();
-    // A merge adds a container if its name is misspelt.
+    // A missing image usually means that the patch misspelt a name, and so added a container.
     if container["image"].is_null() {
         return Err(format!(
             "it has no container `{name}`, and a new one needs an `image`"

@@ -82,7 +82,7 @@ impl PatchTarget {
             return None;
         }
 
-        // An escaped text is a valid pattern. An empty one gives `None`, which matches anything.
+        // Escaped text always compiles. An empty field yields no pattern, and so matches anything.
         let literal_pattern = |text: &str| anchored_regex(&regex::escape(text)).ok().flatten();
         Some(Self {
             patterns: IdentifyingFields {

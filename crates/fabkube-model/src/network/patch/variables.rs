@@ -67,7 +67,7 @@ fn refused_container_change(
         });
     }
 
-    // Only the names matter for a remedy, so the values stay empty.
+    // The values can stay empty: `remedy_for_variable` only reads the names.
     let managed_env: Vec<_> = variable_names(old_container)
         .filter(|name| managed_names.contains(*name))
         .map(|name| EnvVar::plain(name, ""))
@@ -87,7 +87,7 @@ fn refused_container_change(
             } else {
                 None
             };
-            // A variable without a remedy may be changed.
+            // Only protected variables have a remedy, so `None` means that the change is allowed.
             let help = managed::remedy_for_variable(name, &managed_env).or(secret_remedy)?;
             Some(RefusedChange {
                 changed_part: format!("the variable `{name}`"),

@@ -37,8 +37,8 @@ impl<'a> NetworkLayout<'a> {
         let exposures = Exposures::new(cx, &roster.orgs, &ordering);
         let external_nodes = ExternalNodes::new(cx, &roster.orgs);
 
-        // Channels and chaincode servers add names and keys to those of cryptogen. Their mistakes
-        // must not prevent the other keys.
+        // Key generation needs the channels and chaincodes only for extra host names and keys, so
+        // errors in them must not stop it.
         let channels = cx.ignore_errors_at_keys_stage(|| channels::build(cx, &roster, &exposures));
         let endpoints = Endpoints::new(cx, &roster, &ordering, &exposures, &channels);
         let kafka = match cx.stage {

@@ -154,7 +154,7 @@ impl MappingBuilder {
             }
 
             let mut explicit_values_before_merge = BTreeMap::new();
-            // In reverse, so that the first of a list is applied last and wins.
+            // In reverse, so that the first map of `<<: [*a, *b]` is applied last and wins.
             for source in maps_to_merge(value, problems).into_iter().rev() {
                 let YamlContent::Mapping(source_entries) = source.content else {
                     continue;
@@ -164,7 +164,7 @@ impl MappingBuilder {
                     &explicit_keys,
                     &mut explicit_values_before_merge,
                 );
-                // A merge within the merged map is reported at its own place.
+                // If the source has a `<<` of its own, this call reports what that one overrides.
                 self.extend_like_go_yaml_v2(source_entries, dialect, problems);
             }
             self.report_overridden_values(&key, &explicit_values_before_merge, problems);
@@ -227,7 +227,7 @@ impl MappingBuilder {
             return;
         };
 
-        // The text is the same, but messages must point to the key that sets the value.
+        // Both keys have the same name, but messages must point to the one that sets the value.
         *old_key = key;
 
         let merges_repeated_maps = dialect == Dialect::GoYamlV2Structs;

@@ -84,7 +84,7 @@ struct OpenCollection {
     measured: MeasuredNode,
     /// The last key, if its value has not been read yet.
     pending_key: Option<YamlNode>,
-    anchor: usize,
+    anchor_id: usize,
 }
 
 impl OpenCollection {
@@ -105,7 +105,7 @@ impl OpenCollection {
                     && scalar.text.is_empty()
                     && scalar.style == Style::Plain
                 {
-                    // An omitted value has no text that a message could point to.
+                    // An omitted value has no text, so messages point to its key.
                     node.place = key.place.clone();
                 }
                 entries.push((key, node));
@@ -162,7 +162,7 @@ impl<'a> TreeBuilder<'a> {
             if matches!(event, Event::DocumentStart(_))
                 && let Some(node) = root
             {
-                // Nothing is lost if the file just ends with `---`.
+                // A trailing `---` starts an empty document, which needs no warning.
                 let next_event = parser.next_event();
                 let is_next_document_empty =
                     matches!(next_event, Some(Ok((Event::Scalar(text, ..), _))) if text.is_empty());
@@ -200,7 +200,8 @@ impl<'a> TreeBuilder<'a> {
                 )
             }
             Event::Alias(anchor_id) => {
-                // The parser rejects unknown anchors, so a missing value is still being built.
+                // The parser rejects unknown anchors, so an anchor that is missing here belongs
+                // to a collection that is still open.
                 let Some(anchored_value) = self.anchors.get(&anchor_id).cloned() else {
                     let message = "this alias refers to the value that contains it";
                     return Err(Problem::new(Code::InvalidAlias, message).at(&place).into());
@@ -231,7 +232,7 @@ impl<'a> TreeBuilder<'a> {
         tag: Option<&Tag>,
         span: Span,
     ) -> Scalar {
-        // If the file ends within a block and without a line end, the scanner wrongly adds one.
+        // If the file ends in a block scalar without a final newline, the scanner wrongly adds one.
         let is_block = matches!(style, ScalarStyle::Literal | ScalarStyle::Folded);
         let reaches_end_of_file = || span.end.index() >= self.file_text.chars().count();
         if is_block
@@ -253,14 +254,14 @@ impl<'a> TreeBuilder<'a> {
     fn begin_collection(
         &mut self,
         content: YamlContent,
-        anchor: usize,
+        anchor_id: usize,
         place: &Place,
     ) -> Result<()> {
         self.value_count += 1;
         self.open_collections.push(OpenCollection {
             measured: MeasuredNode::new(content, place.clone()),
             pending_key: None,
-            anchor,
+            anchor_id,
         });
         // The new collection is still empty.
         let content_depth = 0;
@@ -283,16 +284,16 @@ impl<'a> TreeBuilder<'a> {
             END_OF_LINE
         };
         collection.measured.node.place = opening_place.with_columns(start_column..end_column);
-        self.add_value(collection.measured, collection.anchor)
+        self.add_value(collection.measured, collection.anchor_id)
     }
 
     /// Adds a complete value to the current collection, or returns it if it is the whole document.
-    fn add_value(&mut self, measured: MeasuredNode, anchor: usize) -> Result<Option<YamlNode>> {
+    fn add_value(&mut self, measured: MeasuredNode, anchor_id: usize) -> Result<Option<YamlNode>> {
         self.check_limits(measured.depth, &measured.node.place)?;
-        if anchor != NO_ANCHOR {
+        if anchor_id != NO_ANCHOR {
             // The anchor keeps a copy, which counts towards the limit too.
             self.value_count += measured.value_count;
-            self.anchors.insert(anchor, measured.clone());
+            self.anchors.insert(anchor_id, measured.clone());
         }
 
         let Some(parent) = self.open_collections.last_mut() else {
@@ -346,7 +347,7 @@ impl<'a> TreeBuilder<'a> {
 
         let scanner_line = error.marker().line();
         let line = if is_tab_error {
-            // The scanner reports the start of the text, not the line with the tab.
+            // The scanner reports where the token starts, not the line with the tab.
             self.first_tab_indented_line(scanner_line)
                 .unwrap_or(scanner_line)
         } else {
@@ -407,7 +408,7 @@ impl<'a> TreeBuilder<'a> {
         };
 
         let remedy = match (self.section_at(alias_line), self.section_at(anchor_line)) {
-            // Profiles use aliases of all other sections, and no section uses theirs.
+            // `Profiles` refers to all other sections and none refers to it, so it belongs last.
             (Some("Profiles"), _) => "move the section `Profiles` to the end of the file",
             (Some(alias_section), Some(anchor_section)) if alias_section != anchor_section => {
                 &format!("move the section `{anchor_section}` above `{alias_section}`")

@@ -99,11 +99,11 @@ pub fn read<T: DeserializeOwned>(
         Err(failure) if failure.is_reported && has_errors => None,
         Err(Failure {
             message,
-            path_and_place: location,
+            path_and_place,
             ..
         }) => {
             let (path, place) =
-                location.unwrap_or_else(|| (Path::Root.to_string(), node.place.clone()));
+                path_and_place.unwrap_or_else(|| (Path::Root.to_string(), node.place.clone()));
             problems.push(Problem::new(Code::WrongType, format!("{path}: {message}")).at(&place));
             None
         }

@@ -269,7 +269,7 @@ fn assumed_roles(
         IdentityKind::Client => (Client, &[]),
         IdentityKind::Admin => (Admin, &[Client]),
         IdentityKind::Peer => (Peer, &[]),
-        // Before Fabric 1.4.3, there was no role for orderers.
+        // Before Fabric 1.4.3 added the orderer role, orderers were clients or peers.
         IdentityKind::Orderer => (Orderer, &[Client, Peer]),
     };
 

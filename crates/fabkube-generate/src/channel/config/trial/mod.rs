@@ -38,8 +38,8 @@ pub(crate) struct Objections {
     pub doubts: BTreeMap<String, String>,
 }
 
-/// Tries the change from `before` to `after`, and returns what it would break. Failures that
-/// `before` already has do not count.
+/// Tries the change from `old_root` to `new_root`, and returns what it would break. If `old_root`
+/// is `None`, tries `new_root` as a new channel.
 pub(crate) fn objections_to_change(
     before: &ConfigGroup,
     after: &ConfigGroup,
@@ -48,28 +48,28 @@ pub(crate) fn objections_to_change(
     find_objections(Some(before), after, inputs, &OwnCertificates::default())
 }
 
-/// Tries the change from `before` to `after`, and returns what it would break. If `before` is
-/// `None`, tries `after` as a new channel.
+/// Tries the change from `old_root` to `new_root`, and returns what it would break. If `old_root`
+/// is `None`, tries `new_root` as a new channel.
 pub(crate) fn find_objections(
-    before: Option<&ConfigGroup>,
-    after: &ConfigGroup,
+    old_root: Option<&ConfigGroup>,
+    new_root: &ConfigGroup,
     inputs: &TrialInputs,
     certificates: &OwnCertificates<'_>,
 ) -> Objections {
     let mut objections = Objections::default();
-    if before == Some(after) {
+    if old_root == Some(new_root) {
         return objections;
     }
 
     let old_evaluator =
-        before.map(|root| PolicyEvaluator::new(root, &inputs.identities, certificates));
-    let new_evaluator = PolicyEvaluator::new(after, &inputs.identities, certificates);
-    let undo_update = Undo::new(before, after);
+        old_root.map(|root| PolicyEvaluator::new(root, &inputs.identities, certificates));
+    let new_evaluator = PolicyEvaluator::new(new_root, &inputs.identities, certificates);
+    let undo_update = Undo::new(old_root, new_root);
     let mut old_requirements = BTreeMap::new();
     if let Some(old_evaluator) = &old_evaluator {
-        // The old configuration must allow the change itself, which is the undo of the undo.
-        let change = Undo::new(Some(after), old_evaluator.root);
-        for requirement in requirements::evaluate(old_evaluator, inputs, &change) {
+        // The old configuration must allow the update itself, so the two sides are swapped.
+        let forward_update = Undo::new(Some(new_root), old_evaluator.root);
+        for requirement in requirements::evaluate(old_evaluator, inputs, &forward_update) {
             old_requirements.insert(requirement.key.clone(), requirement);
         }
     }
@@ -79,16 +79,16 @@ pub(crate) fn find_objections(
         let has_new_external_org = !new_evaluator
             .external_msp_ids
             .is_subset(&old_evaluator.external_msp_ids);
-        has_new_external_org && has_same_policies(old_evaluator.root, after)
+        has_new_external_org && has_same_policies(old_evaluator.root, new_root)
     });
-    // Other companies have the identities that their own policies need.
-    let is_new_shared_channel = before.is_none() && !new_evaluator.external_msp_ids.is_empty();
+    // In a new channel, assume that other companies have the identities that their policies need.
+    let is_new_shared_channel = old_root.is_none() && !new_evaluator.external_msp_ids.is_empty();
 
     for requirement in requirements::evaluate(&new_evaluator, inputs, &undo_update) {
         let tolerated_assumption = match old_requirements.get(&requirement.key) {
             Some(old_requirement) => match old_requirement.needed_assumption {
                 Some(assumption) => assumption,
-                // The old configuration already fails this requirement.
+                // The old configuration fails this requirement too, so the update is not at fault.
                 None => continue,
             },
             None => Assumption::OneOfEachKind,

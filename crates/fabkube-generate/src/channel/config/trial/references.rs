@@ -68,7 +68,7 @@ fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, Strin
                 continue;
             }
 
-            // An MSP that is not a member has a message of its own.
+            // A policy that names only non-members is reported by another check.
             let names_a_member = members
                 .iter()
                 .any(|(member_id, _)| named_msps.contains(member_id.as_str()));

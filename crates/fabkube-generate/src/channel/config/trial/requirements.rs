@@ -159,8 +159,8 @@ impl Requirements<'_> {
             IdentityKind::Admin => "administrators",
             IdentityKind::Client => "clients",
         };
-        // Only orderers check `READERS` for administrators, and fabkube contacts an orderer as an
-        // administrator of its org.
+        // Administrators need `READERS` only on orderers, and fabkube contacts each orderer as an
+        // administrator of the orderer's org. So only the orderer orgs' administrators count.
         let section = match (kind, policy) {
             (IdentityKind::Orderer, _) | (IdentityKind::Admin, READERS) => "Orderer",
             _ => "Application",
@@ -181,7 +181,7 @@ impl Requirements<'_> {
                 continue;
             }
 
-            // Another company may have no peers.
+            // Another company may have no peers at all, so only its orderers can be vital.
             let org_importance = if is_external && kind != IdentityKind::Orderer {
                 Importance::Useful
             } else {
@@ -215,7 +215,8 @@ impl Requirements<'_> {
             );
         }
 
-        // An orderer signs each new configuration, and then checks it like any message.
+        // An orderer signs each new configuration and checks it like a client's message, so it
+        // must satisfy the policies for senders.
         for policy in sender_policies(root) {
             self.require_each_identity_satisfies(
                 IdentityKind::Orderer,
@@ -271,13 +272,14 @@ impl Requirements<'_> {
             else {
                 continue;
             };
-            let name = &certificate.common_name;
-            let failure =
-                format!("`{name}` would be unreachable: no ordering organization has its TLS CA");
+            let consenter_name = &certificate.common_name;
+            let failure = format!(
+                "`{consenter_name}` would be unreachable: no ordering organization has its TLS CA"
+            );
             let is_met = orderer_msps
                 .iter()
-                .any(|folder| folder.has_issued(&certificate, Usage::Tls));
-            let key = format!("TLS {name}");
+                .any(|msp| msp.has_issued(&certificate, Usage::Tls));
+            let key = format!("TLS {consenter_name}");
             self.require(Importance::Vital, &key, &failure, |_| is_met);
         }
 
@@ -320,7 +322,6 @@ impl Requirements<'_> {
         const MAX_QUICK_ELECTION_NANOS: i64 = 2 * CLIENT_TIMEOUT_NANOS;
 
         let root = self.evaluator.root;
-        // Raft applies these options at its next start, and undoing them then needs a leader.
         let raft_options = raft_metadata(root)
             .and_then(|raft| raft.options)
             .unwrap_or_default();
@@ -331,6 +332,8 @@ impl Requirements<'_> {
             "the orderers would have no leader for too long: `TickInterval` times `ElectionTick`";
         let is_election_usable = election_nanos < MAX_USABLE_ELECTION_NANOS;
         let is_election_quick = election_nanos < MAX_QUICK_ELECTION_NANOS;
+
+        // Raft applies new options at its next start. Without a leader, no update can undo them.
         self.require(Importance::Vital, "election", failure, |_| {
             is_election_usable
         });
@@ -517,7 +520,7 @@ impl Requirements<'_> {
             "/Channel/Application/LifecycleEndorsement",
         ];
 
-        for (name, encoded_policy) in &inputs.chaincodes {
+        for (chaincode, encoded_policy) in &inputs.chaincodes {
             let policy = ApplicationPolicy::decode(encoded_policy.as_slice()).unwrap_or_default();
             let policy_path = policy
                 .channel_config_policy_reference
@@ -527,11 +530,12 @@ impl Requirements<'_> {
                 unused_default_policies.retain(|path| *path != used_path);
             }
 
-            let key = format!("chaincode {name}");
+            let key = format!("chaincode {chaincode}");
             let policy_label =
                 policy_path.map_or("its policy".to_owned(), |path| format!("`{path}`"));
-            let failure =
-                format!("`{name}` could not be endorsed: the peers do not satisfy {policy_label}");
+            let failure = format!(
+                "`{chaincode}` could not be endorsed: the peers do not satisfy {policy_label}"
+            );
             self.require(Importance::Vital, &key, &failure, |assumption| {
                 let peers = peers_assuming(assumption);
                 match &policy.signature_policy {

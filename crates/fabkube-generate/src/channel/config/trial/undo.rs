@@ -66,13 +66,13 @@ impl Undo {
             }
         }
 
-        for (name, group) in &after.groups {
-            let old_group = before.and_then(|before| before.groups.get(name));
-            // The undo removes a new group as a whole.
-            let is_added_by_update = before.is_some() && old_group.is_none();
+        for (name, new_subgroup) in &after.groups {
+            let old_subgroup = before.and_then(|before| before.groups.get(name));
+            // The undo removes a new group as a whole, which needs none of the group's policies.
+            let is_added_by_update = before.is_some() && old_subgroup.is_none();
             if !is_added_by_update {
                 let subgroup_path = [path, std::slice::from_ref(name)].concat();
-                self.add_mod_policies(&subgroup_path, old_group, group);
+                self.add_mod_policies(&subgroup_path, old_subgroup, new_subgroup);
             }
         }
     }

@@ -194,12 +194,12 @@ impl Reader {
             FieldKind::Bool => json!(varint != 0),
             FieldKind::Int32 => json!(varint as i32),
             FieldKind::Uint32 => json!(varint as u32),
-            // Protobuf's JSON has 64-bit integers as strings.
+            // Protobuf's JSON writes 64-bit integers as strings.
             FieldKind::Int64 => json!(varint.cast_signed().to_string()),
             FieldKind::Uint64 => json!(varint.to_string()),
             FieldKind::Enum(names) => enum_json(varint as i32, names),
             FieldKind::Text => {
-                // The last occurrence counts, but all must be valid.
+                // If the field occurs several times, the last wins, but all must be valid UTF-8.
                 let mut text = "";
                 for bytes in wire.all_bytes(field.number) {
                     text = parse_utf8(bytes)?;
@@ -309,21 +309,22 @@ impl Reader {
 
     /// Decodes a map with text keys. If a key occurs twice, the last entry counts.
     fn read_map(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
-        let mut entries = BTreeMap::new();
+        let mut wire_entries = BTreeMap::new();
         for bytes in wire.all_bytes(field.number) {
             let entry = WireFields::parse(bytes)?;
             let key = parse_utf8(entry.bytes(MAP_KEY_FIELD).unwrap_or_default())?;
-            entries.insert(key, entry);
+            wire_entries.insert(key, entry);
         }
 
-        let mut members = Map::new();
-        for (key, entry) in entries {
+        let mut json_entries = Map::new();
+        for (key, entry) in wire_entries {
             let value_bytes = entry.merged_message(MAP_VALUE_FIELD);
             if value_bytes.is_none() {
-                // configtxlator prints such an entry as null, omits it, or treats it as empty.
+                // configtxlator prints an entry without a value as null, omits it, or treats it as
+                // empty, depending on its version and the value's type.
                 match (field.kind, self.fabric_major) {
                     (FieldKind::Bytes, MajorVersion::V1 | MajorVersion::V2) => {
-                        members.insert(key.to_owned(), Value::Null);
+                        json_entries.insert(key.to_owned(), Value::Null);
                         continue;
                     }
                     (FieldKind::DynamicBytes(_), _) | (_, MajorVersion::V1) => continue,
@@ -336,9 +337,9 @@ impl Reader {
                 FieldKind::Groups => reader.read_group(&bytes, key),
                 kind => reader.read_element(&bytes, kind, wire),
             })?;
-            members.insert(key.to_owned(), value);
+            json_entries.insert(key.to_owned(), value);
         }
-        Ok(members.into())
+        Ok(json_entries.into())
     }
 }
 
@@ -376,12 +377,12 @@ fn timestamp_json(bytes: &[u8]) -> Result<Value, String> {
         return Err(invalid_timestamp());
     }
 
-    let moment = OffsetDateTime::from_unix_timestamp(seconds).map_err(|_| invalid_timestamp())?;
-    let date_time = moment.format(&Rfc3339).map_err(|_| invalid_timestamp())?;
+    let time = OffsetDateTime::from_unix_timestamp(seconds).map_err(|_| invalid_timestamp())?;
+    let rfc3339 = time.format(&Rfc3339).map_err(|_| invalid_timestamp())?;
     // Protobuf's JSON has 0, 3, 6 or 9 fractional digits.
     let fraction = format!(".{nanos:09}");
     let trimmed_fraction = fraction.trim_end_matches("000").trim_end_matches('.');
-    let without_zone = date_time.trim_end_matches('Z');
+    let without_zone = rfc3339.trim_end_matches('Z');
     Ok(json!(format!("{without_zone}{trimmed_fraction}Z")))
 }
 

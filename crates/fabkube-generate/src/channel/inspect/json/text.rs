@@ -11,12 +11,12 @@ pub(crate) fn to_text(value: &Value) -> String {
     let mut bytes = Vec::new();
     let mut serializer =
         Serializer::with_formatter(&mut bytes, PrettyFormatter::with_indent(b"\t"));
-    // A value can always be written to memory.
+    // Serializing a `Value` into a `Vec` cannot fail.
     drop(value.serialize(&mut serializer));
 
     let mut text = String::with_capacity(bytes.len() + 1);
     // Go escapes characters that HTML and JavaScript could misread. In JSON, they only occur in
-    // strings.
+    // strings, so it is safe to replace them in the whole text.
     for c in String::from_utf8_lossy(&bytes).chars() {
         match c {
             '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => {

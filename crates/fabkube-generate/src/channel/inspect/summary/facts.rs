@@ -223,7 +223,7 @@ fn msp_facts(msp: &MspContent) -> Facts {
 }
 
 /// The units that define roles, and the CAs that must issue their certificates.
-fn describe_node_ous(role_units: &[RoleUnit]) -> String {
+fn describe_node_ous(node_ous: &[RoleUnit]) -> String {
     let role_name = |RoleUnit { role, unit }: &RoleUnit| {
         if unit.name == *role {
             unit.name.clone()
@@ -231,22 +231,22 @@ fn describe_node_ous(role_units: &[RoleUnit]) -> String {
             format!("{role} as {}", unit.name)
         }
     };
-    let Some(first) = role_units.first() else {
+    let Some(first) = node_ous.first() else {
         return String::new();
     };
 
     let first_suffix = issuer_suffix(&first.unit);
-    let have_same_issuer = role_units
+    let have_same_issuer = node_ous
         .iter()
-        .all(|role_unit| issuer_suffix(&role_unit.unit) == first_suffix);
+        .all(|node_ou| issuer_suffix(&node_ou.unit) == first_suffix);
     if have_same_issuer {
-        let role_names: Vec<_> = role_units.iter().map(role_name).collect();
+        let role_names: Vec<_> = node_ous.iter().map(role_name).collect();
         return role_names.join(", ") + &first_suffix;
     }
 
-    let descriptions: Vec<_> = role_units
+    let descriptions: Vec<_> = node_ous
         .iter()
-        .map(|role_unit| role_name(role_unit) + &issuer_suffix(&role_unit.unit))
+        .map(|node_ou| role_name(node_ou) + &issuer_suffix(&node_ou.unit))
         .collect();
     descriptions.join("; ")
 }

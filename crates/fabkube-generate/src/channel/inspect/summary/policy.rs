@@ -74,7 +74,7 @@ fn format_rule(value: &Value, identities: &[Value]) -> String {
         .as_u64()
         .and_then(|index| usize::try_from(index).ok());
     match index.and_then(|index| identities.get(index)) {
-        // With quotes in its MSP ID, one principal would read as two.
+        // Unescaped quotes in an MSP ID could make one principal look like two.
         Some(identity) => format!("'{}'", format_principal(identity).escape_debug()),
         None => "nobody".to_owned(),
     }

@@ -119,16 +119,16 @@ fn write_group_changes(path: &str, read_set: &Value, write_set: &Value, page: &m
         note_ignored_content(path, write_set, page);
     }
 
-    for (key, value) in json_entries(&write_set["values"]) {
+    for (key, written_value) in json_entries(&write_set["values"]) {
         let read_value = &read_set["values"][key];
-        if let Some(change) = describe_change(read_value, value) {
+        if let Some(change) = describe_change(read_value, written_value) {
             page.add_item(&format!("{path}/{key} {change}"));
-            tree::write_value_content(key, value, page);
-            if key == "MSP" && !is_new_element(read_value, value) {
-                write_kept_revocations(value, page);
+            tree::write_value_content(key, written_value, page);
+            if key == "MSP" && !is_new_element(read_value, written_value) {
+                write_kept_revocations(written_value, page);
             }
         } else {
-            note_ignored_content(&format!("{path}/{key}"), value, page);
+            note_ignored_content(&format!("{path}/{key}"), written_value, page);
         }
     }
 

@@ -21,7 +21,7 @@ pub(crate) fn warn_of_keys_counted_twice(
 ) -> Result<(), Stop> {
     // The rules are narrowed in steps, so that the files of unaffected orgs are never read.
     let mut multi_signer_rules = network.signature_rules();
-    multi_signer_rules.retain(|rule| rule.can_use_second_signer(&|_principal| true));
+    multi_signer_rules.retain(|rule| rule.can_use_second_signer(&|_any_principal| true));
     for org in &network.orgs {
         let mut org_rules = multi_signer_rules.clone();
         org_rules

@@ -218,7 +218,7 @@ impl MspCheck<'_> {
                     Code::OuWithUnknownCa,
                     "it is not in `cacerts` or `intermediatecerts`",
                 ),
-                // The file has a CA of the MSP, or is damaged, which is reported elsewhere.
+                // The file holds a CA of the MSP, or is damaged. Another check reports damage.
                 Some(_) => continue,
             };
             findings.push(MspFinding {
@@ -259,7 +259,7 @@ impl MspCheck<'_> {
         }
 
         let authorities = Authorities::from_msp(self.msp, Usage::Identity);
-        // A folder without CAs is filled later or reported elsewhere.
+        // Skip the chain check without root CAs: they are added later, or reported as missing.
         let has_root_cas = !authorities.roots.is_empty();
         let is_admin_or_client_ou = |ou_name: &String| {
             role_ous.iter().any(|(role, ou)| {

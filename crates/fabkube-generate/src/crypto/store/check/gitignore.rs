@@ -78,7 +78,7 @@ fn could_overwrite_key(store: &Store, file: &Path) -> bool {
             .metadata()
             .is_ok_and(|metadata| metadata.len() == 0);
     if is_placeholder {
-        // Only its folders can be in the way of a key.
+        // An empty placeholder is harmless, unless one of its parent folders has a key's path.
         normalized_path.ancestors().skip(1).any(fs::is_key_file)
     } else {
         normalized_path.ancestors().any(fs::is_key_file)

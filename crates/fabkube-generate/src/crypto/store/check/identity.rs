@@ -33,7 +33,7 @@ impl OrgCheck<'_> {
         let certificate = pair.certificate()?;
         let reason = match &certificate.key_kind {
             KeyKind::Ecdsa(_) => return None,
-            // Until 1.4 Fabric signed with RSA keys; from 3.0 on with Ed25519 (`fabric/bccsp/sw`).
+            // Fabric can sign with RSA up to 1.4, and with Ed25519 since 3.0 (`fabric/bccsp/sw`).
             KeyKind::Rsa(_) if self.fabric_version.major < 2 => return None,
             KeyKind::Ed25519 if self.fabric_version.major >= 3 => return None,
             KeyKind::Ed25519 => format!("which Fabric {} does not support", self.fabric_version),
@@ -261,8 +261,8 @@ impl OrgCheck<'_> {
         let will_get_ca = planned_files
             .iter()
             .any(|file| file.path.starts_with(&ca_path));
-        let may_lack_cas = usage == Usage::Tls || will_get_ca;
-        if member_cas.is_empty() && may_lack_cas {
+        let are_cas_optional = usage == Usage::Tls || will_get_ca;
+        if member_cas.is_empty() && are_cas_optional {
             return None;
         }
 

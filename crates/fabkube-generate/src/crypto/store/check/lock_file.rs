@@ -37,8 +37,7 @@ pub(crate) fn check_recorded_keys(
         }
     }
 
-    // Blocks name keys of ordering orgs. If such an org is missing as a whole, that has been
-    // reported.
+    // An unusable orderer org is already reported, so do not also report its consenters' keys.
     let has_unusable_orderer_org = unusable_org_indices
         .iter()
         .any(|index| request.network.orgs[*index].kind == OrgKind::Orderer);
@@ -75,7 +74,7 @@ fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], proble
 
     for (org, stored_org) in request.network.orgs.iter().zip(stored_orgs) {
         for (member, stored_member) in stored_org.members_of(org) {
-            // A member may use one key for both purposes, so its keys are deduplicated first.
+            // A member may use one key for signing and TLS, so its keys are deduplicated first.
             let member_keys: BTreeMap<_, _> = [&stored_member.identity, &stored_member.tls]
                 .into_iter()
                 .filter_map(|pair| Some((pair.key_fingerprint()?, &pair.path)))
@@ -145,10 +144,10 @@ fn check_org(
     };
 
     let store = request.store;
-    let was_interrupted = request
+    let is_ca_partly_replaced = request
         .recorded_rotation(org)
         .is_some_and(|rotation| !rotation.unfinished_ca_keys.is_empty());
-    if was_interrupted {
+    if is_ca_partly_replaced {
         let message = format!("a CA of `{}` was only partly replaced", org.domain);
         let help = advice!(
             "finish that with {}, whichever CA it was",
@@ -197,7 +196,7 @@ fn check_ca_keys(
         if !is_recorded || is_unchanged {
             continue;
         }
-        // A damaged CA has been reported.
+        // A broken pair was already reported when the store was read.
         if pair.is_broken() {
             continue;
         }
@@ -308,8 +307,8 @@ fn changed_admin_problem(
     if !is_key_recorded || is_key_unchanged {
         return None;
     }
-    // A damaged pair has been reported, and `old_keys::unrevoked_cert_problems` reports the
-    // certificates of recorded holders.
+    // Avoid duplicates: a broken pair is already reported, and `old_keys::unrevoked_cert_problems`
+    // covers an administrator who is in `holders`.
     if pair.is_broken() || org_lock.holders.contains_key(admin.common_name()) {
         return None;
     }
@@ -343,7 +342,7 @@ fn check_consenters_in_blocks(
             if node.role != Role::Orderer {
                 continue;
             }
-            // A damaged pair has been reported, and may hold the key that a block names.
+            // A broken pair (already reported) may hold any key, so none is known to be missing.
             if stored_member.tls.is_broken() || stored_member.identity.is_broken() {
                 return Ok(());
             }
@@ -366,7 +365,7 @@ fn check_consenters_in_blocks(
         return Ok(());
     }
 
-    // An orderer that the user's files no longer name may still have its folder.
+    // An orderer removed from the user's files may still have its folder, so look there too.
     let keys_on_disk = orderer_keys_on_disk(request.store)?;
     missing_keys.retain(|key| !keys_on_disk.contains(&key.fingerprint));
     for key in missing_keys {

@@ -140,7 +140,7 @@ impl<'a> OrgCheck<'a> {
         let pair = self.stored_org.ca_pair(usage);
         let validity_code = match usage {
             Usage::Identity => Code::NotValidToday,
-            // An invalid TLS CA breaks connections, as a node's own certificate does.
+            // An invalid TLS CA breaks connections, so report it like an invalid node certificate.
             Usage::Tls => Code::NodeNotValidToday,
         };
         let name = usage.ca_name(self.org);
@@ -163,7 +163,7 @@ impl<'a> OrgCheck<'a> {
 
     fn check_node_ous(&self, problems: &mut Problems) {
         let msp_has_node_ous = self.ou_config.has_node_ous();
-        // An MSP that has neither NodeOUs nor listed administrators is only incomplete.
+        // An MSP with neither NodeOUs nor `admincerts` is merely incomplete, which is no conflict.
         let msp_lists_admins = !self.stored_org.msp.admincerts.is_empty();
         let (setting, msp_state, help) = match self.org.node_ous {
             NodeOus::On if !msp_has_node_ous && msp_lists_admins => (
@@ -199,7 +199,7 @@ impl<'a> OrgCheck<'a> {
         let dir = layout::org_msp_dir(self.org);
         for finding in &self.org_msp_findings {
             let mut problem = self.finding_to_problem(finding, &dir);
-            // A finding about a CA gets its file in `ca` or `tlsca` as a second place.
+            // If the file is a copy of a CA certificate, also point to the original.
             let affected_file = self
                 .planned_msp
                 .certificate_files()
@@ -276,7 +276,7 @@ impl<'a> OrgCheck<'a> {
         }
         let member_msp = &stored_member.msp;
         let org_msp = &self.stored_org.msp;
-        // Usually, it is a copy of the org's folder. The check of that folder then covers it,
+        // A member's MSP is usually a copy of the org's MSP. It then needs no check of its own,
         // unless files are still to be added.
         let is_copy_of_org_msp = member_msp.config_yaml == org_msp.config_yaml
             && member_msp
@@ -344,7 +344,9 @@ impl<'a> OrgCheck<'a> {
         }
 
         let mut problems = self.member_msp_problems(member, stored_member, planned_files);
-        problems.extend(self.named_user_mismatch_problem(member, &stored_member.identity));
+        if let Some(problem) = self.named_user_mismatch_problem(member, &stored_member.identity) {
+            problems.push(problem);
+        }
         for &usage in member.usages() {
             problems.extend(self.pair_problems(member, stored_member, usage, planned_files));
         }
@@ -373,7 +375,7 @@ impl<'a> OrgCheck<'a> {
             Code::NotValidToday
         };
         let issuer_problem = self.unknown_issuer_problem(pair, usage).map(|problem| {
-            // Flows sign as the administrator, so its problem keeps its severity.
+            // Flows sign as the administrator, so do not downgrade the administrator's problem.
             if member.is_org_admin() {
                 problem
             } else {

@@ -20,7 +20,7 @@ impl OrgCheck<'_> {
         if certificate.is_valid_for_host(server_name) {
             return None;
         }
-        // `missing_sans_problem` reports the name if others connect by it too.
+        // If the node needs this SAN apart from Prometheus, `missing_sans_problem` reports it.
         if missing_sans(Member::Node(node), certificate).contains(&server_name) {
             return None;
         }
@@ -71,7 +71,7 @@ impl OrgCheck<'_> {
             missing_hosts.join("`, `")
         );
         let mut problem = Problem::new(code, message).at(&self.place(pair));
-        // Without SANs, only the common name is left, which Go ignores since Fabric 2.3.
+        // Since Fabric 2.3, TLS ignores the common name, so a certificate without SANs is unusable.
         let ignores_common_name = self.fabric_version >= FabricVersion::new(2, 3, 0);
         if certificate.sans().is_empty() && ignores_common_name {
             problem.severity = Severity::Error;
@@ -113,7 +113,6 @@ fn node_missing_sans_help(
         .dialled_hosts
         .iter()
         .all(|name| certificate.is_valid_for_host(name));
-    // Clients outside the cluster have no other name.
     let lacks_external_host = node
         .exposure
         .as_ref()
@@ -130,6 +129,7 @@ fn node_missing_sans_help(
         // The certificate has no host that could be used instead.
         reissue_advice
     } else if lacks_external_host {
+        // Clients outside the cluster can only use the external host, so there is no workaround.
         advice!(
             "{}; until then, the node is unreachable from outside the cluster",
             reissue_advice

@@ -94,7 +94,8 @@ pub(crate) fn unrevoked_cert_problems(
             .filter(|certificate| certificate.expires >= iso_today)
             .filter(|certificate| !revocations.is_serial_revoked(&certificate.serial))
             .collect();
-        // If an old key has come back, the other certificates are the right ones.
+        // If a replaced key is in use again, the "old" certificates are the newer ones, and must
+        // not be revoked.
         let uses_replaced_key = org_lock.replaced_keys.contains(&holder_lock.signing_key);
         if unrevoked_certs.is_empty() || uses_replaced_key {
             continue;
@@ -119,7 +120,7 @@ fn unrevoked_cert_problem(name: &str, unrevoked_certs: &[&CertificateLock]) -> P
 
     let message = format!("the old TLS key of `{name}` can still enroll again at its Fabric CA");
     let mut problem = Problem::new(Code::CanEnrollAgain, message);
-    // Only a note, because channels already refuse all that the old keys can sign.
+    // This is only a note, because channels already reject signatures by the old keys.
     problem.severity = Severity::Note;
     problem
 }

@@ -20,8 +20,8 @@ pub(crate) fn note_orphaned_folders(
 ) -> Result<(), Stop> {
     let mut orphans = Vec::new();
     for dir in orphaned_dirs(network, store)? {
-        // An org without users was imported. This project has no key of it to revoke, whether it
-        // has left or waits for its entry in configtx.yaml.
+        // Skip imported orgs, which have no `users` folder: this project has no keys of theirs to
+        // revoke.
         let is_org = dir.components().count() == layout::ORG_DIR_DEPTH;
         let is_imported_org = is_org && !store.dir().is_dir(&dir.join("users"))?;
         if !is_imported_org {
@@ -77,7 +77,7 @@ pub(crate) fn orphaned_dirs(network: &Network, store: &Store) -> Result<Vec<Path
         }
     }
 
-    // Git ignores keys, so switching branches leaves them behind without their certificates.
+    // Skip folders with only keys: git ignores keys, so switching branches leaves them behind.
     orphans.retain(|dir| {
         let has_only_keys = store
             .dir()
@@ -95,10 +95,10 @@ fn orphaned_member_dirs(
     defined_member_dirs: &BTreeSet<PathBuf>,
 ) -> Result<Vec<PathBuf>, Stop> {
     let mut orphans = Vec::new();
-    for section in layout::MEMBER_SECTIONS {
-        let section_dir = org_dir.join(section);
-        for member_name in store.list(&section_dir)? {
-            let member_dir = section_dir.join(member_name);
+    for folder in layout::MEMBER_SECTIONS {
+        let members_dir = org_dir.join(folder);
+        for member_name in store.list(&members_dir)? {
+            let member_dir = members_dir.join(member_name);
             if !defined_member_dirs.contains(&member_dir) && store.dir().is_dir(&member_dir)? {
                 orphans.push(member_dir);
             }

@@ -99,8 +99,8 @@ fn read_ou_config(msp: &MspFolder, identity_cas: &Authorities) -> Result<OuConfi
         let is_accepted = if let Some(Ok(ca)) = msp.file_at(ca_path).map(PemFile::certificate) {
             identity_cas.contains(ca)
         } else {
-            // Fabric ignores a missing certificate of a node OU, and many MSPs have such a path.
-            // It only has to point into a folder of certificates.
+            // Fabric ignores a node OU's missing certificate, and many MSPs rely on that. So only
+            // require that the path points into a certificate folder.
             msp.resolve_certificate_path(ca_path).is_some()
         };
         if !is_accepted {

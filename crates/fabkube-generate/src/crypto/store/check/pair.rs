@@ -19,7 +19,7 @@ impl OrgCheck<'_> {
         usage: Usage,
     ) -> Option<Problem> {
         let certificate = pair.certificate()?;
-        // A missing or damaged CA certificate is reported instead.
+        // Another check reports a missing or damaged CA certificate.
         let has_ca_cert = self.stored_org.ca_pair(usage).certificate().is_some();
         if !has_ca_cert || self.is_issued_by_org_ca(certificate, usage) {
             return None;
@@ -222,9 +222,9 @@ pub(crate) fn merge_missing_key_problems(problems: &mut Problems) {
         (Code::FabricCaWithoutKeys, "certificates of Fabric CAs"),
     ] {
         let is_about_missing_key = |problem: &Problem| {
-            // An encrypted key has its file as a second place, and another remedy.
-            let names_only_certificate = problem.places.len() == 1;
-            problem.code == code && names_only_certificate
+            // Do not merge problems about encrypted keys, which need different help. They have
+            // the key file as a second place.
+            problem.code == code && problem.places.len() == 1
         };
         let key_problems: Vec<_> = problems
             .iter()

@@ -46,14 +46,14 @@ impl OrgCheck<'_> {
             );
         }
 
-        // The network works without this member, so its revocation is not a problem.
+        // The network needs only its nodes and administrators, so other members may be revoked.
         if !member.is_node_or_admin() {
             return None;
         }
 
         let message = format!("the certificate of `{name}` is revoked");
         let mut problem = Problem::new(Code::RevokedButNeeded, message).at(&place);
-        // Nodes run with a revoked administrator unless their MSP lists it. Only `apply` needs one.
+        // A revoked administrator blocks only `apply`, unless nodes list it in `admincerts`.
         if !member.is_server() && !self.org.node_ous.uses_admincerts() {
             problem.severity = Severity::Warning;
         }
@@ -123,7 +123,7 @@ impl OrgCheck<'_> {
     ) -> Option<Problem> {
         let named_user = member.named_user()?;
         let certificate = pair.certificate()?;
-        // A Fabric CA adds attributes of its own.
+        // Ignore the `hf.` attributes that a Fabric CA adds, unless values.yaml sets them.
         let configurable_attributes = certificate.attributes.iter().filter(|(key, _)| {
             let is_from_fabric_ca = key.starts_with("hf.");
             !is_from_fabric_ca || named_user.attributes.contains_key(*key)

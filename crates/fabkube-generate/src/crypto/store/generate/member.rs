@@ -39,7 +39,7 @@ impl OrgGenerator<'_> {
             self.progress.step();
         }
 
-        // `files` is the whole content only of a new folder. The caller reads others back.
+        // An existing folder may contain more than `files`, so the caller must read it from disk.
         if !is_new_folder {
             return Ok(None);
         }
@@ -64,14 +64,14 @@ impl OrgGenerator<'_> {
         mut new_pairs: NewPairs<'_>,
         new_folder: Option<NewMemberFolder>,
     ) -> Result<(usize, StoredMember), Stop> {
-        let index = new_pairs.incomplete_member.index;
-        let member = self.members[index];
+        let member_index = new_pairs.incomplete_member.index;
+        let member = self.members[member_index];
         let mut take_pair = |usage: Usage| {
-            let position = new_pairs
+            let pair_index = new_pairs
                 .pairs
                 .iter()
                 .position(|pair| pair.usage == usage)?;
-            let new_pair = new_pairs.pairs.swap_remove(position);
+            let new_pair = new_pairs.pairs.swap_remove(pair_index);
             let state = PairState::WithKey(new_pair.certificate, new_pair.key);
             let path = layout::certificate_path(self.org, member, usage);
             Some(StoredPair::new(path, state))
@@ -96,7 +96,7 @@ impl OrgGenerator<'_> {
                 }
             }
         };
-        Ok((index, stored_member))
+        Ok((member_index, stored_member))
     }
 
     /// Resolves the contents of missing public files, so that they can be written.

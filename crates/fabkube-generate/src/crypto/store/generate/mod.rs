@@ -201,8 +201,8 @@ impl OrgGenerator<'_> {
             .map(|member| self.issue_pairs(member, &authorities))
             .collect::<Result<_, _>>()?;
 
-        // `Admin` is written first. Other folders can have copies of its certificate, and a killed
-        // run must not leave those without the key.
+        // Write `Admin` first, so that an interrupted run cannot leave copies of its certificate in
+        // other folders while its key is lost.
         pairs_by_member.sort_by_key(|new_pairs| {
             let member = self.members[new_pairs.incomplete_member.index];
             std::cmp::Reverse(member.is_org_admin())
@@ -309,7 +309,7 @@ impl OrgGenerator<'_> {
             if has_access_to_keys {
                 return Err(Stop::Internal("the key of a CA is missing".to_owned()));
             }
-            // A review opens no private keys, so its new certificates stay unsigned.
+            // Commands such as `check` open no private keys, so new certificates stay unsigned.
             return issue::preview_certificate(&ca.certificate, profile, key, self.now);
         };
 

@@ -37,18 +37,18 @@ pub(crate) fn build_material(
         .map(|(org, stored_org)| org_material(org, stored_org, request.lock))
         .collect();
     // Errors are collected in order, so that the same one is returned in every run.
-    let (org_certs, keys) = org_results.into_iter().collect::<Result<_, Stop>>()?;
+    let (org_certs, org_keys) = org_results.into_iter().collect::<Result<_, Stop>>()?;
 
     let has_scheduled_backups = request.network.agents.backups.schedule.is_some();
-    let backup = if has_scheduled_backups {
+    let backup_secret = if has_scheduled_backups {
         backup_key::provision_secret(request, &mut generated_paths)?
     } else {
         None
     };
     Ok(Material {
         public: PublicMaterial { orgs: org_certs },
-        keys,
-        backup,
+        keys: org_keys,
+        backup: backup_secret,
         generated_paths,
     })
 }
@@ -59,7 +59,7 @@ fn org_material(
     lock: &Lock,
 ) -> Result<(OrgCerts, OrgKeys), Stop> {
     let authorities = Usage::BOTH.map(|usage| stored_org.ca_certificates(usage));
-    // In the order of `Member::all`: nodes, users, the Fabric CA, chaincode servers.
+    // Members are stored in the order of `Member::all`: nodes, users, Fabric CA, chaincode servers.
     let mut members = stored_org.members.into_iter();
 
     let (mut node_certs, mut node_keys): (Vec<_>, Vec<_>) = members
@@ -181,14 +181,14 @@ fn revoked_node_names(
 /// The material of a user; `None` without a signing certificate.
 fn user_material(stored_member: StoredMember) -> Option<(UserCerts, UserKeys)> {
     // Unlike a node, a user may lack either certificate, so these errors are ignored.
-    let (certificate, signing_key) =
+    let (signing_cert, signing_key) =
         certificate_and_key(stored_member.identity, "identity key").ok()?;
     let (tls_cert, tls_key) = certificate_and_key(stored_member.tls, "tls key")
         .ok()
         .unzip();
     let certs = UserCerts {
         msp: stored_member.msp,
-        signing_cert: certificate,
+        signing_cert,
         tls: tls_cert,
         tls_ca: stored_member.tls_ca_pem.unwrap_or_default(),
     };

@@ -224,10 +224,10 @@ impl OrgCerts {
             }
         }
 
-        // Both lists have the Fabric CA first, and then the chaincode servers.
         let servers = Member::all(org)
             .filter(|member| matches!(member, Member::FabricCa(_) | Member::Chaincode(_)));
         let server_certs = self.fabric_ca.iter().chain(&self.chaincodes);
+        // Both iterators yield the Fabric CA first, and then the chaincode servers.
         for (member, tls) in servers.zip(server_certs) {
             add_certificate(member.common_name(), Usage::Tls, &tls.certificate);
         }
@@ -249,7 +249,8 @@ impl OrgCerts {
                 let holder = if *fingerprint == issuing_ca.key_fingerprint {
                     usage.ca_name(org)
                 } else {
-                    format!("{} ({fingerprint:.16})", certificate.common_name)
+                    let short_fingerprint: String = fingerprint.chars().take(16).collect();
+                    format!("{} ({short_fingerprint})", certificate.common_name)
                 };
                 certificates.push(HeldCertificate {
                     holder,
@@ -313,8 +314,8 @@ impl OrgCerts {
         let mut pem = String::new();
         for certificate in admin_tls_certs {
             pem.push_str(&certificate.pem_block());
-            // Servers announce the names of what they trust, and clients in Go present a
-            // certificate only if its issuer is among them.
+            // A Go client sends its certificate only if the server lists the issuer among its
+            // trusted subjects, so add a stand-in certificate with the issuer's name.
             if let Some(issuer_hint) = with_issuer_as_subject(certificate) {
                 pem.push_str(&issuer_hint.pem_block());
             }
@@ -389,8 +390,8 @@ impl OrgCerts {
             .map(|(user, certs)| (&user.common_name, &certs.signing_cert, certs.tls.as_ref()));
 
         for (name, signing_cert, tls_cert) in nodes.chain(users) {
-            // A user whose replaced key has come back only causes a warning, so the run gets here.
-            // The lock file must keep that user's newer key.
+            // If a user has a replaced key again, which is only a warning, keep the newer key that
+            // the lock file records.
             if org_lock
                 .replaced_keys
                 .contains(&signing_cert.key_fingerprint)
@@ -489,7 +490,7 @@ impl Material {
     /// blocks may still name it.
     pub fn record_in_lock(&self, network: &Network, lock: &mut Lock) {
         for (org, org_certs) in network.orgs.iter().zip(&self.public.orgs) {
-            // While members still use a retired CA, the lock file already has their new keys.
+            // While members still use a retired CA, keep their new keys in the lock file.
             if org_certs.retired_cas.iter().any(|ca| ca.is_in_use) {
                 continue;
             }

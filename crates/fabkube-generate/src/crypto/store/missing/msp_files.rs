@@ -86,7 +86,10 @@ impl MspFiles {
             return;
         }
 
-        let [roots, intermediates] = chain.root_and_intermediate_files();
+        let ChainFiles {
+            roots,
+            intermediates,
+        } = chain.root_and_intermediate_files();
         for (folder, files) in [(root_folder, roots), (intermediate_folder, intermediates)] {
             for (name, content) in &files {
                 self.record_missing(org, &Path::new(folder).join(name), content);
@@ -174,8 +177,7 @@ impl MspFiles {
                     add_missing(Path::new("admincerts").join(name), content);
                 }
             } else if org_lists_admins {
-                // As in cryptogen: where administrators are listed, every user is the administrator
-                // of its own MSP folder.
+                // As in cryptogen, each user is listed as the administrator of its own MSP folder.
                 add_missing(
                     Path::new("admincerts").join(&cert_file_name),
                     &FileSource::MemberCert(member_index),
@@ -197,19 +199,25 @@ struct CaChain {
     certificates: Vec<(String, Certificate)>,
 }
 
+/// The certificate files of a CA chain, split by the MSP folder that they belong in.
+struct ChainFiles {
+    roots: Files,
+    intermediates: Files,
+}
+
 impl CaChain {
     fn for_org(org: &Org, stored_org: &StoredOrg, usage: Usage) -> Self {
         let file_name = layout::certificate_file_name(&usage.ca_name(org));
         let StoredCa {
             pair,
-            certificates_in_dir: folder_certificates,
+            certificates_in_dir,
         } = stored_org.stored_ca(usage);
         let candidates = stored_org
             .msp
             .ca_folders(usage)
             .into_iter()
             .flat_map(|(_, files)| files)
-            .chain(folder_certificates)
+            .chain(certificates_in_dir)
             .filter_map(|file| {
                 let certificate = file.certificate().ok()?;
                 Some((file.name.clone(), certificate.clone()))
@@ -259,7 +267,7 @@ impl CaChain {
             }
         }
 
-        // Otherwise, only cryptogen's file name identifies the CA.
+        // Fall back to the root CA that has cryptogen's file name.
         let root_file = roots
             .iter()
             .find(|file| file.name == self.cryptogen_file_name)?;
@@ -267,7 +275,7 @@ impl CaChain {
     }
 
     /// The files for the folder of root CAs, and those for the folder of intermediate CAs.
-    fn root_and_intermediate_files(&self) -> [Files; 2] {
+    fn root_and_intermediate_files(&self) -> ChainFiles {
         let issuing_ca_file = || {
             (
                 self.cryptogen_file_name.clone(),
@@ -290,8 +298,10 @@ impl CaChain {
 
         // The chain ends with its root. It is empty if the CA is yet to be generated.
         let root = files.pop().unwrap_or_else(issuing_ca_file);
-        let intermediates = files;
-        [vec![root], intermediates]
+        ChainFiles {
+            roots: vec![root],
+            intermediates: files,
+        }
     }
 }
 
@@ -319,15 +329,15 @@ pub(crate) fn config_with_node_ous(org: &Org, stored_org: &StoredOrg) -> String 
 
 /// `config.yaml` as cryptogen 2.5 writes it, with the path of the CA that issues identities. If the
 /// MSP does not contain it, or other CAs issue identities too, any CA of the MSP may give roles.
-fn node_ous_config(org: &Org, stored_org: &StoredOrg, issuer_chain: &CaChain) -> String {
+fn node_ous_config(org: &Org, stored_org: &StoredOrg, signing_chain: &CaChain) -> String {
     let are_all_cas_in_chain = stored_org.msp.issuers(Usage::Identity).all(|msp_ca| {
-        issuer_chain
+        signing_chain
             .certificates
             .iter()
             .any(|(_, ca)| ca.is_same_as(msp_ca))
     });
     // A role can name only one CA, so it names none if the MSP has unrelated CAs.
-    let certificate_line = match issuer_chain.path_in_msp(&stored_org.msp) {
+    let certificate_line = match signing_chain.path_in_msp(&stored_org.msp) {
         Some(path) if are_all_cas_in_chain => format!("    Certificate: {path}\n"),
         _ => String::new(),
     };

@@ -18,6 +18,12 @@ pub(crate) struct IssuedCerts {
     files: Vec<(PathBuf, Certificate)>,
 }
 
+/// Serial numbers in hex, split by whether they belong to ordinary users.
+pub(crate) struct Serials {
+    pub(crate) users: BTreeSet<String>,
+    pub(crate) others: BTreeSet<String>,
+}
+
 impl IssuedCerts {
     /// Reads every certificate in the `signcerts` and `admincerts` folders below an org's folder,
     /// including old ones. Invalid certificates are skipped.
@@ -64,7 +70,7 @@ impl IssuedCerts {
         };
         let Self { mut files } = Self::read(store, org)?;
 
-        // Certificates from before an org had NodeOUs are invalid.
+        // Drop certificates that predate NodeOUs, because Fabric rejects them without a role.
         if OuConfig::parse_or_default(msp.config_yaml.as_ref()).has_node_ous() {
             let keys_with_role: BTreeSet<_> = files
                 .iter()
@@ -133,7 +139,7 @@ impl IssuedCerts {
 
     /// The serial numbers, in hex, of the certificates in the folders of users other than the org's
     /// administrator, and those of all other certificates.
-    pub(crate) fn serials_of_users_and_others(&self, org: &Org) -> [BTreeSet<String>; 2] {
+    pub(crate) fn serials_of_users_and_others(&self, org: &Org) -> Serials {
         let admin_certs = org
             .admin()
             .map(|admin| self.for_holder(&admin.common_name))
@@ -151,7 +157,10 @@ impl IssuedCerts {
                 other_serials.insert(serial);
             }
         }
-        [user_serials, other_serials]
+        Serials {
+            users: user_serials,
+            others: other_serials,
+        }
     }
 
     /// These certificates, and all others for their keys, each once.

@@ -85,14 +85,14 @@ impl StoredOrg {
     pub(crate) fn ca_certificates(&self, usage: Usage) -> Vec<Certificate> {
         let StoredCa {
             pair,
-            certificates_in_dir: folder_certificates,
+            certificates_in_dir,
         } = self.stored_ca(usage);
-        let certs_in_ca_dir = folder_certificates
+        let readable_certs = certificates_in_dir
             .iter()
             .filter_map(|file| file.certificate().ok());
         pair.certificate()
             .into_iter()
-            .chain(certs_in_ca_dir)
+            .chain(readable_certs)
             .chain(self.msp.issuers(usage))
             .cloned()
             .collect()
@@ -201,7 +201,7 @@ pub(crate) fn read_org(org: &Org, store: &Store) -> Result<WithProblems<StoredOr
         value: mut stored_org,
         mut problems,
     } = read_org_without_members(org, store)?;
-    // Do not look for thousands of folders of a new org.
+    // A new org has no folder yet, so skip the lookups for its possibly thousands of members.
     if !store.exists(&org.dir())? {
         stored_org.members = Member::all(org)
             .map(|member| StoredMember::empty(org, member))
@@ -252,8 +252,8 @@ pub(crate) fn read_org_without_members(
             continue;
         }
 
-        // A successor only counts if it has the same usage. Otherwise, the key of a retired TLS CA
-        // would be enough to bring in an identity CA.
+        // Ignore a cross-certificate for a CA of the other usage. Otherwise, the key of a retired
+        // TLS CA could vouch for an identity CA.
         let other_usage = match retired_ca.usage {
             Usage::Identity => Usage::Tls,
             Usage::Tls => Usage::Identity,
@@ -346,14 +346,14 @@ impl<'a> Reader<'a> {
         let dir = layout::authority_dir(org, usage);
 
         let mut candidates = Vec::<CertificateFile>::new();
-        let mut folder_certificates = Vec::new();
+        let mut certificates_in_dir = Vec::new();
         let mut keys = Vec::new();
         for SecretFile { name, bytes } in folder::read_secret_files(self.store, &dir)? {
             let path = dir.join(name);
             if path == default_cert_path || certificate::looks_like_certificate(bytes.expose()) {
                 folder::check_no_private_key(self.store, &path, bytes.expose(), &mut self.problems);
-                folder_certificates.extend(folder::split_certificates(&path, bytes.expose()));
-                // The MSP usually contains the same file, which is parsed already.
+                certificates_in_dir.extend(folder::split_certificates(&path, bytes.expose()));
+                // Reuse the parsed certificate if the MSP has the same file, as it usually does.
                 let copy_in_msp = msp_roots.iter().find(|file| file.bytes == bytes.expose());
                 let parse_result = match copy_in_msp {
                     Some(file) => parse_certificate(file),
@@ -390,7 +390,7 @@ impl<'a> Reader<'a> {
         .into_pair(self);
         Ok(StoredCa {
             pair,
-            certificates_in_dir: folder_certificates,
+            certificates_in_dir,
         })
     }
 

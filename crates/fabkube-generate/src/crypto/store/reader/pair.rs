@@ -182,7 +182,7 @@ fn pair_with_matching_key(
         }
     }
 
-    // No key is proven to match, so one that cannot be compared is assumed to.
+    // No key is proven to match, so fall back to one that cannot be compared with the certificate.
     match unverifiable_key {
         Some(key) => StoredPair::new(cert_path, PairState::WithKey(certificate, key)),
         None => StoredPair {

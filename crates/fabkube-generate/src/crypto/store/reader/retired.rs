@@ -121,7 +121,7 @@ pub(crate) fn archived_cas(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, S
                     },
                     dir: dir.clone(),
                 };
-                // Archives are listed newest first.
+                // Archives are listed newest first, so keep the first certificate for each key.
                 let has_newer_cert = retired_cas
                     .iter()
                     .any(|newer_ca| newer_ca.has_same_key(&retired_ca));

@@ -251,8 +251,8 @@ impl BackupPublicFile {
         for org in &network.orgs {
             let Some(admin) = org.admin() else { continue };
             let expected_proofs = self.derive_proofs(org, store)?;
-            let has_key_here = !expected_proofs.is_empty();
-            if !has_key_here {
+            let has_private_key = !expected_proofs.is_empty();
+            if !has_private_key {
                 continue;
             }
 
@@ -339,11 +339,11 @@ fn untrusted_key_error(store: &Store) -> Stop {
 fn read_age_identity(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
     let key_file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     match (key_file, BackupPublicFile::read(store)?) {
-        // A sealed key belongs to this branch, so its public file has been removed.
+        // The key is sealed on this git branch, so somebody must have deleted `backup.pub`.
         (Some(key_file), None) if super::is_backup_key_sealed(store, key_file.expose())? => {
             Err(untrusted_key_error(store))
         }
-        // A key without its public files is what another branch has left behind.
+        // Without `backup.pub`, ignore any key file as a leftover from another git branch.
         (_, None) => Ok(None),
         (None, Some(_)) => Err(backup_key_error(
             store,
@@ -398,8 +398,8 @@ fn generate_age_identity(network: &Network, store: &Store) -> Result<x25519::Ide
     ];
     let key_file = SecretBytes::new(parts.concat().into_bytes());
 
-    // The public file comes first. If the run is killed before it writes the key, the next run
-    // explains how to get a new one.
+    // Write `backup.pub` first. If this run is then interrupted, the next one reports the missing
+    // key and explains how to generate a new one.
     BackupPublicFile::new(recipient).write_with_proofs(network, store)?;
     spare_keys::write_key(store, layout::BACKUP_KEY.as_ref(), key_file.expose())?;
     store.sync_to_disk()?;
@@ -425,7 +425,7 @@ pub(crate) fn provision_secret(
     if may_skip_private_key {
         let public_file = BackupPublicFile::read(store)?;
         if public_file.is_none() && is_review && !request.is_frozen {
-            // No administrator could confirm a new key, and a review saves nothing.
+            // A review opens no administrator's key and saves nothing, so use a throwaway key.
             let throwaway_key = x25519::Identity::generate().to_public();
             return Ok(Some(public_only_secret(throwaway_key.to_string())));
         }
@@ -495,7 +495,7 @@ pub(crate) fn with_backup_proofs_updated<T>(
     store: &Store,
     change: impl FnOnce() -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    // This is checked first, because `change` may replace the keys that confirm the file.
+    // Verify `backup.pub` before `change`, which may replace the keys that confirm it.
     let confirmed_file = match BackupPublicFile::read(store)? {
         Some(public_file) if public_file.is_confirmed_by_admins(network, store)? => {
             Some(public_file)

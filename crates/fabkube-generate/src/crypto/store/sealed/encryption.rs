@@ -151,7 +151,7 @@ impl Identities {
         text: &str,
         ask_passphrase: impl FnOnce() -> Option<String>,
     ) -> Result<(), &'static str> {
-        // CI systems strip the last line break of a variable.
+        // Restore the trailing newline, which CI systems strip from variables.
         let pem_reader = text.trim_end().as_bytes().chain(b"\n".as_slice());
         let file_name = None;
         let identity =

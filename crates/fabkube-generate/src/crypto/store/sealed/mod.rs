@@ -164,12 +164,12 @@ pub(crate) fn is_backup_key_sealed(store: &Store, key: &[u8]) -> Result<bool, St
     let id = key_id(store, layout::BACKUP_KEY.as_ref(), key)?;
     Ok(list_sealed_names(store)?
         .into_iter()
-        .any(|name| Some(name.key_id) == id))
+        .any(|entry| Some(entry.key_id) == id))
 }
 
 /// Whether the store has sealed keys.
 pub(crate) fn has_sealed_keys(store: &Store) -> bool {
-    list_sealed_names(store).is_ok_and(|names| !names.is_empty())
+    list_sealed_names(store).is_ok_and(|entries| !entries.is_empty())
 }
 
 /// The certificates to which a key at this path can belong.
@@ -213,7 +213,7 @@ fn read_stored_keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
     paths.retain(|path| {
         !layout::is_in_replaced_network(path) && !path.starts_with(layout::SEALED_DIR)
     });
-    // Through a link, a pull request could give the key of a CA the path of a user's key.
+    // Skip symlinks: with one, a pull request could make a CA's key look like a user's key.
     let passes_through_link = |path: &Path| store.dir().writable_path(path).is_err();
     paths.retain(|path| !passes_through_link(path));
 
@@ -253,7 +253,7 @@ fn recipients_with_digest(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
 /// unchanged.
 pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, Stop> {
     let keys = read_stored_keys(store)?;
-    let old_names = list_sealed_names(store)?;
+    let old_entries = list_sealed_names(store)?;
     let owners = recipients_with_digest(&[audience.owners]);
     let owners_and_deployers = recipients_with_digest(&[audience.owners, audience.deployers]);
     let owner_only_key_ids: BTreeSet<_> = keys
@@ -263,43 +263,43 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
         .collect();
 
     let mut counts = SealCounts::default();
-    let mut new_names = BTreeSet::new();
+    let mut new_entries = BTreeSet::new();
     for key in &keys {
         let (recipients, audience_digest) = if owner_only_key_ids.contains(&key.id) {
             &owners
         } else {
             &owners_and_deployers
         };
-        let name = SealedName {
+        let entry = SealedName {
             key_path: key.path.clone(),
             key_id: key.id.clone(),
             audience: format!("{audience_digest}{}", environment_suffix(store)),
         };
-        if name.has_usable_file(store)? {
+        if entry.has_usable_file(store)? {
             counts.unchanged_keys += 1;
         } else {
-            store.replace(&name.sealed_path(), &encrypt_key(store, key, recipients)?)?;
+            store.replace(&entry.sealed_path(), &encrypt_key(store, key, recipients)?)?;
             // An audience is the digest of its recipients, followed by the environment's suffix.
-            let had_other_audience = old_names
+            let had_other_audience = old_entries
                 .iter()
-                .filter(|old_name| old_name.seals_key(key))
-                .any(|old_name| !old_name.audience.starts_with(audience_digest));
+                .filter(|old_entry| old_entry.seals_key(key))
+                .any(|old_entry| !old_entry.audience.starts_with(audience_digest));
             if had_other_audience {
                 counts.resealed_keys += 1;
             } else {
                 counts.added_keys += 1;
             }
         }
-        new_names.insert(name);
+        new_entries.insert(entry);
     }
     store.sync_to_disk()?;
 
-    for old_name in old_names
+    for old_entry in old_entries
         .iter()
-        .filter(|old_name| !new_names.contains(old_name))
+        .filter(|old_entry| !new_entries.contains(old_entry))
     {
-        if is_superseded(store, old_name, &keys)? {
-            store.remove(&old_name.sealed_path())?;
+        if is_superseded(store, old_entry, &keys)? {
+            store.remove(&old_entry.sealed_path())?;
         } else {
             counts.absent_keys += 1;
         }
@@ -311,10 +311,10 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
 }
 
 /// Whether the key of an old sealed file has just been sealed under another name.
-fn is_superseded(store: &Store, old_name: &SealedName, keys: &[StoredKey]) -> Result<bool, Stop> {
-    let is_key_in_store = keys.iter().any(|key| key.id == old_name.key_id);
-    let has_moved = is_key_in_store && !old_name.seals_current_key(store)?;
-    let is_resealed = keys.iter().any(|key| old_name.seals_key(key));
+fn is_superseded(store: &Store, old_entry: &SealedName, keys: &[StoredKey]) -> Result<bool, Stop> {
+    let is_key_in_store = keys.iter().any(|key| key.id == old_entry.key_id);
+    let has_moved = is_key_in_store && !old_entry.seals_current_key(store)?;
+    let is_resealed = keys.iter().any(|key| old_entry.seals_key(key));
     Ok(has_moved || is_resealed)
 }
 
@@ -381,19 +381,19 @@ fn warn_of_unreadable_keys(
 
 /// Warns of keys that a clone could not restore, if any others are sealed.
 pub fn warn_of_unsealed_keys(store: &Store, problems: &mut Problems) -> Result<(), Stop> {
-    let sealed_names = list_sealed_names(store)?;
-    if sealed_names.is_empty() {
+    let sealed_entries = list_sealed_names(store)?;
+    if sealed_entries.is_empty() {
         return Ok(());
     }
     warn_of_ignored_sealed_files(store, problems);
-    let sealed_key_paths = sealed_names.iter().map(|name| &name.key_path).collect();
+    let sealed_key_paths = sealed_entries.iter().map(|entry| &entry.key_path).collect();
     warn_of_unreadable_keys(store, &sealed_key_paths, problems)?;
 
     // A key file can have any name, so its folder and the key's ID identify it.
     let mut sealed_dirs_and_ids = BTreeSet::new();
-    for name in &sealed_names {
-        if name.has_usable_file(store)? {
-            sealed_dirs_and_ids.insert((name.key_path.parent(), &name.key_id));
+    for entry in &sealed_entries {
+        if entry.has_usable_file(store)? {
+            sealed_dirs_and_ids.insert((entry.key_path.parent(), &entry.key_id));
         }
     }
     let unsealed_paths = read_stored_keys(store)?
@@ -405,8 +405,8 @@ pub fn warn_of_unsealed_keys(store: &Store, problems: &mut Problems) -> Result<(
         problems.push(problem);
     }
 
-    let current_names = review::filter_current_names(store, &sealed_names)?;
-    if let Some(problem) = review::mixed_recipients_problem(store, &current_names) {
+    let current_entries = review::filter_current_names(store, &sealed_entries)?;
+    if let Some(problem) = review::mixed_recipients_problem(store, &current_entries) {
         problems.push(problem);
     }
     Ok(())

@@ -24,8 +24,8 @@ pub(crate) fn warn_if_undeployable(
     ungenerated_items: &[String],
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let sealed_names = list_sealed_names(store)?;
-    if sealed_names.is_empty() {
+    let sealed_entries = list_sealed_names(store)?;
+    if sealed_entries.is_empty() {
         return Ok(());
     }
     warn_of_ignored_sealed_files(store, problems);
@@ -40,11 +40,11 @@ pub(crate) fn warn_if_undeployable(
         problems.push(Problem::new(Code::MissingInClone, message).help(help));
     }
 
-    let current_names = filter_current_names(store, &sealed_names)?;
+    let current_entries = filter_current_names(store, &sealed_entries)?;
     let mut unsealed_paths = BTreeSet::new();
-    for name in &current_names {
-        if !name.has_usable_file(store)? {
-            unsealed_paths.insert(name.key_path.clone());
+    for entry in &current_entries {
+        if !entry.has_usable_file(store)? {
+            unsealed_paths.insert(entry.key_path.clone());
         }
     }
 
@@ -55,7 +55,7 @@ pub(crate) fn warn_if_undeployable(
     }
     for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
         required_public_keys.extend(deployed_key_fingerprints(org, stored_org));
-        if let Some(problem) = fabric_ca_audience_problem(org, &current_names) {
+        if let Some(problem) = fabric_ca_audience_problem(org, &current_entries) {
             problems.push(problem);
         }
         if let Some(backup_file) = &backup_file
@@ -67,26 +67,26 @@ pub(crate) fn warn_if_undeployable(
 
     unsealed_paths.extend(paths_without_sealed_file(
         required_public_keys,
-        &current_names,
+        &current_entries,
     ));
 
     if let Some(problem) = unsealed_keys_problem(store, &unsealed_paths) {
         problems.push(problem);
     }
-    if let Some(problem) = mixed_recipients_problem(store, &current_names) {
+    if let Some(problem) = mixed_recipients_problem(store, &current_entries) {
         problems.push(problem);
     }
     Ok(())
 }
 
-/// The paths of the keys for which none of `sealed_names` has the same folder and key ID.
+/// The paths of the keys for which none of `sealed_entries` has the same folder and key ID.
 fn paths_without_sealed_file(
     public_keys_by_path: BTreeMap<PathBuf, String>,
-    sealed_names: &[&SealedName],
+    sealed_entries: &[&SealedName],
 ) -> Vec<PathBuf> {
-    let sealed_dirs_and_ids: BTreeSet<_> = sealed_names
+    let sealed_dirs_and_ids: BTreeSet<_> = sealed_entries
         .iter()
-        .map(|name| (fs::parent(&name.key_path), &name.key_id))
+        .map(|entry| (fs::parent(&entry.key_path), &entry.key_id))
         .collect();
     let mut paths = Vec::new();
     for (path, public_key) in public_keys_by_path {
@@ -102,15 +102,15 @@ fn paths_without_sealed_file(
 /// The sealed files whose keys still belong at their paths. `unseal` opens only these.
 pub(super) fn filter_current_names<'n>(
     store: &Store,
-    names: &'n [SealedName],
+    entries: &'n [SealedName],
 ) -> Result<Vec<&'n SealedName>, Stop> {
-    let mut current_names = Vec::new();
-    for name in names {
-        if name.seals_current_key(store)? {
-            current_names.push(name);
+    let mut current_entries = Vec::new();
+    for entry in entries {
+        if entry.seals_current_key(store)? {
+            current_entries.push(entry);
         }
     }
-    Ok(current_names)
+    Ok(current_entries)
 }
 
 /// The fingerprints of the keys that an org's Secrets need, by their usual paths. The keys of other
@@ -138,21 +138,21 @@ fn deployed_key_fingerprints(org: &Org, stored_org: &StoredOrg) -> BTreeMap<Path
     fingerprints
 }
 
-fn fabric_ca_audience_problem(org: &Org, current_names: &[&SealedName]) -> Option<Problem> {
+fn fabric_ca_audience_problem(org: &Org, current_entries: &[&SealedName]) -> Option<Problem> {
     let runs_fabric_ca = org.fabric_ca.is_some();
     if !runs_fabric_ca {
         return None;
     }
 
     let audience_of = |dir: &Path| {
-        let name = current_names
+        let entry = current_entries
             .iter()
-            .find(|name| name.key_path.starts_with(dir))?;
-        Some(&name.audience)
+            .find(|entry| entry.key_path.starts_with(dir))?;
+        Some(&entry.audience)
     };
     let ca_audience = audience_of(&layout::authority_dir(org, Usage::Identity))?;
     let admin_audience = audience_of(&layout::admin_msp(&org.dir()))?;
-    // Deployers can open the administrator's key, so its audience includes them all.
+    // The administrator's key is sealed for all deployers, so compare with its audience.
     let can_deployers_open_ca_key = ca_audience == admin_audience;
     if can_deployers_open_ca_key {
         return None;
@@ -179,13 +179,14 @@ fn fabric_ca_audience_problem(org: &Org, current_names: &[&SealedName]) -> Optio
 /// right one, so the problem names the files of the rarer ones.
 pub(super) fn mixed_recipients_problem(
     store: &Store,
-    current_names: &[&SealedName],
+    current_entries: &[&SealedName],
 ) -> Option<Problem> {
-    let (deployer_key_names, ca_key_names): (Vec<&SealedName>, Vec<&SealedName>) = current_names
-        .iter()
-        .partition(|name| layout::is_deployer_key(&name.key_path));
-    let mut outliers = with_minority_audience(&deployer_key_names);
-    outliers.extend(with_minority_audience(&ca_key_names));
+    let (deployer_key_entries, ca_key_entries): (Vec<&SealedName>, Vec<&SealedName>) =
+        current_entries
+            .iter()
+            .partition(|entry| layout::is_deployer_key(&entry.key_path));
+    let mut outliers = with_minority_audience(&deployer_key_entries);
+    outliers.extend(with_minority_audience(&ca_key_entries));
     if outliers.is_empty() {
         return None;
     }
@@ -198,7 +199,9 @@ pub(super) fn mixed_recipients_problem(
         command::fabkube("crypto unseal"),
         command::fabkube("crypto seal --to …")
     );
-    let places = outliers.iter().map(|name| store.place(&name.sealed_path()));
+    let places = outliers
+        .iter()
+        .map(|entry| store.place(&entry.sealed_path()));
     Some(
         Problem::new(Code::RecipientsDiffer, message)
             .at_places(places)
@@ -206,16 +209,16 @@ pub(super) fn mixed_recipients_problem(
     )
 }
 
-/// The names whose audience differs from the most common one.
-fn with_minority_audience<'a>(names: &[&'a SealedName]) -> Vec<&'a SealedName> {
-    let mut names_by_audience = BTreeMap::<_, Vec<_>>::new();
-    for &name in names {
-        names_by_audience
-            .entry(&name.audience)
+/// The entries whose audience differs from the most common one.
+fn with_minority_audience<'a>(entries: &[&'a SealedName]) -> Vec<&'a SealedName> {
+    let mut entries_by_audience = BTreeMap::<_, Vec<_>>::new();
+    for &entry in entries {
+        entries_by_audience
+            .entry(&entry.audience)
             .or_default()
-            .push(name);
+            .push(entry);
     }
-    let mut groups: Vec<_> = names_by_audience.into_values().collect();
+    let mut groups: Vec<_> = entries_by_audience.into_values().collect();
     groups.sort_by_key(Vec::len);
     let _majority = groups.pop();
     groups.concat()

@@ -31,23 +31,23 @@ pub(crate) fn unseal(
     identities: &Identities,
     problems: &mut Problems,
 ) -> Result<UnsealCounts, Stop> {
-    let sealed_names = list_sealed_names(store)?;
+    let sealed_entries = list_sealed_names(store)?;
     let stored_keys = read_stored_keys(store)?;
 
     let mut decrypted_keys = Vec::<StoredKey>::new();
     let mut undecryptable_paths = BTreeSet::new();
-    for name in &sealed_names {
-        let is_already_decrypted = || has_key_at(&decrypted_keys, &name.key_path);
-        if !name.seals_current_key(store)? || is_already_decrypted() {
+    for entry in &sealed_entries {
+        let is_already_decrypted = || has_key_at(&decrypted_keys, &entry.key_path);
+        if !entry.seals_current_key(store)? || is_already_decrypted() {
             continue;
         }
         // Keys that are on disk are decrypted too, to test whether a clone could restore them.
-        match decrypt_key(store, name, identities)? {
+        match decrypt_key(store, entry, identities)? {
             Ok(key) => decrypted_keys.push(key),
             Err(DecryptFailure::ForOtherRecipients) => {
-                undecryptable_paths.insert(&name.key_path);
+                undecryptable_paths.insert(&entry.key_path);
             }
-            Err(DecryptFailure::Damaged) => problems.push(damaged_file_problem(store, name)),
+            Err(DecryptFailure::Damaged) => problems.push(damaged_file_problem(store, entry)),
         }
     }
     // A key can have several sealed files, and one that opens is enough.
@@ -114,22 +114,22 @@ fn restore_keys(network: &Network, store: &Store, missing_keys: &[&StoredKey]) -
 
 fn decrypt_key(
     store: &Store,
-    name: &SealedName,
+    entry: &SealedName,
     identities: &Identities,
 ) -> Result<Result<StoredKey, DecryptFailure>, Stop> {
-    let ciphertext = store.read(&name.sealed_path())?.unwrap_or_default();
+    let ciphertext = store.read(&entry.sealed_path())?.unwrap_or_default();
     let plaintext = match identities.decrypt(&ciphertext) {
         Ok(plaintext) => plaintext,
         Err(failure) => return Ok(Err(failure)),
     };
 
-    let header = header_line(store, &name.key_path);
+    let header = header_line(store, &entry.key_path);
     let Some(key_bytes) = plaintext.expose().strip_prefix(header.as_bytes()) else {
         return Ok(Err(DecryptFailure::Damaged));
     };
-    match key_id(store, &name.key_path, key_bytes)? {
-        Some(id) if id == name.key_id => Ok(Ok(StoredKey {
-            path: name.key_path.clone(),
+    match key_id(store, &entry.key_path, key_bytes)? {
+        Some(id) if id == entry.key_id => Ok(Ok(StoredKey {
+            path: entry.key_path.clone(),
             id,
             contents: SecretBytes::copy_of(key_bytes),
         })),
@@ -137,8 +137,8 @@ fn decrypt_key(
     }
 }
 
-fn damaged_file_problem(store: &Store, name: &SealedName) -> Problem {
-    if name.is_from_other_environment(store) {
+fn damaged_file_problem(store: &Store, entry: &SealedName) -> Problem {
+    if entry.is_from_other_environment(store) {
         let help = advice!(
             "if you have moved the folder, repeat {} where the keys are, or move it back to \
              unseal them; otherwise, find out with `git log` who has copied them",
@@ -154,7 +154,7 @@ fn damaged_file_problem(store: &Store, name: &SealedName) -> Problem {
 
     let message = "this sealed file is damaged, or does not contain the key that its name says";
     Problem::new(Code::SealingFailed, message)
-        .at(&store.place(&name.sealed_path()))
+        .at(&store.place(&entry.sealed_path()))
         .help("find out with `git log` who has changed it, and restore it from git")
 }
 

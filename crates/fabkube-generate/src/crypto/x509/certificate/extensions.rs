@@ -47,7 +47,7 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
             is_canonical_policy_list(value) && is_list_of(value, |tags| matches!(tags, [OID, OID]))
         }
         ParsedExtension::PolicyConstraints(_) => is_canonical(value, &[PRIMITIVE_0, PRIMITIVE_1]),
-        // Go reads a usage with none of its nine bits as no limit, and OpenSSL as the opposite.
+        // With no usage bit set, Go allows every usage and OpenSSL none, so require one.
         ParsedExtension::KeyUsage(usage) => {
             const DEFINED_BITS: u16 = 0b1_1111_1111;
             let has_defined_bit = usage.flags & DEFINED_BITS != 0;
@@ -75,10 +75,10 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
             is_canonical_with_names_and_tags(&[CONSTRUCTED_1, CONSTRUCTED_2])
                 && points.into_iter().all(is_valid_distribution_point)
         }
-        // If any other is critical, Go either cannot parse the certificate, or never trusts it.
+        // Go fails to parse or to trust a certificate with any other critical extension.
         _ if extension.critical => false,
         ParsedExtension::SubjectKeyIdentifier(_) => is_canonical_untagged(),
-        // x509-parser also takes a constructed `[0]` for the identifier.
+        // The key identifier must be a primitive `[0]`, which x509-parser does not check.
         ParsedExtension::AuthorityKeyIdentifier(_) => {
             is_canonical_with_names_and_tags(&[PRIMITIVE_0, CONSTRUCTED_1])
                 && !der::child_tags(value).contains(&CONSTRUCTED_0)
@@ -140,7 +140,7 @@ pub(super) fn read_into(
             fields.is_renewal = der::child_tags(value) == [NOT_BEFORE];
         }
         _ if has_attributes_oid(extension) => {
-            // Unlike Go, serde also reads a struct from an array.
+            // Require a JSON object, as Go does; serde would also accept an array.
             if !value.starts_with(b"{") {
                 return None;
             }
@@ -232,7 +232,7 @@ fn are_valid_constraints(constraints: &NameConstraints<'_>, raw_constraints: &[u
         (None, Some(_)) => &[EXCLUDED],
         (None, None) => return false,
     };
-    // x509-parser silently drops a damaged list.
+    // x509-parser silently drops a malformed list, so check that it has parsed them all.
     if der::child_tags(raw_constraints) != parsed_tags {
         return false;
     }
@@ -247,9 +247,9 @@ fn are_valid_constraints(constraints: &NameConstraints<'_>, raw_constraints: &[u
 fn is_valid_constraint(name: &GeneralName<'_>) -> bool {
     match *name {
         GeneralName::DNSName(domain) => is_domain(domain),
-        GeneralName::RFC822Name(text) => match text.split_once('@') {
+        GeneralName::RFC822Name(mailbox_or_domain) => match mailbox_or_domain.split_once('@') {
             Some((user, domain)) => is_dotted_name(user) && is_dotted_name(domain),
-            None => is_domain(text),
+            None => is_domain(mailbox_or_domain),
         },
         GeneralName::URI(domain) => is_domain(domain) && domain.parse::<IpAddr>().is_err(),
         GeneralName::IPAddress(range) => {

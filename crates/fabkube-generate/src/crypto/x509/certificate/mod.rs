@@ -303,22 +303,22 @@ impl Certificate {
         key_ids_match && authority.subject == self.issuer
     }
 
-    /// Whether `authority` has issued this certificate, or is planned to. If fabkube cannot verify
+    /// Whether `ca` has issued this certificate, or is planned to. If fabkube cannot verify
     /// the algorithm, the issuer's name and key identifier decide.
-    pub(crate) fn is_issued_by(&self, authority: &Certificate) -> bool {
-        if authority.subject != self.issuer {
+    pub(crate) fn is_issued_by(&self, ca: &Certificate) -> bool {
+        if ca.subject != self.issuer {
             return false;
         }
         if let Issuance::Planned { ca_key_fingerprint } = &self.issuance {
-            return authority.key_fingerprint == *ca_key_fingerprint;
+            return ca.key_fingerprint == *ca_key_fingerprint;
         }
 
-        // A CA without `CA:TRUE` is reported elsewhere. As in Go, the signature counts, whatever
-        // the key identifiers say.
-        match self.verify_signed_by(authority) {
+        // As in Go, a valid signature is enough even if the key identifiers differ. `CA:TRUE` is
+        // checked elsewhere.
+        match self.verify_signed_by(ca) {
             SignatureStatus::Valid => true,
             SignatureStatus::Invalid => false,
-            SignatureStatus::Unknown => self.claims_issuer(authority),
+            SignatureStatus::Unknown => self.claims_issuer(ca),
         }
     }
 

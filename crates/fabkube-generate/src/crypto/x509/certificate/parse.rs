@@ -92,7 +92,7 @@ fn parse_canonical(bytes: &[u8]) -> Option<X509Certificate<'_>> {
     let (_, certificate) = X509Certificate::from_der(bytes).ok()?;
     let fields = der::children(certificate.tbs_certificate.as_ref())?;
 
-    // Go ignores the extensions of versions before 3.
+    // Go ignores the extensions of versions before 3, so only version 3 may have any.
     let required_fields = match fields.as_slice() {
         [VERSION_3, rest @ .., extension_list @ [EXTENSIONS, ..]] => {
             if !extensions::is_list(der::content(extension_list)?) {
@@ -121,8 +121,8 @@ fn key_kind(key_info: &SubjectPublicKeyInfo<'_>) -> Option<KeyKind> {
     let parameters = key_info.algorithm.parameters.as_ref();
     match key_info.algorithm.algorithm.to_id_string().as_str() {
         OID_EC_PUBLIC_KEY => {
-            let name = curve_name(parameters?, key_bytes)?;
-            Some(KeyKind::Ecdsa(name.to_owned()))
+            let curve = curve_name(parameters?, key_bytes)?;
+            Some(KeyKind::Ecdsa(curve.to_owned()))
         }
         OID_RSA => rsa_size(parameters?, key_bytes).map(KeyKind::Rsa),
         OID_ED25519 => {
@@ -130,7 +130,7 @@ fn key_kind(key_info: &SubjectPublicKeyInfo<'_>) -> Option<KeyKind> {
             let is_valid = parameters.is_none() && key_bytes.len() == KEY_LEN;
             is_valid.then_some(KeyKind::Ed25519)
         }
-        // Go parses DSA, but uses it for nothing.
+        // Go parses DSA keys, but can neither sign nor verify with them.
         OID_DSA => None,
         oid => Some(KeyKind::Other(oid.to_owned())),
     }

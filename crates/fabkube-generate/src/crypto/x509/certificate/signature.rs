@@ -68,7 +68,7 @@ impl Signature {
             return None;
         }
 
-        // The first byte of a BIT STRING counts its unused bits.
+        // The first byte of a BIT STRING counts its unused bits, and a signature has none.
         let signature = der::content(signature_bits)?.strip_prefix(&[0])?;
         Some(Self {
             message: message.to_vec(),

@@ -125,7 +125,7 @@ impl Issuer {
         });
         let params = CertificateRevocationListParams {
             this_update: now,
-            // Fabric ignores the dates of a list.
+            // Fabric ignores the dates of a CRL, so any future date will do.
             next_update: now + CA_LIFETIME,
             crl_number: now.unix_timestamp().unsigned_abs().into(),
             issuing_distribution_point: None,
@@ -171,8 +171,7 @@ fn leaf_params(
     // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
     let valid_from = backdated_start(now).max(ca.not_before);
     let mut params = certificate_params(profile, key, valid_from).map_err(Stop::Internal)?;
-    // A certificate is useless when its CA has expired, so it expires with it. An expired CA
-    // is reported elsewhere.
+    // A certificate must not outlive its CA. An already expired CA is reported elsewhere.
     if ca.not_after > now {
         params.not_after = params.not_after.min(ca.not_after);
     }
@@ -270,8 +269,8 @@ fn certificate_params(
     if profile.purpose == Purpose::Authority {
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     } else {
-        // rcgen's own way to say CA:FALSE adds a subject key identifier, which cryptogen's leaves
-        // do not have.
+        // Write CA:FALSE by hand, as an empty sequence. rcgen would also add a subject key
+        // identifier, which cryptogen's leaf certificates do not have.
         let mut not_ca_constraint =
             CustomExtension::from_oid_content(BASIC_CONSTRAINTS, der::sequence(&[]));
         not_ca_constraint.set_criticality(true);

@@ -176,16 +176,18 @@ impl MessageSigner {
 /// for that.
 fn with_low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
     const HEADER_LEN: usize = 2;
-    const FULL_LEN: usize = HEADER_LEN + 48;
+    const P384_SCALAR_LEN: usize = 48;
+    const FULL_LEN: usize = HEADER_LEN + P384_SCALAR_LEN;
 
     if algorithm == Algorithm::EcdsaP256 {
         let signature = Signature::from_der(der).ok()?;
         let signature = signature.normalize_s().unwrap_or(signature);
         return Some(signature.to_der().as_bytes().to_vec());
     }
-    // Half the order of P-384 begins with 7f ff. An S that is shorter, or that begins with a lower
-    // byte, is below it.
-    let [_, s] = der::children_array(der)?;
+
+    // S is low if it is below half the order of P-384, which begins with 7f ff. That is certain if
+    // S is shorter than a full scalar, or begins with a byte below 7f.
+    let [_r, s] = der::children_array(der)?;
     let is_low = s.len() < FULL_LEN || (s.len() == FULL_LEN && s[HEADER_LEN] < 0x7f);
     is_low.then(|| der.to_vec())
 }
@@ -206,12 +208,11 @@ pub(crate) fn new_key(algorithm: KeyAlgorithm) -> Result<PrivateKey, Stop> {
 fn new_p256_key() -> Result<PrivateKey, Stop> {
     const POINT_LEN: usize = 65;
 
-    // PKCS#8 without curve parameters inside, with the public key.
     let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &SystemRandom::new())
         .map_err(|_| rng_error("ring"))?;
     let der = Zeroizing::new(pkcs8.as_ref().to_vec());
 
-    // The key ends with its public point, so that need not be computed.
+    // ring's PKCS#8 encoding ends with the public point, which saves computing it.
     let point = der
         .last_chunk::<POINT_LEN>()
         .ok_or_else(unreadable_key_error)?;

@@ -65,16 +65,19 @@ impl Issuer {
         san_retention: SanRetention,
         now: OffsetDateTime,
     ) -> Result<Certificate, Stop> {
-        let name = &old.common_name;
-        let parse_error =
-            || Stop::Internal(format!("the certificate of `{name}` cannot be parsed"));
+        let common_name = &old.common_name;
+        let parse_error = || {
+            Stop::Internal(format!(
+                "the certificate of `{common_name}` cannot be parsed"
+            ))
+        };
         // The old key can be of any type, so the template has the CA's key as a placeholder.
         let template = self.issue(profile, self.rcgen_issuer.key(), now)?;
         let (mut fields, algorithm) =
             tbs_fields_and_algorithm(&template).ok_or_else(parse_error)?;
         let (old_fields, _) = tbs_fields_and_algorithm(old).ok_or_else(parse_error)?;
 
-        // Fabric revokes by serial number, so one revocation covers all certificates of the key.
+        // Keeping the serial number lets one revocation cover all certificates of the key.
         let keeps_serial = profile.purpose == Purpose::Identity
             && old.verify_signed_by(&self.certificate) == SignatureStatus::Valid;
         let copied_indexes: &[usize] = if keeps_serial {
@@ -105,7 +108,8 @@ impl Issuer {
         if reissued.key_fingerprint != old.key_fingerprint
             || !reissued.is_issued_by(&self.certificate)
         {
-            let message = format!("the new certificate of `{name}` does not match the old one");
+            let message =
+                format!("the new certificate of `{common_name}` does not match the old one");
             return Err(Stop::Internal(message));
         }
         Ok(reissued)

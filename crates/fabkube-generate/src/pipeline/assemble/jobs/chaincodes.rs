@@ -130,7 +130,8 @@ fn job_chaincode<'a>(
     } else {
         Vec::new()
     };
-    // A step that must run only once falls to the Job in the first org's namespace.
+
+    // `Init` must be called only once, so only the Job in the first org's namespace calls it.
     let calls_init_here =
         chaincode.init_required && running_orgs.first().is_some_and(is_in_namespace);
     let mut init_endorsers = Vec::new();

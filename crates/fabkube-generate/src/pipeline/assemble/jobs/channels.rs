@@ -175,7 +175,7 @@ impl<'a> PreparedChannel<'a> {
         let channel = &network.channels[channel_index];
         let desired = &content.public_bundle.desired.channels[channel_index];
         let name = &channel.name;
-        let configs = &content.public_bundle.payload.configs;
+        let wanted_configs = &content.public_bundle.payload.configs;
 
         let mut files = Files::new();
         let mut genesis_header = None;
@@ -184,8 +184,8 @@ impl<'a> PreparedChannel<'a> {
             files.insert(format!("{name}.tx"), creation_tx);
             let system_config = network
                 .system_channel()
-                .map(|system| &configs[&system.name]);
-            ChannelStart::for_creation_transaction(system_config, &configs[name])
+                .map(|system| &wanted_configs[&system.name]);
+            ChannelStart::for_creation_transaction(system_config, &wanted_configs[name])
         } else {
             let genesis_block = &content.public_bundle.payload.genesis_artifacts[name];
             genesis_header = genesis_block
@@ -195,13 +195,13 @@ impl<'a> PreparedChannel<'a> {
                 files.insert(format!("{name}.block"), genesis_block.clone());
             }
             let config_block = newest_block.map_or(genesis_block, |block| &block.bytes);
-            let config = RunningConfig::from_bytes(
+            let initial_config = RunningConfig::from_bytes(
                 config_block,
                 channel.place.clone(),
                 &mut Problems::new(),
             )
             .map_err(|_| Stop::Internal(format!("invalid genesis block of `{name}`")))?;
-            ChannelStart::from_block(&config, &configs[name])
+            ChannelStart::from_block(&initial_config, &wanted_configs[name])
         };
 
         let own_orgs = own_members(network, channel);
@@ -233,7 +233,7 @@ impl<'a> PreparedChannel<'a> {
                 &initial_state.editable_parts,
             ),
             initial_state,
-            own_org_definitions: configs[name].own_org_definitions(),
+            own_org_definitions: wanted_configs[name].own_org_definitions(),
             own_orgs,
         })
     }
@@ -353,7 +353,8 @@ impl<'a> PreparedChannel<'a> {
             let is_deployable = is_only_renewed || is_editable || is_in_new_org;
             let is_auxiliary_subject = subject.starts_with("value of ");
             if !is_deployable && !is_auxiliary_subject {
-                // The renewal of a consenter that was added later is not another edit.
+                // Prefer the identity digest, so that renewing the certificate of an added
+                // consenter does not count as a new edit.
                 let has_identity = !self.digests.lacks(&identity_subject);
                 let digest_subject = if has_identity {
                     &identity_subject
@@ -382,7 +383,8 @@ impl<'a> PreparedChannel<'a> {
             path: &part.path,
             element: &part.element,
             is_org: part.key.part == SettingPart::Group,
-            // If no Job can sign an org's first anchor peers, each tries, and the orderers say why.
+            // If no Job can sign for an org's first anchor peers, every Job tries to set them, so
+            // that the orderers report the reason.
             is_set_here: signing_namespace
                 .is_none_or(|signing_namespace| signing_namespace == namespace),
             refusal_reason: self.refusal_reason(part, signing_namespace),
@@ -464,7 +466,7 @@ impl<'a> PreparedChannel<'a> {
                     .desired
                     .consenters
                     .contains(&desired::Key::from(&node.workload));
-                // Followers deliver no blocks. If no consenter is listed, any orderer may.
+                // Skip followers, which deliver no blocks. Without consenters, use every orderer.
                 if is_consenter || self.desired.consenters.is_empty() {
                     orderers.push(OrdererEntry {
                         endpoint: JobEndpoint::for_node(org, node),
@@ -491,12 +493,12 @@ impl<'a> PreparedChannel<'a> {
         }
 
         let mut orderers = Vec::new();
-        for member in orderer_orgs {
-            let tls_root_file = match &member.msp {
+        for orderer_org in orderer_orgs {
+            let tls_root_file = match &orderer_org.msp {
                 MspSource::Org(id) => OrgRoot::for_org(self.network.org(*id)).file,
-                _ => external_root_file(member),
+                _ => external_root_file(orderer_org),
             };
-            let external_endpoints = member
+            let external_endpoints = orderer_org
                 .orderer_endpoints
                 .iter()
                 .filter(|endpoint| endpoint.node.is_none());

@@ -148,7 +148,7 @@ impl<'a> Document<'a> {
             orgs: job
                 .admin_orgs
                 .iter()
-                .map(|org| network.org(*org))
+                .map(|&id| network.org(id))
                 .map(|org| (&*org.name, org_entry(generated, org, content)))
                 .collect(),
             channels: Vec::new(),
@@ -251,7 +251,7 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
     let folder = admin_folder(org);
     let has_tls = generated.network.tls == Tls::On;
     let admin = generated.material.public().org(org.id).admin(org);
-    // Nodes without mutual TLS ignore the client's certificate.
+    // Nodes without mutual TLS ignore a client certificate, so it is always safe to send one.
     let has_client_tls = has_tls && admin.is_some_and(|admin| admin.tls.is_some());
     let default_address = org
         .nodes

@@ -49,7 +49,7 @@ impl<'a> ScriptFiles<'a> {
             .iter()
             .map(|(name, config)| (name.clone(), config.to_bytes()))
             .collect();
-        // Packages are left out: their files were checked when read, and can be test keys.
+        // Packages are not scanned for keys: they were checked when read, and may hold test keys.
         let public_files = channels
             .iter()
             .flat_map(|channel| &channel.files)
@@ -112,6 +112,8 @@ impl<'a> ScriptFiles<'a> {
             .flat_map(|(name, files)| split_into_config_maps(&name, files))
             .collect();
 
+        let copies_peer_binary =
+            self.has_ed25519_keys(job) && network.orgs.iter().any(Org::has_peers);
         Scripts {
             code: self
                 .scripts
@@ -119,7 +121,7 @@ impl<'a> ScriptFiles<'a> {
                 .map(|(name, script)| (name.clone(), String::from_utf8_lossy(script).into()))
                 .collect(),
             code_checksum: checksum(&self.scripts),
-            copies_peer: self.has_ed25519_keys(job) && network.orgs.iter().any(Org::has_peers),
+            copies_peer: copies_peer_binary,
             checksum: checksum(config_maps.values().flatten()),
             config_maps: config_maps
                 .into_iter()

@@ -83,9 +83,9 @@ impl JobRenderer<'_> {
         let network = &self.generated.network;
         let mut job_objects = renderer.render_scope(agent_scope, problems);
 
-        // The Job's name contains a digest of its own manifests, so a draft is rendered first. Its
-        // name has the same form, so that the same patches match it. Its problems are ignored,
-        // because the final rendering repeats them.
+        // The Job's name contains a digest of its own manifests, so render a draft first. The
+        // draft gets a name of the same form, so that the same patches match it. Ignore the
+        // draft's problems, because the final rendering repeats them.
         let draft_digest = "0".repeat(NAME_DIGEST_LENGTH);
         job.workload.name = names::job(&network.name, "job", &draft_digest);
         let draft_scope =
@@ -94,8 +94,8 @@ impl JobRenderer<'_> {
                 .job_scope(&job, agent_scope, &scripts.with_contents_cleared());
         let draft_objects = renderer.render_scope(&draft_scope, &mut Problems::new());
 
-        // Secrets are left out, because pods have their checksums. Other namespaces count: a
-        // mistake there can fail this Job, which has to run again after the correction.
+        // The digest omits Secrets, because pods already carry their checksums. It covers other
+        // namespaces, so that a Job that failed on a mistake there runs again after the fix.
         let non_secret_objects = self
             .network_objects
             .iter()

@@ -168,7 +168,7 @@ pub fn server_suffix(name: &str, version: &str, revision: &str, max_length: usiz
 
     let mut suffix = unhashed_server_suffix(name, version);
     if !revision.is_empty() {
-        suffix.extend(["-", revision]);
+        suffix = format!("{suffix}-{revision}");
     }
     if suffix.len() <= max_length {
         return suffix;

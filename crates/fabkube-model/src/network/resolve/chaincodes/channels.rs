@@ -31,7 +31,7 @@ impl ChaincodeReader<'_> {
         }
 
         let Some(channel) = self.find_channel(name) else {
-            // If the channel is declared, its own problem has been reported.
+            // A declared channel is only missing here if it is invalid, which is already reported.
             if !self.is_channel_declared(name) {
                 self.report_unknown_channel(channel_entry);
             }
@@ -210,7 +210,7 @@ impl ChaincodeReader<'_> {
         let resolved_channels = channels
             .iter()
             .filter_map(|definition| self.find_channel(&definition.name));
-        // The configuration of an imported channel has only this network's orgs.
+        // A followed channel's config holds only this project's orgs, so the list would be partial.
         let has_unknown_members = resolved_channels
             .clone()
             .any(|channel| channel.followed.is_some());

@@ -95,7 +95,7 @@ fn read_collection(
     let required_peers_place = required_peer_count
         .as_ref()
         .map_or(&entry.place, |count| &count.place);
-    // `read_peer_counts` has reported the counts that do not fit their types.
+    // Out-of-range peer counts can fall back to 0, because `read_peer_counts` has reported them.
     Some(Collection {
         name: name.value.clone(),
         definition: Value::Mapping(definition),

@@ -11,7 +11,8 @@ pub(super) fn read_policy(
     text: &Spanned<String>,
     channel: &Channel,
 ) -> Option<Endorsement> {
-    // An unset variable in CI must not select the default, which may be weaker.
+    // An empty policy may come from an unset variable in CI, so reject it rather than fall back
+    // to a default that may be weaker.
     if text.is_empty() {
         let message = "`policy` of a chaincode is empty";
         let help = "write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or `null` for the \
@@ -20,18 +21,19 @@ pub(super) fn read_policy(
         return None;
     }
 
-    // The policies and members of an imported channel are not in the files.
-    let is_imported = channel.followed.is_some();
+    // The project's files do not list a followed channel's policies and members, so the usual
+    // checks cannot apply.
+    let is_followed = channel.followed.is_some();
     let is_policy_path = text.starts_with('/');
     if is_policy_path {
-        if !is_imported {
+        if !is_followed {
             check_channel_policy_exists(cx, text, channel);
         }
         return Some(Endorsement::Channel(text.value.clone()));
     }
 
     let policy = parse_signature_policy(cx, text)?;
-    if is_imported {
+    if is_followed {
         check_msp_ids_in_imported_block(cx, text, &policy, channel);
     } else {
         let member_msp_ids: Vec<&str> = channel
@@ -106,8 +108,8 @@ fn check_msp_ids_are_members(
     policy: &Policy,
     member_msp_ids: &[&str],
 ) {
-    let are_members_known = !member_msp_ids.is_empty();
-    if !are_members_known {
+    let has_unknown_members = member_msp_ids.is_empty();
+    if has_unknown_members {
         return;
     }
 

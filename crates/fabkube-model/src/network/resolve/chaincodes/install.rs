@@ -161,12 +161,11 @@ impl ChaincodeReader<'_> {
         }
 
         let folder = self.configured_folder()?;
-        // If an override sets `image`, `path` still has the sources, which need not have indexes.
+        // If an override has added `image`, `path` was written for the sources rather than for
+        // indexes, so a folder without indexes is not a mistake.
         let is_image_from_override =
             image.is_some_and(|image| image.place.source_name() != path.place.source_name());
-        let is_known_to_lack_indexes =
-            || folder.exists() && matches!(folder.has_indexes(), Ok(false));
-        if is_image_from_override && is_known_to_lack_indexes() {
+        if is_image_from_override && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
             return None;
         }
         Some(folder)

@@ -23,7 +23,7 @@ pub(crate) fn resolve(
     let account_name = names::k8s_builder_account(&org.name);
     let mut image_settings = chaincode_settings.k8s.image.clone();
     let default_registry = settings::registry(cx);
-    // Docker Hub does not have the builder, but a mirror does.
+    // The builder is on ghcr.io, not Docker Hub. Any other registry is assumed to mirror it.
     let uses_docker_hub = default_registry.is_empty() || default_registry == "docker.io";
     if image_settings.registry.is_empty() && uses_docker_hub {
         image_settings.registry.value = String::from("ghcr.io");

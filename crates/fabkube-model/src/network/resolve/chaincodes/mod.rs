@@ -158,18 +158,19 @@ impl ChaincodeReader<'_> {
         }
         let sequence = self.read_sequence();
 
-        let listed_orgs = entry
+        let explicit_installing_orgs = entry
             .orgs
             .as_ref()
             .map(|names| self.resolve_peer_orgs(names));
         let mut channels: Vec<ChaincodeChannel> = self
             .channel_entries
             .iter()
-            .filter_map(|channel| self.read_channel(channel, listed_orgs.as_deref()))
+            .filter_map(|channel| self.read_channel(channel, explicit_installing_orgs.as_deref()))
             .collect();
         self.check_default_policy_is_used();
 
-        let installing_orgs = listed_orgs.unwrap_or_else(|| self.orgs_in_channels(&channels));
+        let installing_orgs =
+            explicit_installing_orgs.unwrap_or_else(|| self.orgs_in_channels(&channels));
         self.check_some_org_installs(&installing_orgs);
 
         let member_msp_ids: Vec<&str> = self.member_msp_ids(&channels);

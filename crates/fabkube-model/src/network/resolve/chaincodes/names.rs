@@ -62,6 +62,7 @@ impl ChaincodeReader<'_> {
         version: &str,
         earlier_chaincodes: &[Chaincode],
     ) -> bool {
+        // A server's name starts with its org or peer, which does not affect whether two collide.
         let any_owner = "";
         let server_name = names::chaincode_server(any_owner, name, version);
         let has_same_server_name = |chaincode: &&Chaincode| {

@@ -84,7 +84,7 @@ impl Runtimes {
 /// peers' image supports it.
 fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
     let chaincode_settings = cx.inputs.values.chaincode_settings(&org.domain);
-    // This only reports an unknown mode. The value is used when the servers are built.
+    // Parse `servers` only to report an unknown value; it is read again to build the servers.
     settings::parse_choice(
         cx,
         &chaincode_settings.servers,
@@ -94,7 +94,7 @@ fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
     let runtime_setting = &chaincode_settings.runtime;
     let supports_ccaas = cx.version.features().has_ccaas_builder;
     let kind = if runtime_setting.is_set() {
-        // An unknown runtime is reported here, and its stand-in must cause no second problem.
+        // After reporting an unknown runtime, continue with `Ccaas` to avoid follow-on errors.
         settings::parse_choice(cx, runtime_setting, "chaincode runtime")
             .unwrap_or(RuntimeKind::Ccaas)
     } else if supports_ccaas {

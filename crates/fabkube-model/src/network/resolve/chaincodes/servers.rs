@@ -101,7 +101,7 @@ impl ChaincodeReader<'_> {
         match network_file.sources.get(&path.value)? {
             Ok(sources) => Some(ImageOrigin::Sources(sources.clone())),
             Err(error) => {
-                // Commands about keys and channels work without the sources.
+                // Only a deployment needs the sources; key and channel commands can go on.
                 if self.cx.stage == Stage::Deployment {
                     self.cx.report(unbuildable_sources_problem(error, path));
                 }
@@ -213,8 +213,8 @@ impl ServerBuilder<'_> {
             pod::workload(self.cx, name, &org.namespace, pod_settings, managed_parts);
 
         if let Some(anti_affinity) = &mut workload.template.pod.anti_affinity {
-            // A new pod starts before an old one stops, so it may have to share a machine with it.
-            // `matchLabelKeys` could tell the two apart, but only from Kubernetes 1.31 on.
+            // Hard anti-affinity could block a rollout, in which the new pod starts before the old
+            // one stops. `matchLabelKeys` would avoid that, but needs Kubernetes 1.31.
             anti_affinity.strength = AffinityMode::Soft;
         }
         if settings.pod_anti_affinity.is(PodAntiAffinity::Hard) {
@@ -272,7 +272,7 @@ impl ServerBuilder<'_> {
 
         let image = Image {
             reference: settings::with_registry(self.cx, &reference),
-            // The tag changes with the sources.
+            // A cached image is never stale, because the tag changes with the sources.
             pull_policy: PullPolicy::IfNotPresent,
         };
         let base_image_prefix = settings::with_registry(self.cx, "");
@@ -298,8 +298,8 @@ impl ServerBuilder<'_> {
         let package_id_placeholders =
             ChaincodeServer::PACKAGE_ID_VARIABLES.map(|name| EnvVar::plain(name, ""));
         let mut reserved_env = [env.as_slice(), &package_id_placeholders].concat();
-        // Users may override this one, because Node.js needs `[::]` for IPv6. That cannot be the
-        // default: it fails on machines without IPv6.
+        // Let users override the listen address: on IPv6, Node.js needs `[::]`, which cannot be
+        // the default because it fails on machines without IPv6.
         reserved_env.retain(|variable| variable.name != "CORE_CHAINCODE_ADDRESS");
 
         env.extend(self.logging_env(org));
@@ -429,7 +429,7 @@ fn common_name(name: &str, domain: &str) -> String {
 
 /// Reads `chaincode.platform`, and reports an invalid one; `None` if it is not set.
 fn read_platform(cx: &Context<'_>, setting: &Spanned<String>) -> Option<String> {
-    // The platform becomes a part of the image's tag.
+    // The platform must fit into the image's tag, which is limited to 128 characters.
     const MAX_LENGTH: usize = 100;
 
     if setting.is_empty() {
@@ -530,16 +530,15 @@ fn connection_env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
         let names = [
             format!("CHAINCODE_TLS_{kind}"),
             format!("CORE_TLS_CLIENT_{kind}_FILE"),
-            // Java's library does not start without this one, although it only needs it as a
-            // client.
+            // The Java shim requires the `_PATH` variable, although only its client mode uses it.
             format!("CORE_TLS_CLIENT_{kind}_PATH"),
             format!("CORE_CHAINCODE_TLS_{kind}_FILE"),
         ];
         env.extend(names.map(|name| EnvVar::plain(&name, &path)));
     }
 
-    // Java's library requires this variable. With a value, Go's contract API would require a client
-    // certificate (`loadTLSProperties`), which peers do not send.
+    // Set the root certificate variable, which the Java shim requires, but leave it empty, or Go's
+    // contract API (`loadTLSProperties`) would demand a client certificate that peers do not send.
     env.push(EnvVar::plain("CORE_PEER_TLS_ROOTCERT_FILE", ""));
     env
 }

@@ -55,8 +55,8 @@ impl ProfileReader<'_> {
             bft_consenters.push(bft_consenter);
         }
 
-        // Without a section, SmartBFT's defaults apply; with one, only what it contains (fabric
-        // `internal/configtxgen/genesisconfig/config.go`).
+        // The defaults apply only if the whole `SmartBFT` section is absent, not to single missing
+        // keys (fabric `internal/configtxgen/genesisconfig/config.go`).
         let options = match &section.smart_bft {
             None => default_options(),
             Some(smart_bft) => read_options(self.cx, smart_bft),

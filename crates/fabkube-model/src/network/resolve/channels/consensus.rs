@@ -88,10 +88,10 @@ impl ProfileReader<'_> {
             return None;
         }
 
-        let are_all_in_local_orgs = brokers
+        let has_external_broker = brokers
             .iter()
-            .all(|broker| self.org_of_broker(broker).is_some());
-        if !are_all_in_local_orgs {
+            .any(|broker| self.org_of_broker(broker).is_none());
+        if has_external_broker {
             return None;
         }
 
@@ -174,7 +174,7 @@ fn read_raft_options(
                 read_duration(cx, "TickInterval", text, example)
             }
         },
-        // Fabric reads each of these 32-bit numbers as a size, too.
+        // Fabric accepts a suffix such as `KB` on any uint32, even on a tick count.
         election_tick: read_size_or_count(
             cx,
             section.election_tick.as_ref(),

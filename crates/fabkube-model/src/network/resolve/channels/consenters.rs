@@ -51,7 +51,7 @@ impl ProfileReader<'_> {
             self.tls_certificate_source(client_tls_cert)
         };
 
-        // Failing only now reports the problems of both certificates.
+        // Return only after reading both certificates, so that each can report its problems.
         let server_cert_source = server_cert_source?;
         let client_cert_source = client_cert_source?;
 
@@ -158,8 +158,8 @@ impl ProfileReader<'_> {
             return false;
         }
 
-        let name = self.common_name(node);
-        let message = format!("`{path}` is not the TLS certificate of `{name}`");
+        let node_name = self.common_name(node);
+        let message = format!("`{path}` is not the TLS certificate of `{node_name}`");
         let help = self.certificate_path_help(node, "ServerTLSCert");
         self.cx
             .report_at(Code::WrongConsenterPath, &path.place, message, help);
@@ -199,7 +199,7 @@ impl ProfileReader<'_> {
                 }
             }
             CertificateSource::File(path) => {
-                // In the store, the right path would have been recognized as a node's.
+                // A `File` in crypto-config is a mistake: a correct path resolves to a node.
                 let is_in_crypto_store = self
                     .parse_crypto_store_path(&path.to_string_lossy())
                     .is_some();
@@ -260,7 +260,7 @@ impl ProfileReader<'_> {
     /// orgs, for example while a network moves into the cluster.
     fn file_certificate_source(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         if let Some(StorePath { subpath, .. }) = self.parse_crypto_store_path(path) {
-            // The orderer may have been dropped because of an error that is already reported.
+            // Avoid a follow-on error: the path may name an orderer that was dropped as invalid.
             if subpath.starts_with("orderers/") && self.has_dropped_orgs_or_nodes() {
                 return None;
             }

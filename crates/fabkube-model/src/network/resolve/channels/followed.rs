@@ -17,7 +17,7 @@ impl ProfileReader<'_> {
         let name = &entry.name;
         let imported_channel = self.cx.lock.current_imported_channel(name)?;
         let orgs = self.local_members(entry)?;
-        // Only the running channel knows its capabilities, so those of our peers are assumed.
+        // The channel's real capabilities are unknown here, so infer them from the Fabric version.
         let (channel_capability, application_capability) =
             if self.cx.version.features().has_v2_lifecycle {
                 ("V2_0", "V2_0")

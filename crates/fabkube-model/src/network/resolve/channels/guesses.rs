@@ -43,12 +43,12 @@ impl ProfileReader<'_> {
             .flat_map(|node| &node.cryptogen_sans)
             .filter(|name| is_typo(host, name))
             .min_by_key(|name| crate::diag::edit_distance(host, name));
-        let Some(name) = closest_name else {
+        let Some(intended_host) = closest_name else {
             return false;
         };
 
         let message = format!("unknown {} `{host}`", role.as_str());
-        let help = format!("did you mean `{name}`?");
+        let help = format!("did you mean `{intended_host}`?");
         self.cx.report_at(Code::UnknownHost, place, message, help);
         true
     }
@@ -56,15 +56,15 @@ impl ProfileReader<'_> {
     /// Whether an organization's `MSPDir` looks like the misspelt folder of an org of this network
     /// that no other organization uses. If so, it is reported.
     pub(super) fn report_if_misspelt_msp_dir(&self, organization: &OrganizationEntry) -> bool {
-        let dir = &organization.msp_dir;
-        let is_local_msp_dir = self
-            .parse_crypto_store_path(dir)
+        let msp_dir = &organization.msp_dir;
+        let is_known_org_msp = self
+            .parse_crypto_store_path(msp_dir)
             .is_some_and(|store_path| store_path.is_msp());
-        if is_local_msp_dir || self.has_dropped_orgs_or_nodes() {
+        if is_known_org_msp || self.has_dropped_orgs_or_nodes() {
             return false;
         }
 
-        let path = dir.replace('\\', "/");
+        let path = msp_dir.replace('\\', "/");
         let parts: Vec<&str> = path.trim_end_matches('/').split('/').collect();
         let [parent_parts @ .., orgs_folder, domain, msp_folder] = parts.as_slice() else {
             return false;
@@ -85,11 +85,11 @@ impl ProfileReader<'_> {
             .join("/");
         let message = format!(
             "`MSPDir` of `{}` does not belong to any org in crypto-config.yaml: `{}`",
-            organization.name.value, dir.value
+            organization.name.value, msp_dir.value
         );
         let help = format!("did you mean `{intended_path}`?");
         self.cx
-            .report_at(Code::MissingMsp, &dir.place, message, help);
+            .report_at(Code::MissingMsp, &msp_dir.place, message, help);
         true
     }
 
@@ -104,16 +104,17 @@ impl ProfileReader<'_> {
             .any(|store_path| store_path.is_msp() && store_path.org.id == org.id)
     }
 
-    /// Whether the orderer `name` of configtx.yaml is listed under `PeerOrgs` in
+    /// Whether `orderer_host` from configtx.yaml is listed under `PeerOrgs` in
     /// crypto-config.yaml, while no org has orderers. If so, it is reported.
-    pub(super) fn report_if_orderer_is_peer(&self, name: &str) -> bool {
+    pub(super) fn report_if_orderer_is_peer(&self, orderer_host: &str) -> bool {
         let nodes = || self.orgs.iter().flat_map(|org| &org.nodes);
-        let Some(node) = nodes().find(|node| node.cryptogen_sans.iter().any(|san| san == name))
+        let Some(node) =
+            nodes().find(|node| node.cryptogen_sans.iter().any(|san| san == orderer_host))
         else {
             return false;
         };
-        let are_all_nodes_peers = nodes().all(|node| node.role == Role::Peer);
-        if !are_all_nodes_peers {
+        let has_orderers = nodes().any(|node| node.role == Role::Orderer);
+        if has_orderers {
             return false;
         }
 
@@ -207,7 +208,7 @@ impl ProfileReader<'_> {
                 continue;
             }
             if deploys_solo && nodes.len() > 1 {
-                // Whichever is meant, a later check reports that Solo cannot have several orderers.
+                // Any orderer will do, because a later check rejects Solo with several orderers.
                 guesses.push((address, nodes[0].id));
                 continue;
             }

@@ -79,21 +79,21 @@ impl ProfileReader<'_> {
                 if self.hosts.resolve(&address, Role::Orderer) != ResolvedHost::Loopback {
                     continue;
                 }
-                let Some((node, name)) = nodes
+                let Some((node_id, common_name)) = nodes
                     .iter()
-                    .find(|(node, _)| !self.hosts.has_recorded_address(*node))
+                    .find(|(node_id, _)| !self.hosts.has_recorded_address(*node_id))
                 else {
                     continue;
                 };
 
                 let message = format!(
                     "the loopback address `{address}` matches no consenter, so it is treated as \
-                     `{name}`, the next orderer of its org"
+                     `{common_name}`, the next orderer of its org"
                 );
-                let help = format!("write `{name}:{}`", address.port);
+                let help = format!("write `{common_name}:{}`", address.port);
                 self.cx
                     .report_at(Code::GuessedOrderer, &endpoint.place, message, help);
-                self.hosts.record_orderer_address(address, *node);
+                self.hosts.record_orderer_address(address, *node_id);
             }
         }
     }
@@ -134,7 +134,7 @@ impl ProfileReader<'_> {
             };
             let may_be_local = match declaring_org {
                 Some(org) => self.owns_node(org, node),
-                // A channel-wide address could belong to any of the orgs.
+                // A channel-wide address could belong to any org, so all of them must be local.
                 None => are_all_orgs_local,
             };
             let is_duplicate = local_endpoints

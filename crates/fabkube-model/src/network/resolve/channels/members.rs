@@ -39,9 +39,9 @@ impl ProfileReader<'_> {
             };
 
             let duplicate = members.iter().find(|earlier| {
-                let is_either_foreign = earlier.is_foreign() || member.is_foreign();
+                let are_both_defined_here = !earlier.is_foreign() && !member.is_foreign();
                 earlier.name == member.name
-                    || (earlier.msp_id == member.msp_id && !is_either_foreign)
+                    || (are_both_defined_here && earlier.msp_id == member.msp_id)
             });
             if let Some(duplicate) = duplicate {
                 report_duplicate_member(self.cx, &member, duplicate);
@@ -65,8 +65,8 @@ impl ProfileReader<'_> {
             &org.id
         };
         let place = place_or_fallback(name_or_id, &org.place);
-        let foreign_flag_place = Self::skip_as_foreign_place(org);
-        let is_foreign = foreign_flag_place.is_some();
+        let skip_as_foreign_place = Self::skip_as_foreign_place(org);
+        let is_defined_elsewhere = skip_as_foreign_place.is_some();
 
         let missing_keys = Self::missing_org_keys(org);
         if !missing_keys.is_empty() {
@@ -78,7 +78,7 @@ impl ProfileReader<'_> {
 
         keys::check_config_name(self.cx, &org.name, "organization");
         let msp = self.msp_source(org)?;
-        let policies = if is_foreign {
+        let policies = if is_defined_elsewhere {
             Vec::new()
         } else {
             self.read_org_policies(org, place)
@@ -106,7 +106,7 @@ impl ProfileReader<'_> {
             policies,
             orderer_endpoints,
             anchor_peers,
-            skip_as_foreign: foreign_flag_place,
+            skip_as_foreign: skip_as_foreign_place,
             place: place.clone(),
         })
     }
@@ -127,7 +127,7 @@ impl ProfileReader<'_> {
 
     fn read_org_policies(&self, org: &OrganizationEntry, place: &Place) -> Vec<(String, Policy)> {
         let group_description = format!("the organization `{}`", org.name.value);
-        // Fabric 1.4 looks for exactly this word, and treats any other as a member.
+        // Fabric 1.4 reads any `AdminPrincipal` other than exactly `Role.ADMIN` as the member role.
         let requires_admin_role = non_empty_text(&org.admin_principal)
             .is_none_or(|principal| principal.value == "Role.ADMIN");
         let admin_role = if requires_admin_role {
@@ -246,10 +246,10 @@ impl ProfileReader<'_> {
         let is_bare_name = !written_address.host.contains('.');
         let is_pivt_service = written_address.host.starts_with("hlf-");
         let guessed_peer = match resolved_host {
-            // The files were written for a single machine, so a peer of this org is meant.
+            // A loopback host comes from a single-machine setup, and means a peer of this org.
             ResolvedHost::Loopback => self.bootstrap_peer(org),
-            // Such a host is usually the name of another deployment's Service. The names of
-            // PIVT's Services are excluded, because they say which node they mean.
+            // An unknown bare name is usually a Service from another deployment, so guess its peer.
+            // Don't guess for PIVT's Service names, which identify a specific node.
             ResolvedHost::Unknown
                 if is_bare_name && !is_pivt_service && !self.cx.mimics_configtxgen() =>
             {

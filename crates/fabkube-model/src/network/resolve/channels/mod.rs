@@ -79,8 +79,8 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
     for (_, profile) in configtx.content.profiles.iter() {
         reader.record_ordering_orgs(profile);
     }
-    // Consenters of all profiles come first: the address of a consenter means its node in every
-    // profile.
+    // Record all consenters before guessing endpoints: a consenter in one profile can identify
+    // the node behind an address in another.
     for channel in channels_with_profile {
         reader.record_consenter_addresses(channel.profile);
     }
@@ -92,7 +92,6 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
 
     let mut channels: Vec<Channel> = Vec::new();
     for wanted_channel in channels_with_profile {
-        // A genesis block fixes the addresses of its channel.
         reader.has_genesis_block = cx.lock.channels.contains_key(&wanted_channel.name);
         if let Some(channel) = reader.read_channel(wanted_channel) {
             channels.push(channel);
@@ -232,7 +231,7 @@ impl ProfileReader<'_> {
             .filter(|part| !part.is_empty() && *part != ".")
             .collect();
 
-        // The store can be anywhere, so the last `ORGS_FOLDER/DOMAIN` of a local org counts.
+        // crypto-config can be anywhere, so find the last local `ORGS_FOLDER/DOMAIN`.
         (0..parts.len()).rev().find_map(|start| {
             let [orgs_folder, domain, subpath_parts @ ..] = &parts[start..] else {
                 return None;
@@ -303,7 +302,7 @@ impl ProfileReader<'_> {
                 self.report_ambiguous_host(&written_address.host, &node_names, place);
                 None
             }
-            // The host may be one of the nodes that were left out after a reported problem.
+            // Avoid a follow-on error: the host may name a node that was dropped as invalid.
             ResolvedHost::Unknown if self.has_dropped_orgs_or_nodes() => None,
             ResolvedHost::Unknown => {
                 let is_reported =
@@ -411,7 +410,7 @@ impl ProfileReader<'_> {
             return false;
         }
 
-        // The cluster's DNS does not resolve the name of a Service with the wrong namespace.
+        // Don't keep a Service name with the wrong namespace, which cluster DNS cannot resolve.
         let resolved_host = self.hosts.resolve_host(host, node.role);
         !matches!(resolved_host, ResolvedHost::OtherNamespace(_))
     }

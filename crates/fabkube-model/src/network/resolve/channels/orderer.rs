@@ -45,7 +45,7 @@ impl ProfileReader<'_> {
                 &section.place,
             ),
             orgs: self.read_member_orgs(&section.organizations, Section::Orderer),
-            // Failing only now lets the other fields report their problems, too.
+            // This `?` comes last so that the other fields still report their problems.
             consensus: consensus?,
         };
 
@@ -124,7 +124,7 @@ impl ProfileReader<'_> {
             .find_map(|org| org.orderer_endpoints.first());
         let capability_names = channel_capabilities.as_deref().unwrap_or_default();
 
-        // fabric `common/capabilities/channel.go`: OrgSpecificOrdererEndpoints.
+        // This mirrors `OrgSpecificOrdererEndpoints` in fabric `common/capabilities/channel.go`.
         let is_v1_4_2_or_later = |name: &String| name != "V1_1" && name != "V1_3";
         let allows_org_endpoints = capability_names.iter().any(is_v1_4_2_or_later);
         if !allows_org_endpoints && let Some(endpoint) = first_org_endpoint {
@@ -139,6 +139,7 @@ impl ProfileReader<'_> {
         let has_v3_capability = capability_names.iter().any(|name| name == "V3_0");
         let has_addresses =
             !self.channel_wide_addresses(section).is_empty() || first_org_endpoint.is_some();
+        // `check_v3_endpoints` reports missing addresses per org, so don't report them twice.
         let is_covered_by_v3_check = has_v3_capability && !config.orgs.is_empty();
         if !has_addresses && !is_covered_by_v3_check {
             let message = "the channel has no orderer addresses";
@@ -288,14 +289,14 @@ fn check_size_limits(
     config: &OrdererConfig,
     section: &Spanned<configtx::OrdererSection>,
 ) {
-    // The client that fetches blocks ignores `peer.maxRecvMsgSize` (fabric
+    // The limit cannot be raised: a peer's deliver client ignores `peer.maxRecvMsgSize` (fabric
     // `core/deliverservice/deliveryclient.go`).
     const GRPC_MAX_BYTES: u32 = 100 * MIB;
     let max_bytes = config.batch_size.absolute_max_bytes;
     let setting = section.batch_size.absolute_max_bytes.as_ref();
     let place = setting.map_or(&section.place, |text| &text.place);
 
-    // Even the limit itself is too much, because a block is larger than its transaction.
+    // Use `>=`, because a block adds overhead to a transaction of `max_bytes`.
     if max_bytes >= GRPC_MAX_BYTES {
         let message = format!(
             "`AbsoluteMaxBytes` allows {max_bytes} bytes, but peers cannot receive blocks above \

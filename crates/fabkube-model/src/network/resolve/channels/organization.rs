@@ -33,7 +33,8 @@ impl ProfileReader<'_> {
             vec![configtx.organizations.iter().collect(), profile_orgs]
         };
 
-        // The org's endpoints are resolved as in a channel, where consenters identify the orderers.
+        // Record the consenters first, so that the org's endpoints resolve to the same orderers as
+        // they do in a channel.
         for (_, profile) in configtx.profiles.iter() {
             self.record_consenter_addresses(profile);
         }
@@ -94,11 +95,12 @@ impl ProfileReader<'_> {
     /// if it has no orderer endpoints; up to 1.4 an org without endpoints.
     fn standalone_org(&self, org: &Spanned<OrganizationEntry>) -> Option<StandaloneOrg> {
         let version = self.cx.version;
-        let is_foreign = Self::skip_as_foreign_place(org).is_some();
-        if is_foreign {
+        let skip_as_foreign = Self::skip_as_foreign_place(org).is_some();
+        if skip_as_foreign {
             return Some(StandaloneOrg::Foreign);
         }
 
+        // Match the output of `configtxgen -printOrg`, which changed in Fabric 2 and again in 3.
         if version.major >= 3 && org.orderer_endpoints.is_empty() {
             return self
                 .read_member(org, Section::Application(CreatedBy::Block))

@@ -82,7 +82,7 @@ impl ProfileReader<'_> {
             consortiums,
         };
         members::check_unique_msp_ids(self.cx, &config);
-        // Parts that could not be read would seem to be missing.
+        // Skip the next check after an error, or it would report the invalid parts as missing.
         let is_fully_read =
             !self.cx.has_errors_since(checkpoint) && !self.has_dropped_orgs_or_nodes();
         if is_fully_read {
@@ -110,7 +110,7 @@ impl ProfileReader<'_> {
             place,
             ..
         } = wanted_channel;
-        // Only orderers with a system channel create a channel from a transaction.
+        // Without a system channel, a creation transaction cannot work, so a block is needed.
         let lacks_system_channel =
             self.cx.stage == Stage::Deployment && !self.cx.wanted_channels.has_system_channel;
         let will_be_created_by = if lacks_system_channel {
@@ -213,10 +213,10 @@ impl ProfileReader<'_> {
     fn read_application(
         &self,
         application: &Spanned<configtx::Application>,
-        profile: &str,
+        profile_name: &str,
         created_by: CreatedBy,
     ) -> ApplicationConfig {
-        let section_description = format!("the Application section of `{profile}`");
+        let section_description = format!("the Application section of `{profile_name}`");
         let capabilities = self.read_capabilities(
             CapabilityLevel::Application,
             application.capabilities.as_ref(),
@@ -266,7 +266,7 @@ impl ProfileReader<'_> {
             .map(|acls| acls.as_slice())
             .unwrap_or_default();
 
-        // fabric `common/capabilities/application.go`: ACLs.
+        // This mirrors `ACLs` in fabric `common/capabilities/application.go`.
         let has_v1_2_or_later = capabilities.iter().flatten().any(|name| name != "V1_1");
         if !has_v1_2_or_later && let Some((resource, _)) = acls.first() {
             let message = "`ACLs` need the application capability `V1_2` or later";
@@ -375,7 +375,7 @@ impl ProfileReader<'_> {
         };
 
         let channel = &wanted_channel.name;
-        // An org that could not be read may be the one that seems to be missing.
+        // An invalid org is absent from `application_orgs`; don't also report it as a non-member.
         let are_all_orgs_read = wanted_channel
             .profile
             .application

@@ -22,14 +22,14 @@ impl ProfileReader<'_> {
         config: &ChannelConfig,
         profile: &Spanned<Profile>,
     ) {
-        // Without an Orderer section, the ordering orgs are those of the system channel, which
-        // other files may define.
         if config.orderer.is_some() {
             let no_inherited_msps = BTreeSet::new();
             warn_of_unknown_msps(self.cx, config, &no_inherited_msps, &profile.place);
         } else if let Some(consortium) = &config.consortium
             && let Some(inherited_orderer_msps) = self.orderer_msps_by_consortium.get(consortium)
         {
+            // Without an Orderer section, the channel inherits the system channel's ordering orgs,
+            // which are only known if this configtx.yaml defines the consortium.
             warn_of_unknown_msps(self.cx, config, inherited_orderer_msps, &profile.place);
         }
         warn_of_missing_sub_policies(self.cx, config, profile);
@@ -113,12 +113,13 @@ fn warn_of_unknown_msps(
             let Policy::Signature(rule) = policy else {
                 continue;
             };
-            // Channels often share policies, which name the members of all of them.
-            let are_all_defined = policy.msp_ids().is_subset(&defined_msp_ids);
-            let can_be_met =
+            // Channels often share a policy that names the members of them all, so tolerate a
+            // non-member if configtx.yaml defines it.
+            let are_msps_defined = policy.msp_ids().is_subset(&defined_msp_ids);
+            let is_satisfiable =
                 rule.is_satisfiable_by(|signer| channel_msp_ids.contains(signer.msp_id.as_str()));
-            let is_harmless = can_be_met || !is_policy_used(config, name);
-            if are_all_defined && is_harmless {
+            let is_harmless = is_satisfiable || !is_policy_used(config, name);
+            if are_msps_defined && is_harmless {
                 continue;
             }
 
@@ -181,7 +182,6 @@ fn warn_of_missing_sub_policies(
     profile: &Spanned<Profile>,
 ) {
     let application = config.application.as_ref();
-    // Nobody endorses in a system channel.
     let is_system_channel = config.consortiums.is_some();
     let uses_endorsement = !is_system_channel
         && application.is_some_and(|application| enables_v2_lifecycle(&application.capabilities));
@@ -232,7 +232,7 @@ fn parent_groups<'a>(
         });
     }
 
-    // The policies of an org with `SkipAsForeign` are not in the files.
+    // Skip the Application section if an org has `SkipAsForeign`: that org's policies are unknown.
     if let (Some(application), Some(section)) = (&config.application, &profile.application)
         && !application.orgs.iter().any(MemberOrg::is_foreign)
     {
@@ -301,7 +301,7 @@ impl ParentGroup<'_> {
         let subgroup_count = policy_names_by_subgroup.len();
         let subgroup_noun = subgroup_kind.plural_noun();
 
-        // One report for each missing policy, even if several others need it.
+        // Report each missing sub-policy once, even if several policies refer to it.
         let mut reported_policies = BTreeSet::new();
         for (name, policy) in policies {
             let Policy::ImplicitMeta { rule, sub_policy } = policy else {

@@ -67,7 +67,7 @@ impl ProfileReader<'_> {
     /// Warns of an external node whose organization exported no address for it, as long as its
     /// channel can still begin with another address.
     pub(super) fn warn_of_missing_address(&self, address: &HostPort, role: Role, place: &Place) {
-        // A genesis block has already fixed the channel's addresses.
+        // It is too late to warn once the addresses are in a genesis block.
         if self.has_genesis_block {
             return;
         }

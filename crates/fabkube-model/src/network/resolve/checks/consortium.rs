@@ -39,10 +39,12 @@ fn blocked_partner_warning(
     let mut allowed_sources: Vec<_> = settings.clients.iter().collect();
     let has_local_peers = !channel.members.is_empty();
     if !has_local_peers {
+        // Partners then connect only to the orderers, which also admit `consenters`.
         allowed_sources.extend(&settings.consenters);
     }
 
-    // Labels and addresses are only known in the cluster, so any source that could match counts.
+    // Labels and addresses are known only in the cluster, so any source that could match a partner
+    // is assumed to allow it.
     let source_texts: Vec<String> = allowed_sources
         .iter()
         .map(|source| yaml::to_text(&source.to_value()))
@@ -94,7 +96,7 @@ fn partners_with_namespaces<'a>(
         }
     }
 
-    // The `config` of an imported channel has only the orgs of this network.
+    // An imported channel's `config` has only local orgs, so the loop above misses its partners.
     let is_imported = channel.followed.is_some();
     if is_imported {
         for msp_id in channel.external_msp_ids() {

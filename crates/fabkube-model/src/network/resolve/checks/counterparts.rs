@@ -99,7 +99,7 @@ fn check_timer_pair(cx: &Context<'_>, network: &Network, pair: &TimerPair) {
         effect,
     } = *pair;
 
-    // Nodes can differ, so the worst combination is checked.
+    // Nodes can have different values, so the check uses the two that are most likely to conflict.
     let Some(shorter_value) = timer_values(network, shorter).max() else {
         return;
     };
@@ -350,7 +350,7 @@ fn check_builder(
     overrides: &Overrides,
 ) {
     const BUILDERS: &str = "chaincode.externalBuilders";
-    let name = &chaincode.name;
+    let chaincode_name = &chaincode.name;
     let needed_builder = match content {
         PackageContent::Service { .. } => "ccaas_builder",
         PackageContent::Job { .. } => "k8s_builder",
@@ -361,8 +361,8 @@ fn check_builder(
         && !configured_builders.contains(needed_builder)
     {
         let message = format!(
-            "`{BUILDERS}` replaces the builder `{needed_builder}`, which the chaincode `{name}` \
-             needs"
+            "`{BUILDERS}` replaces the builder `{needed_builder}`, which the chaincode \
+             `{chaincode_name}` needs"
         );
         let help = advice!(
             "add the entry `{needed_builder}` to your list: {} prints it without this setting",
@@ -373,7 +373,6 @@ fn check_builder(
 }
 
 fn check_plugins(cx: &Context<'_>, chaincode: &Chaincode, overrides: &Overrides) {
-    let name = &chaincode.name;
     let plugins = [
         (&chaincode.plugins.endorsement, "endorsers", "escc"),
         (&chaincode.plugins.validation, "validators", "vscc"),
@@ -392,8 +391,8 @@ fn check_plugins(cx: &Context<'_>, chaincode: &Chaincode, overrides: &Overrides)
             overrides.get(&library_key).is_some() || overrides.get(&name_key).is_some();
         if !is_configured {
             let message = format!(
-                "the chaincode `{name}` needs the plugin `{plugin}`, which not all of its peers \
-                 have"
+                "the chaincode `{}` needs the plugin `{plugin}`, which not all of its peers have",
+                chaincode.name
             );
             let help = help_to_set(Role::Peer, &library_key, "PATH");
             cx.report_at(Code::ContradictorySetting, &chaincode.place, message, help);
@@ -411,7 +410,7 @@ fn check_indexes(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageConte
              LevelDB"
         );
 
-        // A chaincode with an `image` has a `path` only for its indexes.
+        // Without sources, the chaincode's `path` only provides the indexes, so it can be removed.
         let path = index_folder.path.to_string_lossy();
         let has_sources = cx
             .inputs

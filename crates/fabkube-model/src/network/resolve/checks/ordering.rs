@@ -65,8 +65,9 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
             continue;
         };
         let is_consenter = consenters.iter().any(|consenter| {
-            consenter.local_node_id() == Some(local_node)
-                || consenter.address.node == Some(local_node)
+            let has_node_certificate = consenter.local_node_id() == Some(local_node);
+            let has_node_address = consenter.address.node == Some(local_node);
+            has_node_certificate || has_node_address
         });
         if is_consenter {
             continue;

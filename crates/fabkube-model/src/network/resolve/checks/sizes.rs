@@ -22,7 +22,7 @@ struct SizeChecker<'a> {
 
 /// Warns of size limits of nodes, CouchDB and Kafka that are too small for their channels.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
-    // A channel without an Orderer section has that of the system channel.
+    // A channel without an `Orderer` section inherits the system channel's limit.
     let system_channel_max_bytes = network.system_channel().and_then(absolute_max_bytes);
     for org in &network.orgs {
         let max_transaction_bytes = network
@@ -124,12 +124,11 @@ impl SizeChecker<'_> {
             return;
         };
 
-        let max_bytes = self.max_transaction_bytes;
         let means_fabric_default = limit == 0;
-        if !means_fabric_default && limit < max_bytes {
+        if !means_fabric_default && limit < self.max_transaction_bytes {
             let message = format!(
-                "`{key}` allows {limit} bytes, but a transaction can have {max_bytes} \
-                 (`AbsoluteMaxBytes`)"
+                "`{key}` allows {limit} bytes, but a transaction can have {} (`AbsoluteMaxBytes`)",
+                self.max_transaction_bytes
             );
             let help = "remove this setting, or lower `AbsoluteMaxBytes` in configtx.yaml";
             self.cx

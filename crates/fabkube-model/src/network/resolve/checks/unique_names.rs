@@ -33,8 +33,8 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
     let mut owners_by_name = OwnersByName::new();
     let mut clashes = Vec::new();
     for (index, org) in orgs.iter().enumerate() {
-        // Two orgs with the same name in one namespace share the names of all their objects. That
-        // is one problem.
+        // If two orgs in a namespace have the same name, all their objects clash. Report the orgs
+        // once instead of each object.
         let org_with_same_name = orgs[..index]
             .iter()
             .find(|earlier| earlier.name == org.name && earlier.namespace == org.namespace);
@@ -203,7 +203,7 @@ fn same_name_problem(org: &Org, earlier_org: &Org) -> Problem {
         "the orgs `{}` and `{}` would both have the name `{}` in Kubernetes",
         earlier_org.short_name, org.short_name, org.name
     );
-    // `orgs.<Domain>` applies to both if they share the Domain.
+    // values.yaml identifies orgs by Domain, so it cannot rename just one of two that share it.
     let help = if org.domain == earlier_org.domain {
         "change the Name of one of them in crypto-config.yaml (certificates do not contain it)"
             .to_owned()

@@ -43,8 +43,8 @@ fn report_no_channel(cx: &Context<'_>) {
 fn check_orderers(cx: &Context<'_>, network: &Network) {
     let channels = &network.channels;
     let system_channel = network.system_channel();
-    // The help must name a profile that says who orders its channel, which rules out channels
-    // that a transaction creates.
+    // The help names a profile to add consenters to. A channel that is created by a transaction
+    // takes its consenters from the system channel, so its profile does not qualify.
     let first_block_channel = channels
         .iter()
         .find(|channel| channel.created_by == CreatedBy::Block);
@@ -61,7 +61,7 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
         };
         let is_used = match system_channel {
             Some(system_channel) => orders_channel(node, system_channel),
-            // An endpoint that is not a consenter has its own warning.
+            // An orderer that is only an endpoint counts as used: `check_endpoints` reports it.
             None => channels
                 .iter()
                 .any(|channel| orders_channel(node, channel) || is_listed_in(channel)),
@@ -100,12 +100,12 @@ fn check_peers(cx: &Context<'_>, network: &Network) {
             continue;
         }
 
-        // A note `PeersDoNotJoin` about this org would describe the same mistake.
+        // Drop any `PeersDoNotJoin` note about this org, so that the mistake is reported once.
         let quoted_name = format!("`{}`", org.short_name);
         cx.problems.borrow_mut().retain(|problem| {
-            let is_about_org =
+            let is_redundant =
                 problem.code == Code::PeersDoNotJoin && problem.message.contains(&quoted_name);
-            !is_about_org
+            !is_redundant
         });
         let message = "organizations whose peers join no channel";
         let help = "add them to `Application.Organizations` of a channel's profile in \
@@ -121,15 +121,15 @@ fn check_network_file(cx: &Context<'_>) {
         return;
     };
     let section = &file.content.network;
-    if let Some(name) = non_empty_text(&section.system_channel_id)
+    if let Some(channel_id) = non_empty_text(&section.system_channel_id)
         && !cx.wanted_channels.has_system_channel
     {
         let message = "`systemChannelID` has no effect: the network has no system channel";
         let help = "remove it, or name the profile of the system channel in `genesisProfile`";
-        cx.report_at(Code::IgnoredKey, &name.place, message, help);
+        cx.report_at(Code::IgnoredKey, &channel_id.place, message, help);
     }
 
-    // Fabric 1.4 always calls `Init`, so the arguments always have an effect.
+    // Fabric 1.4 always calls `Init`, so `initArguments` and `upgradeArguments` always apply.
     if !cx.version.features().has_v2_lifecycle {
         return;
     }

@@ -201,7 +201,8 @@ fn chaincode_job_namespaces(
     new_names
         .into_iter()
         .map(|name| Namespace {
-            // In `default`, the limits would also apply to the pods of other applications.
+            // A system namespace such as `default` gets no limits, because they would also apply
+            // to the pods of other applications.
             limits: (!is_system_namespace(name)).then(|| limits.clone()),
             ..empty_namespace(cx, name, CHAINCODE_JOB_SECURITY)
         })

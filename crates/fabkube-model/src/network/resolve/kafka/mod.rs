@@ -12,7 +12,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
 use crate::yaml::Spanned;
-use brokers::{KafkaLayout, NetworkNames};
+use brokers::{ClusterDns, KafkaLayout};
 use ensemble::{StatefulSetSpec, pod_hosts, read_replica_count, with_user_properties};
 use std::collections::BTreeMap;
 
@@ -41,7 +41,8 @@ const RESERVED_PROPERTIES: &[&str] = &[
 
 /// The Kafka cluster that the channels use; `None` if fabkube runs none.
 pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Option<Kafka> {
-    // This reports channels without brokers, so it runs even if fabkube does not create Kafka.
+    // Read the brokers before the early return: a channel without brokers must be reported even if
+    // fabkube does not create Kafka.
     let (broker_addresses, max_block_bytes) = brokers_and_max_block_bytes(cx, channels);
     let settings = &cx.inputs.values.settings.kafka;
     if !settings.create {
@@ -54,12 +55,12 @@ pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft])
         .filter(|org| org.has_orderers())
         .map(|org| org.namespace.as_str())
         .collect();
-    let network_names = NetworkNames {
+    let cluster_dns = ClusterDns {
         cluster_domain: &cx.cluster_domain,
         namespaces: &namespaces,
         orderer_namespaces: &orderer_namespaces,
     };
-    let layout = brokers::layout(cx, &broker_addresses, network_names)?;
+    let layout = brokers::layout(cx, &broker_addresses, cluster_dns)?;
 
     let broker_count = resolve_broker_count(cx, &layout, &settings.replicas);
     let is_count_automatic = settings.replicas.value == 0;
@@ -210,14 +211,13 @@ fn server_properties(
     let max_message_bytes = message_limit_for_block(max_block_bytes);
 
     let properties = [
-        // An orderer creates a channel's topic by asking for it, and the brokers decide about the
-        // number of replicas (fabric `orderer/consensus/kafka/chain.go`,
-        // `setupTopicForChannel`).
+        // Orderers rely on the brokers to create a channel's topic, with the default replication
+        // factor (fabric `orderer/consensus/kafka/chain.go`, `setupTopicForChannel`).
         ("auto.create.topics.enable", "true".to_owned()),
         ("default.replication.factor", replication_factor.to_string()),
         ("listeners", format!("PLAINTEXT://:{}", layout.port)),
         ("log.dirs", DataPaths::KAFKA.data.to_owned()),
-        // A channel needs its whole log.
+        // A channel needs its whole log, so retention is unlimited.
         ("log.retention.bytes", "-1".to_owned()),
         ("log.retention.ms", "-1".to_owned()),
         ("message.max.bytes", max_message_bytes.to_string()),
@@ -239,7 +239,7 @@ fn server_properties(
         // If a replica without the latest messages became leader, the channel would lose them.
         ("unclean.leader.election.enable", "false".to_owned()),
         ("zookeeper.connect", zookeeper_addresses.join(",")),
-        // Brokers and ZooKeeper start at the same time.
+        // Brokers start at the same time as ZooKeeper, so they may have to wait for it.
         ("zookeeper.connection.timeout.ms", "60000".to_owned()),
     ];
     properties

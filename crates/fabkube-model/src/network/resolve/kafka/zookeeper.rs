@@ -97,14 +97,14 @@ fn check_name(cx: &Context<'_>, layout: &KafkaLayout, name: &str, limit: usize) 
 fn server_properties(ports: ZooKeeperPorts, hosts: &[String]) -> BTreeMap<String, String> {
     let mut properties = BTreeMap::from(
         [
-            // Nothing uses the page for administrators.
+            // Nothing uses ZooKeeper's AdminServer.
             ("admin.enableServer", "false".to_owned()),
             ("autopurge.purgeInterval", "24".to_owned()),
             ("autopurge.snapRetainCount", "3".to_owned()),
             ("clientPort", ports.client.to_string()),
             ("dataDir", DataPaths::ZOOKEEPER.data.to_owned()),
             ("initLimit", "10".to_owned()),
-            // A pod's own name may not resolve yet when it starts.
+            // A pod's own DNS name may not resolve yet at startup, so ZooKeeper cannot bind to it.
             ("quorumListenOnAllIPs", "true".to_owned()),
             ("syncLimit", "5".to_owned()),
             ("tickTime", "2000".to_owned()),

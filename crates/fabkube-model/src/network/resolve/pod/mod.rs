@@ -116,7 +116,7 @@ fn pod_options(
     references::check_unique_names(cx, node_settings);
     security_context::check(cx, node_settings);
 
-    // The greater level is the more permissive one.
+    // `max` picks the more permissive Pod Security level.
     let security_level = managed_parts
         .security_level
         .max(level_for_user_settings(cx, node_settings));
@@ -279,7 +279,7 @@ pub(super) fn extra_env(
 
     let mut env = Vec::new();
     for spanned_variable in variables {
-        let variable: &EnvSettings = spanned_variable;
+        let variable = &spanned_variable.value;
         check_not_managed_or_secret(cx, variable, managed_env);
         check_variable(cx, spanned_variable);
         env.push(EnvVar {
@@ -314,7 +314,7 @@ fn check_variable(cx: &Context<'_>, variable: &Spanned<EnvSettings>) {
         value,
         value_from,
     } = &variable.value;
-    // The text after `=` may be a value with credentials, so it is not shown.
+    // If the user wrote `NAME=value` as the name, hide the value, which may hold credentials.
     let shown_name = name.split_inclusive('=').next().unwrap_or_default();
     let is_valid_name = !name.is_empty()
         && !name.starts_with(|c: char| c.is_ascii_digit())

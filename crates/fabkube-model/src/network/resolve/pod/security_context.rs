@@ -96,7 +96,7 @@ fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
         return;
     };
 
-    // A null in the pod's context removes fabkube's default.
+    // `runAsUser: null` in the pod's security context removes fabkube's default user.
     let has_no_user = pod_user.value == FreeForm::Null
         && non_null_field(container_context, "runAsUser").is_none();
     let keeps_non_root_default = pod_context.get(RUN_AS_NON_ROOT).is_none()
@@ -119,7 +119,7 @@ fn check_seccomp_and_apparmor(cx: &Context<'_>, context: &FreeMap) {
         };
         let is_map = profile.entries().is_some();
         if !is_map {
-            // The check of the Kubernetes structure reports this.
+            // `check_kubernetes_structure` reports a value of the wrong type.
             continue;
         }
 

@@ -86,8 +86,8 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
     };
     let reference = format!("{name}{}", tag_or_digest_suffix(cx, image, default_tag));
 
-    // The parts are only checked if the whole reference is invalid, because users of Helm also
-    // write `repository: a@sha256`.
+    // Helm users write `repository: a@sha256` with the hash as `tag`. Those parts are only valid
+    // together, so the parts are checked only if the whole reference is invalid.
     let is_reference_invalid = !ImageReference::split(&reference).is_valid();
     let is_name_already_reported = !has_valid_registry || !is_non_empty(&image.repository);
     if let Some((other_host, path)) =
@@ -137,7 +137,7 @@ pub(crate) fn parse_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     if has_valid_name {
         match (tag, digest) {
             (_, Some(digest)) => check_digest(cx, digest, &text.place),
-            // A tag from a variable that is not set leaves only the colon.
+            // The tag is empty if the user wrote `name:$TAG` and the variable was not set.
             (None | Some(""), None) => {
                 let message = format!("the image `{text}` has no tag or digest");
                 let help = format!(
@@ -184,11 +184,11 @@ pub(crate) fn check_image_version(cx: &Context<'_>, image: &ImageSettings) {
     if is_pinned_by_digest {
         return;
     }
-    let Some(tag_version) = image_reference::fabric_release_in_tag(&image.repository, &image.tag)
+    let Some(version_text) = image_reference::fabric_release_in_tag(&image.repository, &image.tag)
     else {
         return;
     };
-    let Ok(image_version) = tag_version.parse::<FabricVersion>() else {
+    let Ok(image_version) = version_text.parse::<FabricVersion>() else {
         return;
     };
 
@@ -201,7 +201,7 @@ pub(crate) fn check_image_version(cx: &Context<'_>, image: &ImageSettings) {
             image.tag.value, image_version.major, image_version.minor
         );
         let help = format!(
-            "remove the tag, and write `fabric: {{version: \"{tag_version}\"}}` instead, which \
+            "remove the tag, and write `fabric: {{version: \"{version_text}\"}}` instead, which \
              applies to images, settings and blocks"
         );
         cx.report_at(Code::ImageVersionDiffers, &image.tag.place, message, help);

@@ -16,14 +16,11 @@ pub(super) fn resolve(
 ) -> Vec<Toleration> {
     let without_span = |text: &Spanned<String>| text.value.clone();
     let mut tolerations = Vec::new();
-    for Spanned {
-        value: toleration,
-        place,
-    } in settings
-    {
+    for setting in settings {
+        let toleration = &setting.value;
         let has_valid_fields = check_fields(cx, toleration);
         if has_valid_fields {
-            check_combination(cx, toleration, place);
+            check_combination(cx, toleration, &setting.place);
         }
         tolerations.push(Toleration {
             key: toleration.key.as_ref().map(without_span),

@@ -179,7 +179,8 @@ impl HostIndex {
         let (service, namespace) = short_host.split_once('.')?;
         names::check_namespace(namespace).ok()?;
 
-        // The namespace is not compared: with the node's own, the host would have matched an alias.
+        // A host in the node's own namespace has already matched an alias, so `namespace` must be
+        // a different one.
         let nodes = self.nodes_by_service.get(service)?;
         match self.nodes_with_role(nodes, role)[..] {
             [node] => Some(node),

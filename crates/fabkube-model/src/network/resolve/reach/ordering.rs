@@ -53,7 +53,8 @@ impl OrderingService {
             .iter()
             .find(|channel| channel.created_by == CreatedBy::SystemBlock);
         let system_orderer_type = system_channel.and_then(WantedChannel::orderer_type);
-        // Without a system channel, any orderer may join a cluster later, so it needs the port.
+        // Without a system channel, any orderer may become a Raft or BFT consenter later, so only
+        // a Solo or Kafka system channel rules out the cluster port.
         let needs_cluster_port = !matches!(system_orderer_type, Some("solo" | "kafka"));
         let cluster_port = if needs_cluster_port {
             match cx.tls {

@@ -236,7 +236,7 @@ fn add_dialled_ports(
     listeners: &[(Listener, u16)],
     addresses: &[ListenerAddress<'_>],
 ) {
-    // An IP address never leads to the Service.
+    // Only a DNS name can resolve to the Service, so an IP address needs no Service port.
     let has_dns_name = |address: &HostPort| address.host.parse::<IpAddr>().is_err();
     // The set orders the Service's ports by number, and then by the listener's name.
     let dialled_ports: BTreeSet<(u16, &str)> = addresses
@@ -273,7 +273,8 @@ fn add_auxiliary_ports(
                 .iter()
                 .any(|&(listener, listener_port)| listener != target && listener_port == port)
         };
-        // A dialled port may have taken the container's number. The search wraps around.
+        // A dialled port may already use `container_port`, so take the next free number, wrapping
+        // around after 65535.
         let port = (container_port..=u16::MAX)
             .chain(1..container_port)
             .find(|&port| is_port_free(service_ports, port) && !belongs_to_other_listener(port))

@@ -29,7 +29,7 @@ impl OrgExpander<'_> {
     fn add_template_nodes(&self, org: &mut OrgDraft) {
         let template = &self.spec.template.value;
         let prefix = org.role().as_str();
-        // These nodes have no entry of their own, so their problems point to `Count`.
+        // Nodes from `Template` have no entry in the file, so their problems point to `Count`.
         let place = &template.count.place;
         for offset in 0..self.read_count(&template.count, "Template.Count") {
             let index = offset.saturating_add(template.start).to_string();
@@ -101,7 +101,7 @@ impl OrgExpander<'_> {
             return;
         }
 
-        // This is read last, so that a node which is left out causes no further problems.
+        // Read the key algorithm last, so that a skipped duplicate causes no further problems.
         node.key_algorithm = self.read_key_algorithm(&spec.public_key_algorithm);
         org.nodes.push(node);
     }
@@ -165,8 +165,8 @@ impl OrgExpander<'_> {
             name, common_name, ..
         } = node;
         let has_same_common_name = existing_node.common_name == *common_name;
-        // cryptogen generates Template's nodes last, and keeps existing ones (fabric
-        // `cmd/cryptogen/main.go`, generateNodes).
+        // In cryptogen, a node in `Specs` wins over the same node in `Template`, so that case is
+        // only a warning (fabric `cmd/cryptogen/main.go`, generateNodes).
         let specs_override_template = has_same_common_name
             && existing_node.source == NodeSource::Specs
             && node.source == NodeSource::Template;

@@ -304,7 +304,7 @@ impl OrgExpander<'_> {
         let fields = [
             ("Hostname", hostname),
             ("Domain", self.spec.domain.value.as_str()),
-            // The template may name this field, but it has no value yet.
+            // `{{.CommonName}}` is valid here, but empty, because this template defines it.
             ("CommonName", ""),
         ];
         match go_template::fill(template, &fields) {

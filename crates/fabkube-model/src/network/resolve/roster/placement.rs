@@ -46,7 +46,7 @@ impl<'a> NamespacePlacement<'a> {
             by_org: namespaces_by_org,
             create: _,
         } = &cx.inputs.values.settings.namespaces;
-        // Only reports an unknown mode.
+        // The mode is parsed here only to report an unknown value.
         settings::parse_choice(cx, mode, "namespace mode");
         let cli_namespace = cx
             .inputs

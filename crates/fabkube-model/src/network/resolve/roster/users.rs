@@ -50,7 +50,7 @@ impl OrgExpander<'_> {
         let org_settings = self.cx.inputs.values.settings.orgs.get(domain);
         let named_users = org_settings.into_iter().flat_map(|org| org.users.iter());
         for (name, settings) in named_users {
-            // An invalid name does not skip the user, so that its other settings are checked too.
+            // Keep a user with an invalid name, so that its other settings are checked too.
             let _ = check_file_name(self.cx, name, "user name", &name.place);
             let user = User {
                 named: Some(self.named_user(name, settings, node_ou_mode)),
@@ -69,7 +69,7 @@ impl OrgExpander<'_> {
         mut existing_users: impl Iterator<Item = &'u User>,
         place: &Place,
     ) {
-        // Some file systems ignore case.
+        // Names become directory names, so ignore case, as some file systems do.
         let duplicate = existing_users
             .find(|existing| existing.common_name.eq_ignore_ascii_case(&user.common_name));
         if let Some(existing_user) = duplicate {

@@ -54,12 +54,12 @@ impl<'a> WantedChannels<'a> {
         let mut partner_channels: Vec<&Spanned<ChannelEntry>> = Vec::new();
         for entry in channel_entries(inputs) {
             let name = &entry.name.value;
-            let is_listed = partner_channels
+            let is_duplicate = partner_channels
                 .iter()
                 .any(|earlier| earlier.name.value == *name);
             let is_defined_locally = channels.iter().any(|channel| channel.name == *name);
             if is_partner_channel(entry, &configtx.content, lock)
-                && !is_listed
+                && !is_duplicate
                 && !is_defined_locally
             {
                 partner_channels.push(entry);
@@ -210,12 +210,12 @@ fn channel_profiles<'a>(
         .filter(|(_, profile)| is_candidate(profile))
         .collect();
 
-    // Profiles without Consortiums take precedence. If there are none, only the system channel's
-    // profile also defines an application channel.
-    let has_one_without_consortiums = candidates
+    // Prefer profiles without `Consortiums`. If every candidate has `Consortiums`, the system
+    // channel's profile doubles as the only application channel.
+    let any_lacks_consortiums = candidates
         .iter()
         .any(|(_, profile)| profile.consortiums.is_none());
-    if has_one_without_consortiums {
+    if any_lacks_consortiums {
         candidates.retain(|(_, profile)| profile.consortiums.is_none());
     } else {
         candidates.retain(|(name, _)| {
@@ -265,6 +265,7 @@ fn infer_channels<'a>(
         });
     }
 
+    // A profile that differs from the default channel name only in case is not worth a report.
     let has_only_default_profile = channels
         .iter()
         .all(|channel| channel.profile_name.eq_ignore_ascii_case(DEFAULT_CHANNEL));

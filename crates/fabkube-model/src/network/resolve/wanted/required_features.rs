@@ -48,6 +48,7 @@ impl RequiredFeatures {
             if let Some(orderer) = &channel.profile.orderer
                 && let Some(orderer_type) = &orderer.orderer_type
             {
+                // configtxgen accepts `solo` in every release, but not every orderer can run it.
                 let releases = if is_for_deployment && orderer_type.value == "solo" {
                     Some(versions::SOLO_ORDERER_RELEASES)
                 } else {
@@ -88,6 +89,7 @@ impl RequiredFeatures {
             );
         }
 
+        // No release supports all features, so name two that exclude each other.
         let newest_feature = self
             .features
             .iter()

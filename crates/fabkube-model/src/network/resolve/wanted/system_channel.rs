@@ -77,7 +77,8 @@ fn all_need_system_channel(
         .filter(|entry| !is_partner_channel(entry, configtx, lock))
         .collect();
     let implies_system_channel = |entry: &Spanned<ChannelEntry>| {
-        // An entry from `--profile` asks for only that channel.
+        // An entry without a line number comes from `--profile`, which asks for only that channel
+        // and so implies no system channel.
         let is_from_file = entry.place.line().is_some();
         let profile_name = entry.profile.as_ref().unwrap_or(&entry.name);
         let profile = configtx.profiles.get(profile_name);

@@ -75,7 +75,7 @@ fn job_pod(
         managed_parts,
     );
 
-    // A Job has only one pod.
+    // A Job has only one pod, so there is nothing to spread.
     template.pod.topology_spread_constraints.clear();
     for (key, value) in NO_SIDECAR_ANNOTATIONS {
         template
@@ -204,7 +204,7 @@ fn build_operator(cx: &Context<'_>, orgs: &[Org], image: &Image) -> Operator {
             .agent_pod_settings(&domains, names::OPERATOR);
         let managed_parts = pod::ManagedParts::new(labels.clone(), image.clone());
         let mut workload = pod::workload(cx, &name, namespace, &settings, managed_parts);
-        // The operator has only one pod in each namespace.
+        // The operator has only one pod in each namespace, so there is nothing to spread.
         workload.template.pod.topology_spread_constraints.clear();
         workloads.insert(namespace.to_owned(), workload);
     }
@@ -273,7 +273,7 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
         cx.report_at(Code::InvalidBackupSettings, &s3.region.place, message, help);
     }
 
-    // Both stores are read, so that the mistakes in each are reported.
+    // Read both the S3 and the Azure settings, so that mistakes in either are reported.
     let s3_url = read_store_url(cx, &s3.url);
     let s3_secret = read_store_secret(cx, &s3.secret);
     let azure_url = read_store_url(cx, &azure.url);

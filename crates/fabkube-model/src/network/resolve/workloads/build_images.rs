@@ -33,7 +33,8 @@ pub(super) fn chaincode_build_images(
         };
 
         let mut image = expand_placeholders(configured_image, cx.version);
-        // An environment variable overrides core.yaml, so no registry can be added to its image.
+        // The registry is added through core.yaml, which has no effect on an image that an
+        // environment variable sets.
         let is_set_by_env = env
             .iter()
             .any(|variable| variable.value.as_ref() == Some(&configured_image.value));

@@ -113,9 +113,9 @@ fn cli_env(
         ("FABRIC_CFG_PATH", PATHS.config.to_owned()),
         ("FABRIC_LOGGING_SPEC", cli_settings.log_spec.value.clone()),
         ("ENDPOINTS", format!("{}/endpoints.sh", PATHS.roots)),
-        // A proxy that the platform injects cannot reach the nodes.
+        // Bypass any HTTP proxy that the platform injects, because it cannot reach the nodes.
         ("NO_PROXY", "*".to_owned()),
-        // Shells and other programs store their history there.
+        // Shells and other programs need a writable home for their history.
         ("HOME", PATHS.work.to_owned()),
     ]
     .map(|(name, value)| EnvVar::plain(name, value))
@@ -155,7 +155,7 @@ fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
         ));
     }
 
-    // Orderers only accept administrators of their own org.
+    // Orderers only accept administrators of their own org, so use `org`, not `orderer_org`.
     if let Some(address) = bootstrap_endpoint(org).and_then(admin_address) {
         let tls_dir = PATHS.tls;
         env.extend([

@@ -216,13 +216,15 @@ fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSe
     }
 
     let is_block_gossip_off_by_default = features.has_gateway;
-    // A leader passes blocks on to the peers that do not ask orderers.
+    // State transfer is for peers that do not pull blocks from orderers. Those peers also need
+    // their leader to gossip new blocks.
     if is_block_gossip_off_by_default && overrides.flag(STATE_TRANSFER) == Some(true) {
         imply(STATE_TRANSFER, BLOCK_GOSSIP, FreeForm::Bool(true));
     }
     if overrides.flag(LEADER_ELECTION) == Some(true) {
         imply(LEADER_ELECTION, ORG_LEADER, FreeForm::Bool(false));
-        // Only the elected peer asks orderers, so the others need its new and its past blocks.
+        // Only the elected leader pulls blocks from orderers, so the other peers need state
+        // transfer for past blocks and block gossip for new ones.
         imply(LEADER_ELECTION, STATE_TRANSFER, FreeForm::Bool(true));
         if is_block_gossip_off_by_default {
             imply(LEADER_ELECTION, BLOCK_GOSSIP, FreeForm::Bool(true));
@@ -246,7 +248,8 @@ fn implied_timers(features: &Features, overrides: &Overrides) -> Vec<ImpliedSett
         .filter(|pair| pair.shorter.role == Role::Peer);
     for pair in peer_timer_pairs {
         if !pair.allows(nanos(pair.shorter), nanos(pair.longer)) {
-            // Of these two, only the one whose cause the user has set takes effect.
+            // The user may have set either timer, so propose both adjustments.
+            // `add_implied_settings` only changes the timer that the user has not set.
             settings.push(scale_to_match(pair.longer, pair.shorter));
             settings.push(scale_to_match(pair.shorter, pair.longer));
         }

@@ -271,8 +271,9 @@ pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, overrides: &Overrides) ->
         env.push(EnvVar::plain(root_cas_variable, root_cas));
     }
 
-    // With Fabric's default, a BFT orderer that lags never catches up: it asks for blocks without
-    // the hash of its TLS certificate (fabric `orderer/consensus/smartbft/synchronizer_bft.go`).
+    // With the default replication policy, a lagging BFT orderer never catches up, because it
+    // requests blocks without the TLS certificate hash that mutual TLS requires (fabric
+    // `orderer/consensus/smartbft/synchronizer_bft.go`).
     let policy_variable = "ORDERER_GENERAL_CLUSTER_REPLICATIONPOLICY";
     let is_bft_capable_orderer = role == Role::Orderer && cx.version.major >= 3;
     if is_bft_capable_orderer && !is_set_by_user(policy_variable) {

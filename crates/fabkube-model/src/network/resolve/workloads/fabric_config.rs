@@ -25,7 +25,7 @@ pub(super) fn resolve(
     role: Role,
     managed_env: Vec<EnvVar>,
 ) -> NodeConfig {
-    // Most nodes have no such settings, and the list of keys is long.
+    // Most nodes have no `config`, so avoid loading the long list of valid keys for them.
     if user_config.is_empty() {
         let config = user_config.to_value();
         return NodeConfig {
@@ -41,7 +41,7 @@ pub(super) fn resolve(
         cx,
     };
     let mut path = Vec::new();
-    // This also removes the variables that would override the user's settings.
+    // `check_map` also drops the managed variables that would override the user's settings.
     checker.check_map(&mut path, user_config);
     NodeConfig {
         config: user_config.to_value(),
@@ -87,7 +87,7 @@ impl Checker<'_> {
     fn check_entry<'v>(&mut self, path: &mut Vec<&'v str>, place: &Place, value: &'v FreeForm) {
         let variable = self.env_var_name(path);
         if managed::is_overridable(&variable) {
-            // The variable would take precedence over the user's value in the file.
+            // Drop fabkube's variable, which would override the user's value in the config file.
             self.managed_env
                 .retain(|managed_variable| managed_variable.name != variable);
             return;

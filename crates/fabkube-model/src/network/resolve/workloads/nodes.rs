@@ -73,7 +73,7 @@ impl NodeBuilder<'_> {
 
         let mut env = self.managed_env(draft, &node_settings, &operations, state_database.as_ref());
         env.extend(hsm_env);
-        let merged = self.merge_configuration(draft.role, &node_settings, env);
+        let merged_settings = self.merge_configuration(draft.role, &node_settings, env);
 
         let endpoint = self.layout.endpoints.for_node(draft.id);
         let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
@@ -96,11 +96,11 @@ impl NodeBuilder<'_> {
             service_ports: endpoint.service_ports.clone(),
             shared_service_hosts,
             exposure: self.layout.exposures.node(draft.id).cloned(),
-            env: merged.env,
-            config: merged.config,
+            env: merged_settings.env,
+            config: merged_settings.config,
             has_own_config: values.has_own_config(&self.org.domain, &draft.hostname),
-            overrides: merged.overrides,
-            build_images: merged.build_images,
+            overrides: merged_settings.overrides,
+            build_images: merged_settings.build_images,
             claims: volumes::claims(
                 settings::storage(self.cx, &node_settings.storage),
                 state_database.as_ref(),
@@ -145,7 +145,7 @@ impl NodeBuilder<'_> {
             draft,
             operations,
         };
-        // Only peers have a state database and a chaincode runtime.
+        // A node without a state database and a chaincode runtime is an orderer.
         let runtime = self.layout.runtimes.for_org(self.org.id);
         let (Some(database), Some(runtime)) = (database, runtime) else {
             return environment::for_orderer(&node_inputs, &self.layout.ordering);

@@ -49,11 +49,10 @@ pub(super) fn couchdb_ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String
     );
     // Peers of Fabric 1.4 only start if they can change the security of `_users`.
     ini += "[couchdb]\nusers_db_security_editable = true\n";
-    // A peer panics if CouchDB refuses a value of a valid block, and private data can be larger
-    // than any block. This is the default of CouchDB 2, and still that of
-    // `max_http_request_size`.
+    // A peer panics if CouchDB refuses a value in a valid block, and private data can be larger
+    // than any block. So allow 4 GiB, as CouchDB 2 and `max_http_request_size` do by default.
     ini += "max_document_size = 4294967296\n";
-    // The data of one peer gains nothing from two shards, but each block would write to both.
+    // Use one shard: the default of two gains nothing for one peer, and each block writes to both.
     ini += "[cluster]\nq = 1\n";
 
     let configured_level = if couchdb.log_level.is_set() {
@@ -137,7 +136,7 @@ fn check_probes_can_connect(cx: &Context<'_>, chttpd: &FreeMap) {
 /// Reports text that CouchDB would misread: its ini files have no escapes (`parse_ini` in couchdb
 /// `src/config/src/config.erl`).
 fn check_ini_text(cx: &Context<'_>, key: &Spanned<String>, text: &str, special_tokens: &[&str]) {
-    // Text that is special after a space is also special at the start.
+    // Prepend a space, so that a token such as ` ;` also matches at the start of the text.
     let padded_text = format!(" {text}");
     let special_token = special_tokens
         .iter()
@@ -170,9 +169,9 @@ fn couchdb_env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec
     ];
     let user_env = pod::extra_env(cx, &couchdb.extra_env, &env);
     if !user_env.iter().any(|variable| variable.name == ERL_FLAGS) {
-        // `+Q`: Erlang allocates memory for every file that it may open, which is 1.5 GB if the
-        // container allows a billion files.
-        // `+sbwt*`: its idle schedulers would spin, and take CPU from the peer.
+        // `+Q` limits Erlang's port table, which takes 1.5 GB if the container allows a billion
+        // open files.
+        // `+sbwt*` stops idle Erlang schedulers from spinning and taking CPU from the peer.
         let mut flags = "+Q 65536 +sbwt none".to_owned();
         if has_erlang_21_or_later(couchdb) {
             flags += " +sbwtdcpu none +sbwtdio none";

@@ -35,19 +35,19 @@ impl ChaincodeTrial<'_> {
     /// The problem of a collection with too few peers for its `requiredPeerCount`. The endorsing
     /// peer does not count itself (fabric `gossip/privdata/distributor.go`).
     fn peer_count_problem(&self, collection: &Collection) -> Option<Problem> {
-        let peers = self.member_peers(collection, &self.channel.members);
+        let member_peers = self.member_peers(collection, &self.channel.members);
         let required_peers = &collection.required_peers;
         // The endorsing peer does not count towards `requiredPeerCount`.
-        let has_enough_peers = peers.len() > required_peers.value;
+        let has_enough_peers = member_peers.len() > required_peers.value;
         // Peers outside the project cannot be counted, so there may be enough of them.
-        let has_external_peers = peers.iter().any(|peer| peer.is_assumed());
+        let has_external_peers = member_peers.iter().any(|peer| peer.is_assumed());
         if has_enough_peers || has_external_peers {
             return None;
         }
 
         let name = &collection.name;
         let channel = &self.channel.name;
-        if peers.is_empty() {
+        if member_peers.is_empty() {
             let message = format!("no peer in `{channel}` is a member of the collection `{name}`");
             let help =
                 "in its `policy`, name an org whose peers join the channel, with the role `member`";
@@ -58,7 +58,7 @@ impl ChaincodeTrial<'_> {
             );
         }
 
-        let other_peer_count = peers.len() - 1;
+        let other_peer_count = member_peers.len() - 1;
         let message = format!(
             "writes to the collection `{name}` fail in `{channel}`: `requiredPeerCount` is \
              {required_peers}, but a member's peer can send the data to {}",
@@ -105,7 +105,7 @@ impl ChaincodeTrial<'_> {
             .help(endorsement_policy_help(&member_peers));
         let has_own_policy = collection.endorsement.is_some();
         if has_own_policy {
-            // The user has chosen these endorsers, and applications can name them.
+            // Only a note: the user chose these endorsers, and an application can request them.
             problem.severity = Severity::Note;
         }
         Some(problem)

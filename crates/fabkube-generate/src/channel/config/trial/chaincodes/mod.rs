@@ -100,7 +100,7 @@ pub(crate) fn chaincode_problems(
     );
     let rejects_project_identity = project_signers.iter().any(|signer| !signer.is_valid());
     if rejects_project_identity {
-        // That already gets a warning, and an error here would block a revocation.
+        // A rejected identity has its own warning, and an error here would block its revocation.
         return Vec::new();
     }
 
@@ -244,7 +244,8 @@ impl ChaincodeTrial<'_> {
         )?;
         self.check_acl(&[org], "event/FilteredBlock", APPLICATION_READERS)?;
 
-        // Without this policy, any member will do (fabric `core/chaincode/lifecycle`).
+        // If the org has no `Endorsement` policy, any of its members can endorse the approval
+        // (fabric `core/chaincode/lifecycle`).
         let endorsement_policy =
             absolute_policy_path(&["Application", &member.name], "Endorsement");
         if !self.has_policy(&endorsement_policy)
@@ -302,7 +303,7 @@ impl ChaincodeTrial<'_> {
         }
 
         let is_satisfied = match &self.channel.config.application {
-            // Fabric has a default rule for channels without this policy.
+            // Fabric has a default rule for channels without `LifecycleEndorsement`.
             Some(application) if !self.has_policy(LIFECYCLE_ENDORSEMENT) => {
                 application.commit_rule().is_endorsed_by(&msp_ids(&peers))
             }
@@ -371,7 +372,7 @@ impl ChaincodeTrial<'_> {
             return (!is_satisfied).then(|| rule.to_string());
         }
         if self.definition.chaincode.lifecycle == Lifecycle::Instantiation {
-            // The default of Fabric 1.4 is any member.
+            // By default, Fabric 1.4 lets any member endorse.
             return None;
         }
 
@@ -429,7 +430,7 @@ impl ChaincodeTrial<'_> {
         role: &str,
         policy: &str,
     ) -> Result<(), Obstacle> {
-        // Without signers, nothing is known about the policy.
+        // Without signers, the policy cannot be tested, so it passes.
         if signers.is_empty() {
             return Ok(());
         }

@@ -104,7 +104,6 @@ fn tokenize(text: &str) -> Result<Vec<Token>, String> {
             ',' => (Token::Comma, &rest[1..]),
             '(' => (Token::OpenParen, &rest[1..]),
             ')' => (Token::CloseParen, &rest[1..]),
-            // Each kind of quote also closes the other.
             '\'' | '"' => lex_quoted_text(&rest[1..])?,
             '-' => {
                 let (value, after_number) = lex_number(rest[1..].trim_start())?;
@@ -137,6 +136,7 @@ fn lex_quoted_text(text: &str) -> Result<(Token, &str), String> {
     let mut chars = text.char_indices();
     while let Some((index, c)) = chars.next() {
         match c {
+            // As in Fabric's parser, the closing quote need not match the opening one.
             '\'' | '"' => return Ok((Token::Text(content), &text[index + 1..])),
             '\\' => {
                 if let Some((_, escaped_char)) = chars.next() {

@@ -42,7 +42,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
                 help: "set the namespace of each org in `namespaces.of`; an org that is not \
                    listed there gets a namespace with its own name",
             },
-            // No warning with an explicit `mode: single`, which turns `of` off on purpose.
+            // An explicit `mode: single` disables `namespaces.of` on purpose, so do not warn.
             Rule {
                 paths: &["of"],
                 is_ignored: is_default(&settings.namespaces.mode),
@@ -107,7 +107,8 @@ fn for_network_policies(cx: &Context<'_>, network: &Network) -> Vec<Rule> {
         .flat_map(|node| &node.ports)
         .any(|port| port.name == Listener::Admin);
     vec![
-        // These lists suggest protection, so only an explicit `false` silences the warning.
+        // A user who writes these lists expects them to be enforced, so only an explicit
+        // `enabled: false` silences the warning.
         Rule {
             paths: &["clients", "admins", "chaincodes", "consenters"],
             is_ignored: is_default(enabled),
@@ -161,14 +162,15 @@ fn for_chaincode(
     cx: &Context<'_>,
     org: &Org,
     runtime: RuntimeKind,
-    changed: &ChangedSetting<'_>,
+    changed_setting: &ChangedSetting<'_>,
 ) -> Vec<Rule> {
     let settings = cx.inputs.values.chaincode_settings(&org.domain);
     let has_servers = !org.chaincode_servers.is_empty();
     // A chaincode can have `runtime: ccaas` although its org has another runtime.
     let uses_ccaas = runtime == RuntimeKind::Ccaas || has_servers;
-    // Orgs can share the namespace of their Jobs, so its LimitRange has the general `resources`.
-    let is_network_wide = changed.domain.is_none();
+    // With `runtime: k8s`, `resources` goes into a LimitRange. Orgs can share its namespace, so
+    // only the network-wide value is used.
+    let is_network_wide = changed_setting.domain.is_none();
     let applies_to_limit_range = runtime == RuntimeKind::K8s && is_network_wide;
     let has_docker_pod = org.docker.is_some();
 

@@ -82,7 +82,8 @@ impl<'a> PolicyBuilder<'a> {
             .collect();
 
         let mut policies = Vec::new();
-        // Access to Docker means control of its machine, so it is always protected.
+        // Access to Docker gives control of its machine, so Docker gets a policy even if network
+        // policies are disabled.
         for org in &resident_orgs {
             if let Some(docker) = &org.docker {
                 policies.push(self.docker_policy(org, docker));
@@ -222,7 +223,7 @@ impl<'a> PolicyBuilder<'a> {
                 namespaces: vec![builder.namespace.clone()],
                 selector: names::chaincode_jobs_selector(),
             }],
-            // Peers dial chaincodes that run as services.
+            // A chaincode that runs as a service never dials a peer: the peer dials it.
             Some(ChaincodeRuntime::Ccaas | ChaincodeRuntime::None) | None => Vec::new(),
         }
     }

@@ -35,7 +35,7 @@ pub(super) struct KafkaLayout {
 
 /// The network's cluster domain and namespaces, which decide what a broker's host means.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct NetworkNames<'a> {
+pub(super) struct ClusterDns<'a> {
     pub cluster_domain: &'a str,
     /// The namespaces of all orgs.
     pub namespaces: &'a BTreeSet<&'a str>,
@@ -79,9 +79,9 @@ struct Mismatch {
 pub(super) fn layout(
     cx: &Context<'_>,
     broker_addresses: &[&Spanned<String>],
-    network_names: NetworkNames<'_>,
+    cluster_dns: ClusterDns<'_>,
 ) -> Option<KafkaLayout> {
-    let local_brokers = parse_local_brokers(cx, broker_addresses, network_names)?;
+    let local_brokers = parse_local_brokers(cx, broker_addresses, cluster_dns)?;
     let (first_address, first_broker) = local_brokers.first()?;
 
     let layout = match &first_broker.pod {
@@ -104,10 +104,10 @@ pub(super) fn layout(
             listed_services(&local_brokers),
             first_broker,
             &first_address.place,
-            network_names.cluster_domain,
+            cluster_dns.cluster_domain,
         ),
     };
-    warn_if_namespace_unknown(cx, &layout, first_address, network_names);
+    warn_if_namespace_unknown(cx, &layout, first_address, cluster_dns);
     Some(layout)
 }
 
@@ -149,13 +149,13 @@ fn layout_behind_services(
 fn parse_local_brokers<'b>(
     cx: &Context<'_>,
     broker_addresses: &[&'b Spanned<String>],
-    network_names: NetworkNames<'_>,
+    cluster_dns: ClusterDns<'_>,
 ) -> Option<Vec<(&'b Spanned<String>, LocalBroker)>> {
     let mut local_brokers: Vec<(&Spanned<String>, LocalBroker)> = Vec::new();
     let mut external_addresses: Vec<&Spanned<String>> = Vec::new();
     let mut has_errors = false;
     for address in broker_addresses {
-        match parse_broker_if_local(address, network_names) {
+        match parse_broker_if_local(address, cluster_dns) {
             Ok(Some(local_broker)) => local_brokers.push((address, local_broker)),
             Ok(None) => external_addresses.push(address),
             Err(InvalidBroker { reason, help }) => {
@@ -230,8 +230,8 @@ fn stateful_set_name(services: &[String]) -> String {
 /// The broker that a `host:port` means; `None` if it is external. The error has the reason and the
 /// help.
 fn parse_broker_if_local(
-    broker: &str,
-    network_names: NetworkNames<'_>,
+    address: &str,
+    cluster_dns: ClusterDns<'_>,
 ) -> Result<Option<LocalBroker>, InvalidBroker> {
     const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you \
                         run Kafka yourself, list its brokers, and write `kafka: {create: false}` \
@@ -240,11 +240,11 @@ fn parse_broker_if_local(
         reason,
         help: HELP.to_owned(),
     };
-    let HostPort { host, port } = broker.parse().map_err(invalid_broker)?;
+    let HostPort { host, port } = address.parse().map_err(invalid_broker)?;
     let host = addresses::normalize_host(&host);
 
     if addresses::is_loopback(&host) {
-        return Err(invalid_broker(loopback_reason(broker)));
+        return Err(invalid_broker(loopback_reason(address)));
     }
     if host.parse::<std::net::IpAddr>().is_ok() {
         return Ok(None);
@@ -255,20 +255,20 @@ fn parse_broker_if_local(
         pod,
         service,
         namespace,
-    }) = parse_cluster_host(&host, network_names)
+    }) = parse_cluster_host(&host, cluster_dns)
     else {
         return Ok(None);
     };
     let namespace = match namespace {
         Some(namespace) => namespace,
-        None => default_namespace(broker, &host, port, network_names)?,
+        None => default_namespace(address, &host, port, cluster_dns)?,
     };
 
     let stateful_set = pod.as_ref().map_or(service, |pod| &pod.stateful_set);
     names::check_dns_1035_label(stateful_set, names::MAX_STATEFUL_SET_NAME_LENGTH)
         .and_then(|()| names::check_dns_1035_label(service, names::MAX_LABEL_LENGTH))
         .and_then(|()| names::check_namespace(namespace))
-        .map_err(|reason| invalid_broker(format!("invalid broker `{broker}`: {reason}")))?;
+        .map_err(|reason| invalid_broker(format!("invalid broker `{address}`: {reason}")))?;
 
     let (_first_label, domain) = host.split_once('.').unwrap_or_default();
     Ok(Some(LocalBroker {
@@ -287,16 +287,13 @@ struct ClusterHost<'h> {
     namespace: Option<&'h str>,
 }
 
-fn parse_cluster_host<'h>(
-    host: &'h str,
-    network_names: NetworkNames<'_>,
-) -> Option<ClusterHost<'h>> {
-    let cluster_suffix = format!(".svc.{}", network_names.cluster_domain);
+fn parse_cluster_host<'h>(host: &'h str, cluster_dns: ClusterDns<'_>) -> Option<ClusterHost<'h>> {
+    let cluster_suffix = format!(".svc.{}", cluster_dns.cluster_domain);
     let host_without_suffix = host
         .strip_suffix(&cluster_suffix)
         .or_else(|| host.strip_suffix(".svc"));
     let has_svc_suffix = host_without_suffix.is_some();
-    let is_namespace = |label: &str| has_svc_suffix || network_names.namespaces.contains(label);
+    let is_namespace = |label: &str| has_svc_suffix || cluster_dns.namespaces.contains(label);
 
     let dns_labels: Vec<&str> = host_without_suffix.unwrap_or(host).split('.').collect();
     match dns_labels[..] {
@@ -338,23 +335,23 @@ fn loopback_reason(broker: &str) -> String {
 
 /// The namespace of a broker that names none: that of the orderers, if they all share one.
 fn default_namespace<'a>(
-    broker: &str,
+    address: &str,
     host: &str,
     port: u16,
-    network_names: NetworkNames<'a>,
+    cluster_dns: ClusterDns<'a>,
 ) -> Result<&'a str, InvalidBroker> {
-    let orderer_namespaces: Vec<&str> = network_names.orderer_namespaces.iter().copied().collect();
+    let orderer_namespaces: Vec<&str> = cluster_dns.orderer_namespaces.iter().copied().collect();
     if let [only_namespace] = orderer_namespaces[..] {
         return Ok(only_namespace);
     }
 
     let reason = if orderer_namespaces.is_empty() {
         format!(
-            "`{broker}` has no namespace, and there are no orderers whose namespace could be used"
+            "`{address}` has no namespace, and there are no orderers whose namespace could be used"
         )
     } else {
         format!(
-            "`{broker}` has no namespace, and orderers are in several: `{}`",
+            "`{address}` has no namespace, and orderers are in several: `{}`",
             orderer_namespaces.join("`, `")
         )
     };
@@ -455,20 +452,20 @@ fn report_external_brokers(cx: &Context<'_>, brokers: &[&Spanned<String>]) {
 fn warn_if_namespace_unknown(
     cx: &Context<'_>,
     layout: &KafkaLayout,
-    broker: &Spanned<String>,
-    network_names: NetworkNames<'_>,
+    address: &Spanned<String>,
+    cluster_dns: ClusterDns<'_>,
 ) {
     let namespace = layout.namespace.as_str();
     let is_fully_qualified = addresses::is_in_domain(&layout.domain, "svc")
-        || layout.domain.ends_with(network_names.cluster_domain);
+        || layout.domain.ends_with(cluster_dns.cluster_domain);
     let lists_each_broker = layout.listed_broker_count.is_some();
-    let is_known_namespace = namespace == "default" || network_names.namespaces.contains(namespace);
+    let is_known_namespace = namespace == "default" || cluster_dns.namespaces.contains(namespace);
     if lists_each_broker && !is_fully_qualified && !is_known_namespace {
         let message = format!(
-            "`{broker}` is treated as a pod, so Kafka is rendered in the namespace `{namespace}`"
+            "`{address}` is treated as a pod, so Kafka is rendered in the namespace `{namespace}`"
         );
         let help =
             "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
-        cx.report_at(Code::AmbiguousBrokers, &broker.place, message, help);
+        cx.report_at(Code::AmbiguousBrokers, &address.place, message, help);
     }
 }

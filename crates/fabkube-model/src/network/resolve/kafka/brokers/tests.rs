@@ -12,7 +12,7 @@ fn read(brokers: &[&str]) -> Result<Option<KafkaLayout>, Vec<String>> {
         .collect();
     let namespaces = BTreeSet::from(["ord", "org1"]);
     let of_orderers = BTreeSet::from(["ord"]);
-    let around = NetworkNames {
+    let around = ClusterDns {
         cluster_domain: "cluster.local",
         namespaces: &namespaces,
         orderer_namespaces: &of_orderers,
@@ -194,7 +194,7 @@ fn brokers_from_different_clusters_are_rejected() {
 fn bare_name_requires_orderers_in_one_namespace() {
     let broker = Spanned::without_place("kafka:9092".to_owned());
     for of_orderers in [BTreeSet::new(), BTreeSet::from(["a", "b"])] {
-        let around = NetworkNames {
+        let around = ClusterDns {
             cluster_domain: "cluster.local",
             namespaces: &BTreeSet::new(),
             orderer_namespaces: &of_orderers,

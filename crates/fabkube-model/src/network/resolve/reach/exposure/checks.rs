@@ -59,8 +59,8 @@ pub(super) fn check_host(host: &str, routed_by_name: RoutedByName) -> Result<(),
         return Err(InvalidHost::new(reason, help));
     }
 
-    // Fabric does not put IPv6 addresses in brackets (orderer/consensus/etcdraft/chain.go and
-    // gossip/service/gossip_service.go).
+    // Fabric joins host and port without the brackets that an IPv6 address needs
+    // (orderer/consensus/etcdraft/chain.go and gossip/service/gossip_service.go).
     let is_ipv6 = host.contains(':');
     if is_ipv6 {
         let reason = "Fabric cannot connect to IPv6 addresses in a channel's configuration";

@@ -126,8 +126,9 @@ impl Exposures {
         };
         for (owner, target, mut exposure) in exposed_targets {
             for exposed_port in &mut exposure.ports {
-                let dir_and_listener = (target.crypto_dir.as_str(), exposed_port.listener.as_str());
-                exposed_port.node_port = assigned_ports.get(&dir_and_listener).copied();
+                // Node ports are keyed by crypto directory and listener, as in the lock file.
+                let port_key = (target.crypto_dir.as_str(), exposed_port.listener.as_str());
+                exposed_port.node_port = assigned_ports.get(&port_key).copied();
                 // Without a declared port, clients connect to the node port itself.
                 if exposed_port.port == target::PENDING_NODE_PORT {
                     exposed_port.port = exposed_port.node_port.unwrap_or_default();

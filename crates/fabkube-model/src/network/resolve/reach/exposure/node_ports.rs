@@ -58,7 +58,7 @@ pub(super) fn allocate<'a>(
         }
     }
 
-    // Declared ports take precedence over those in the lock file.
+    // Claim declared ports first, so that they take precedence over those in the lock file.
     for (request, port) in declared_requests.into_iter().chain(locked_requests) {
         let is_in_range = DEFAULT_NODE_PORT_RANGE.contains(&port)
             || range.as_ref().is_some_and(|range| range.contains(&port));

@@ -159,7 +159,7 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
         };
         let is_port_unallocated = address.port == 0;
         if is_port_unallocated {
-            // The allocation of node ports has reported this.
+            // `node_ports::allocate` has already reported why it found no port.
             continue;
         }
 
@@ -171,7 +171,7 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
             continue;
         };
         let shares_node_port = port.node_port.is_some() && port.node_port == earlier_node_port;
-        // A duplicate node port is already reported.
+        // `node_ports::allocate` has already reported duplicate node ports.
         if !shares_node_port {
             report_duplicate_address(cx, earlier_exposure, exposure, &address.to_string());
         }
@@ -191,7 +191,7 @@ fn check_controllers(cx: &Context<'_>, exposures: &Exposures) {
         let Some(earlier_exposure) = exposures_by_route.insert(route, exposure) else {
             continue;
         };
-        // `check_addresses` reports exposures that share the port too.
+        // If the ports are equal too, `check_addresses` reports the duplicate.
         if first_port(earlier_exposure) != first_port(exposure) {
             report_duplicate_address(cx, earlier_exposure, exposure, host);
         }

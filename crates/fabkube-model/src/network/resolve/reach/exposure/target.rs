@@ -106,7 +106,8 @@ impl ExposureTarget {
     pub(super) fn for_fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Self {
         let service = names::fabric_ca(&org.name);
         Self {
-            // The gateway has the same folder, but the listener keeps their node ports apart.
+            // Node ports are keyed by directory and listener, so the CA can share this
+            // directory with the org's gateway.
             crypto_dir: org.crypto_dir(),
             namespace: org.namespace.clone(),
             common_name: Some(org.ca.common_name.clone()),
