@@ -30,7 +30,7 @@ impl Args {
             import,
             written_paths,
             configtx_entries,
-            is_exposed,
+            has_exposed_nodes: is_exposed,
             network_yaml_hint,
         } = project_args.run_and_report(|problems| {
             let files = self.read_files(project_args, problems)?;

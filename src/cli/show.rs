@@ -62,7 +62,7 @@ impl Args {
 /// All scopes with their variables, by template folder and name.
 fn template_variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> {
     let options = BuildOptions {
-        creates_shared_channels: true,
+        may_create_shared_channels: true,
         ..BuildOptions::for_review(project)
     };
     let network = pipeline::load_network(project, problems)?;

@@ -21,7 +21,7 @@ fn list_shows_the_heights_and_like_verify_warns_of_a_marked_backup() {
     index.heights = [("audit".to_owned(), 3), ("trade".to_owned(), 42)].into();
     index.flaws.push(Flaw {
         node: "orderer0".to_owned(),
-        kind: FlawKind::NotBack,
+        kind: FlawKind::FailedToRecover,
     });
     let index_file = String::from_utf8(index.to_bytes(&key).unwrap()).unwrap();
     project.write("backups/friday/index.json", &index_file);

@@ -10,7 +10,7 @@ pub enum Symptom {
     /// An orderer's Raft or BFT log is damaged, or older than the others expect.
     ConsensusLog,
     /// The orderers' next block does not follow the node's last one.
-    OtherBlocks,
+    ChainMismatch,
 }
 
 /// Phrases for failures of the machine, which Fabric otherwise reports in the same words as damage.
@@ -26,7 +26,7 @@ const MACHINE_FAILURES: [&str; 7] = [
 
 /// The phrases that indicate each symptom, in lower case. The first match counts.
 const PHRASES: [(Symptom, &[&str]); 3] = [
-    (Symptom::OtherBlocks, &["previous block hash"]),
+    (Symptom::ChainMismatch, &["previous block hash"]),
     (
         Symptom::ConsensusLog,
         &[

@@ -90,7 +90,7 @@ pub enum ValueUpdate {
     Put(Vec<u8>),
     Delete,
     /// Only the metadata changes. Peers ignore that if the key does not exist.
-    Keep,
+    MetadataOnly,
 }
 
 impl RangeRead {
@@ -300,7 +300,9 @@ impl Operations {
         // flag's bit. `flags` reproduces that.
         let has_any = |flags| self.flags & flags != 0;
         let keeps_metadata = self.flags == 0 || self.flags == Self::PUT;
-        let value_update = self.value.map_or(ValueUpdate::Keep, ValueUpdate::Put);
+        let value_update = self
+            .value
+            .map_or(ValueUpdate::MetadataOnly, ValueUpdate::Put);
 
         let (update, policy) = if has_any(Self::DELETE) {
             (ValueUpdate::Delete, None)
@@ -309,7 +311,7 @@ impl Operations {
         } else if has_any(Self::PUT) && has_any(Self::PUT_METADATA | Self::DELETE_METADATA) {
             (value_update, Some(self.policy))
         } else {
-            (ValueUpdate::Keep, Some(self.policy))
+            (ValueUpdate::MetadataOnly, Some(self.policy))
         };
         Write {
             key,

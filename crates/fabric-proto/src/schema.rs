@@ -84,8 +84,8 @@ pub struct FieldSchema {
 /// How often a field occurs in a protobuf message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Label {
-    One,
-    Many,
+    Singular,
+    Repeated,
     /// A member of a `oneof`, whose fields exclude each other. It is printed only if it is set.
     Oneof,
     /// A map with text keys.
@@ -232,7 +232,7 @@ impl FieldSchema {
 
 /// A Rust type that a field can have, and its form in JSON.
 pub trait FieldType {
-    const LABEL: Label = Label::One;
+    const LABEL: Label = Label::Singular;
     const KIND: FieldKind;
 }
 
@@ -273,7 +273,7 @@ impl<T: FieldType> FieldType for Option<T> {
 }
 
 impl<T: FieldType> FieldType for Vec<T> {
-    const LABEL: Label = Label::Many;
+    const LABEL: Label = Label::Repeated;
     const KIND: FieldKind = T::KIND;
 }
 

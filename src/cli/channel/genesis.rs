@@ -62,7 +62,7 @@ impl Genesis {
     fn generate(&self, project: &Project, problems: &mut Problems) -> Result<Saved, Stop> {
         let progress = TerminalProgress::new();
         let options = BuildOptions {
-            creates_shared_channels: self.is_founder,
+            may_create_shared_channels: self.is_founder,
             ..BuildOptions::generating(project, &progress)
         };
 

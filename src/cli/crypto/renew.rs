@@ -63,10 +63,10 @@ impl Args {
             org: org_names,
             ca: ca_names,
         } = &self.selection;
-        let old_san_policy = if self.drop_names {
-            SanRetention::Dropped
+        let san_retention = if self.drop_names {
+            SanRetention::DropOldHosts
         } else {
-            SanRetention::Kept
+            SanRetention::KeepOldHosts
         };
 
         if self.new_key {
@@ -74,7 +74,7 @@ impl Args {
                 let selection = KeyReplacementSelection {
                     member_names,
                     org_names,
-                    old_san_policy,
+                    san_retention,
                 };
                 return replace_keys(project_args, selection);
             }
@@ -83,7 +83,7 @@ impl Args {
             }
             let selection = CaReplacementSelection {
                 ca_names,
-                old_san_policy,
+                san_retention,
             };
             return replace_authorities(project_args, selection);
         }
@@ -94,7 +94,7 @@ impl Args {
             adds_missing_roles: *node_ous,
             member_names,
             ca_names,
-            old_san_policy,
+            san_retention,
         };
         let renewals = project_args.run_and_report(|problems| {
             commands::renew(

@@ -88,7 +88,7 @@ fn report_waiting_for_others(
         .iter()
         .filter(|step| !step.awaited_orgs.is_empty())
         .collect();
-    let is_update = |step: &&Step| matches!(step.action, Action::Update { .. });
+    let is_update = |step: &&Step| matches!(step.action, Action::UpdateConfig { .. });
     let has_proposals = !waiting_proposals.is_empty();
     if has_proposals {
         // For updates, take the missing signers from the proposals, which have the signatures.

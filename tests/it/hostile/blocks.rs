@@ -101,7 +101,8 @@ fn review(project: &Project) -> Result<String, Stop> {
     let problems = &mut Problems::new();
     let network = pipeline::load_network(&project, problems)?;
     let options = BuildOptions::for_review(&project);
-    let build = pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)?;
+    let build =
+        pipeline::build_without_deploy_checks(options, network, &Templates::built_in(), problems)?;
     let (_, manifests) = build.into_manifests(SecretsMode::Redact, problems)?;
     let text: String = manifests.iter().map(Manifest::text).collect();
     Ok(without_digests(&text))

@@ -122,7 +122,7 @@ pub fn make(folder: &Project, mode: BuildMode, context: &dyn Fn() -> String) -> 
     let mut problems = Problems::new();
     let project = in_folder(folder);
     let outcome = pipeline::load_network(&project, &mut problems).and_then(|network| {
-        pipeline::build_despite_faults(
+        pipeline::build_without_deploy_checks(
             BuildOptions::new(&project, mode),
             network,
             &Templates::built_in(),

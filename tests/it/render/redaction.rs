@@ -118,7 +118,7 @@ fn generate(project: &Project) -> Result<Build, Stop> {
     let problems = &mut Problems::new();
     let network = pipeline::load_network(&project, problems)?;
     let options = BuildOptions::new(&project, BuildMode::Plan);
-    pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)
+    pipeline::build_without_deploy_checks(options, network, &Templates::built_in(), problems)
 }
 
 /// Everything of the files from which a plan can get a step: the objects, and the bundle.

@@ -154,7 +154,8 @@ fn render(
     };
 
     let options = BuildOptions::new(&project, BuildMode::Plan);
-    let build = pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)?;
+    let build =
+        pipeline::build_without_deploy_checks(options, network, &Templates::built_in(), problems)?;
     let (_, manifests) = build.into_manifests(secrets, problems)?;
     Ok(manifests)
 }

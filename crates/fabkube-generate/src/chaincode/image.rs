@@ -262,7 +262,7 @@ impl ImageBuilder {
         Ok(build_args)
     }
 
-    /// Runs `command` to its end. If the program fails, returns `error` with the program's output.
+    /// Runs `command` to its end. If the program fails, returns `exit_error` with its output.
     fn run_or_fail(command: &mut Command, exit_error: Error) -> Result<(), BuildFailure> {
         let process = command
             .stdin(Stdio::null())

@@ -3,7 +3,7 @@
 use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
 use crate::pipeline::load::{self, resolve};
-use crate::pipeline::save::lock_file::{self, require_allotted_ports};
+use crate::pipeline::save::lock_file::{self, require_recorded_node_ports};
 use crate::pipeline::{BuildOptions, Stores, generate};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::{Network, Stage, StandaloneOrg};
@@ -54,7 +54,7 @@ pub fn organization_json(
         StandaloneOrg::Application(member) => !member.anchor_peers.is_empty(),
     };
     if has_addresses {
-        require_allotted_ports(project, &network, problems)?;
+        require_recorded_node_ports(project, &network, problems)?;
     }
 
     channel::org_group_json(

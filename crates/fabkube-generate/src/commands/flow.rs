@@ -3,7 +3,7 @@
 use crate::crypto::KeyRequirement;
 use crate::desired::digest;
 use crate::pipeline::save::lock_file;
-use crate::pipeline::{Build, BuildMode, BuildOptions, build_despite_faults};
+use crate::pipeline::{Build, BuildMode, BuildOptions, build_without_deploy_checks};
 use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
 use fabkube_model::command;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -42,7 +42,7 @@ pub fn render_flow(
         content,
         mut objects,
         ..
-    } = build_despite_faults(options, network, templates, problems)?;
+    } = build_without_deploy_checks(options, network, templates, problems)?;
     lock_file::warn_of_ca_rotation(&generated.stores.old_lock, problems);
 
     let bundle = content.bundle_text(&generated, &objects, problems)?;

@@ -166,7 +166,7 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
         bytes,
         mut stores,
     } = new_block(options, problems)?;
-    if !options.creates_shared_channels {
+    if !options.may_create_shared_channels {
         channel::report_if_shared(&channel, problems);
         problems.stop_on_errors()?;
     }

@@ -54,7 +54,7 @@ pub struct Imported {
     /// The YAML that the user must copy into configtx.yaml for the imported content.
     pub configtx_entries: String,
     /// Whether companies outside the cluster can reach any of the project's nodes.
-    pub is_exposed: bool,
+    pub has_exposed_nodes: bool,
     /// How to edit network.yaml to follow the imported channels. `None` if it already lists all of
     /// them.
     pub network_yaml_hint: Option<String>,
@@ -85,10 +85,10 @@ pub fn import(
         ..lock.clone()
     };
     let old_network = resolve_network(&lock_without_external_nodes, problems)?;
-    let local_configtx_orgs = local_org_definitions(&inputs, &lock, &old_network);
+    let local_configtx_orgs = resolve_local_configtx_orgs(&inputs, &lock, &old_network);
     let local_state = LocalState {
         network: &old_network,
-        own_configtx_orgs: &local_configtx_orgs,
+        local_configtx_orgs: &local_configtx_orgs,
         lock: &lock,
         key_store: &key_store,
         block_store: &block_store,
@@ -124,7 +124,7 @@ pub fn import(
         import,
         written_paths,
         configtx_entries,
-        is_exposed: has_exposed_nodes,
+        has_exposed_nodes,
     })
 }
 
@@ -200,7 +200,7 @@ fn network_yaml_hint(import: &Import, inputs: &Inputs, network: &Network) -> Opt
 
 /// The valid entries of the network's own orgs in configtx.yaml. A block can be imported before its
 /// channel is listed, so these say which rights the files grant.
-fn local_org_definitions(inputs: &Inputs, lock: &Lock, network: &Network) -> Vec<MemberOrg> {
+fn resolve_local_configtx_orgs(inputs: &Inputs, lock: &Lock, network: &Network) -> Vec<MemberOrg> {
     network
         .orgs
         .iter()

@@ -60,7 +60,7 @@ pub fn required_images(
     problems: &mut Problems,
 ) -> Result<BTreeSet<String>, Stop> {
     let network = load_network(project, problems)?;
-    let build = crate::pipeline::build_despite_faults(
+    let build = crate::pipeline::build_without_deploy_checks(
         BuildOptions::for_review(project),
         network,
         templates,

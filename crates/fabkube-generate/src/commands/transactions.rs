@@ -3,7 +3,7 @@
 use super::genesis::require_one_channel;
 use crate::channel::{self, ArtifactFile};
 use crate::pipeline::load;
-use crate::pipeline::save::lock_file::require_allotted_ports;
+use crate::pipeline::save::lock_file::require_recorded_node_ports;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::FileMode;
 use fabkube_model::network::{Channel, CreatedBy, Network, Stage};
@@ -91,7 +91,7 @@ pub fn anchor_peers_transaction(
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
     let network = load::network_for(project, Stage::Channels, problems)?;
-    require_allotted_ports(project, &network, problems)?;
+    require_recorded_node_ports(project, &network, problems)?;
     let store = Store::open(&project.artifacts_store())?;
 
     let application_channels: Vec<_> = network

@@ -38,7 +38,7 @@ impl Desired {
         let org_names: Vec<_> = network
             .orgs
             .iter()
-            .map(|org| unique_name(network, org))
+            .map(|org| unique_org_name(network, org))
             .collect();
         let orgs = network
             .orgs
@@ -265,7 +265,7 @@ pub fn org_joins_channel(network: &Network, org: OrgId, channel: &Channel) -> bo
 }
 
 /// The name of an org, or `NAME.NAMESPACE` if another org has the same name.
-fn unique_name(network: &Network, org: &Org) -> String {
+fn unique_org_name(network: &Network, org: &Org) -> String {
     let is_ambiguous = network
         .orgs
         .iter()

@@ -76,7 +76,7 @@ fn read_own_orgs(channel_name: &str, local: LocalState<'_>) -> Result<Vec<OwnOrg
         // If the channel does not list the org, fall back to its entry in configtx.yaml.
         if org_definitions.is_empty()
             && let Some(configtx_org) = local
-                .own_configtx_orgs
+                .local_configtx_orgs
                 .iter()
                 .find(|definition| definition.local_org_id() == Some(org.id))
         {

@@ -106,7 +106,7 @@ pub(super) fn disambiguate_orderer_msp_ids(
     let mut block = block.clone();
     if is_run_by_others(&block, local)? {
         for msp_id in local.network.orgs.iter().map(|org| &org.msp_id) {
-            if block.may_share_msp_id(msp_id, local.network) {
+            if block.is_orderer_only_msp_id(msp_id, local.network) {
                 block.mark_orderer_org_foreign(msp_id);
             }
         }
@@ -229,7 +229,7 @@ fn own_msp_ids_needing_membership<'a>(
         .orgs
         .iter()
         .map(|org| org.msp_id.as_str())
-        .partition(|id| block.may_share_msp_id(id, local.network));
+        .partition(|id| block.is_orderer_only_msp_id(id, local.network));
     // If the company has peers, its orderer orgs need not be members of another party's channel.
     if other_ids.is_empty() {
         orderer_ids

@@ -30,13 +30,13 @@ pub struct Import {
     organizations: Vec<Spanned<Organization>>,
     /// Lines for the user: what each file makes this party trust, and what the import changes.
     pub messages: Vec<String>,
-    folders: Vec<OrgFolderUpdate>,
+    folder_updates: Vec<OrgFolderUpdate>,
     /// The imported genesis blocks, by their files in the store.
     genesis_files: BTreeMap<PathBuf, Vec<u8>>,
     /// The lock file's entry for each imported genesis block, by channel name.
     channel_locks: BTreeMap<String, ChannelLock>,
     /// The imported channels that this import adds or changes.
-    pub(super) channels: ChannelChanges,
+    pub(super) channel_changes: ChannelChanges,
 }
 
 impl Import {
@@ -54,7 +54,7 @@ impl Import {
 
     /// The names of the imported channels that network.yaml does not list yet.
     pub fn unlisted_channels(&self) -> impl Iterator<Item = &String> {
-        self.channels.unlisted.iter()
+        self.channel_changes.unlisted.iter()
     }
 
     /// Whether an imported node has a host that must be redirected to its real address.
@@ -69,7 +69,7 @@ impl Import {
     /// ones of the same organization, unless its file contains none.
     pub fn record_in_lock(&mut self, lock: &mut Lock) {
         lock.channels.extend(self.channel_locks.clone());
-        self.channels.record_in_lock(lock);
+        self.channel_changes.record_in_lock(lock);
 
         // Addresses from configtxgen's JSON are only printed for configtx.yaml, and never locked.
         let exported_orgs = self
@@ -110,14 +110,15 @@ impl Import {
     /// Certificates that are replaced or removed are kept as copies.
     pub fn save(&mut self, key_store: &Store, block_store: &Store) -> Result<Vec<String>, Stop> {
         let mut written_paths = Vec::new();
-        let has_blocks_to_save = !self.genesis_files.is_empty() || self.channels.has_newer_blocks();
+        let has_blocks_to_save =
+            !self.genesis_files.is_empty() || self.channel_changes.has_newer_blocks();
         if has_blocks_to_save {
             // Check this before writing the first certificate, so that nothing is imported if a
             // folder is read-only.
             block_store.dir().check_can_create_files()?;
         }
 
-        for update in &self.folders {
+        for update in &self.folder_updates {
             if let Some(notice) = update.save(key_store, &mut written_paths)? {
                 self.messages.push(notice);
             }
@@ -131,7 +132,7 @@ impl Import {
             }
         }
         block_store.sync_to_disk()?;
-        written_paths.extend(self.channels.save(block_store)?);
+        written_paths.extend(self.channel_changes.save(block_store)?);
         Ok(written_paths)
     }
 }
@@ -176,7 +177,7 @@ pub fn read(
             }
         }
     }
-    import.channels = ChannelChanges::read(&genesis_blocks, later_blocks, local, problems)?;
+    import.channel_changes = ChannelChanges::read(&genesis_blocks, later_blocks, local, problems)?;
 
     other_nodes::check(&import.organizations, local.network, local.lock, problems);
     import.check_members_and_trust(&genesis_blocks, local, problems)?;
@@ -328,7 +329,7 @@ impl Import {
             let update = OrgFolderUpdate::plan(&organization, local, problems)?;
             self.messages
                 .extend(update.describe_changes(&organization.msp_id));
-            self.folders.push(update);
+            self.folder_updates.push(update);
         }
         self.organizations.push(organization);
         Ok(())

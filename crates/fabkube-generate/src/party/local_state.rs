@@ -9,7 +9,7 @@ use fabkube_model::store::Store;
 pub struct LocalState<'a> {
     pub network: &'a Network,
     /// The entries of this party's own organizations in configtx.yaml.
-    pub own_configtx_orgs: &'a [MemberOrg],
+    pub local_configtx_orgs: &'a [MemberOrg],
     pub lock: &'a Lock,
     /// The store of keys and certificates: `crypto-config/`.
     pub key_store: &'a Store,

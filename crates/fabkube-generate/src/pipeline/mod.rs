@@ -15,7 +15,7 @@ pub(crate) mod generate;
 pub(crate) mod assemble;
 pub(crate) mod save;
 
-pub use assemble::{Build, build, build_despite_faults};
+pub use assemble::{Build, build, build_without_deploy_checks};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use load::environments::RenderedObjects;
 pub use load::load_network;

@@ -27,7 +27,7 @@ pub struct BuildOptions<'a> {
     pub private_keys: KeyRequirement,
     /// Whether the build may create the genesis block of a channel with other companies
     /// (`--found`).
-    pub creates_shared_channels: bool,
+    pub may_create_shared_channels: bool,
     /// The unfinished CA replacements as the cluster has them; `None` to use those of the lock
     /// file.
     pub ca_rotations: Option<&'a Replacements>,
@@ -41,7 +41,7 @@ impl<'a> BuildOptions<'a> {
             project,
             mode,
             private_keys: KeyRequirement::Optional,
-            creates_shared_channels: false,
+            may_create_shared_channels: false,
             ca_rotations: None,
             progress: &NoProgress,
         }

@@ -132,7 +132,7 @@ fn misplaced_key_problem(object: &Object, scope: &Scope) -> Option<Problem> {
         !may_contain_package && guard::contains_private_key(manifest.text().as_bytes());
     let problem = if has_literal_key {
         Problem::key_in_public_text(&format!("the {} `{}`", manifest.kind, manifest.name))
-    } else if scope.supplied.has_secret_in(manifest.text()) {
+    } else if scope.supplied_values.has_secret_in(manifest.text()) {
         let message =
             "your templates use a private key or a password outside of the data of a Secret";
         let help = "put the value into `data` of a Secret, and mount that; for a checksum, use \

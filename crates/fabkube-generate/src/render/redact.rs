@@ -1,7 +1,7 @@
 //! Manifests for reviewers. Values that Kubernetes expects in base64 become text, so it refuses
 //! these objects.
 
-use super::repeats::REPETITION_NOTE;
+use super::repeats::OMITTED_AS_DUPLICATE_NOTE;
 use super::{Manifest, Object, REDACTED_PREFIX};
 use crate::crypto;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -27,7 +27,7 @@ impl Redactor {
             description_cache.get_or_compute(encoded, || describe_file(encoded))
         });
         if !object.supplied_files.is_empty() {
-            manifest.edit(|config_map| shorten_files(config_map, &object.supplied_files));
+            manifest.edit(|config_map| redact_supplied_files(config_map, &object.supplied_files));
         }
         if !object.omitted_when_redacted.is_empty() {
             manifest.edit(|fields| object.omitted_when_redacted.leave_out(fields));
@@ -38,7 +38,7 @@ impl Redactor {
 
 /// Replaces the supplied files of a ConfigMap by a note or a description. These files give Jobs
 /// and operators what the other manifests say, so their diff would only repeat a change.
-fn shorten_files(config_map: &mut Value, supplied_files: &[String]) {
+fn redact_supplied_files(config_map: &mut Value, supplied_files: &[String]) {
     let Value::Mapping(fields) = config_map else {
         return;
     };
@@ -53,7 +53,7 @@ fn shorten_files(config_map: &mut Value, supplied_files: &[String]) {
         let was_text_file = text_files.shift_remove(file_name).is_some();
         if was_text_file {
             // The note is invalid base64, so Kubernetes refuses to apply the redacted object.
-            binary_files.insert(file_name.as_str().into(), REPETITION_NOTE.into());
+            binary_files.insert(file_name.as_str().into(), OMITTED_AS_DUPLICATE_NOTE.into());
         } else if let Some(Value::String(encoded)) = binary_files.get_mut(file_name) {
             *encoded = describe_file(encoded);
         }

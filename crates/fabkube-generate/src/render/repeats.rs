@@ -5,7 +5,7 @@ use fabkube_model::yaml::{self, Value};
 use serde::Serialize;
 
 /// The text that replaces a list or a file in a redacted manifest.
-pub(super) const REPETITION_NOTE: &str = "(repeats the other manifests)";
+pub(super) const OMITTED_AS_DUPLICATE_NOTE: &str = "(repeats the other manifests)";
 const DIGEST_PLACEHOLDER: &str = "(digest)";
 /// The annotation of pods with the digest of their ConfigMaps and Secrets.
 const CHECKSUM: &str = "checksum/config";
@@ -79,7 +79,9 @@ impl RedundantValues {
 
     fn replace_in(&self, value: &mut Value) {
         match value {
-            Value::Sequence(_) if self.lists.contains(value) => *value = REPETITION_NOTE.into(),
+            Value::Sequence(_) if self.lists.contains(value) => {
+                *value = OMITTED_AS_DUPLICATE_NOTE.into();
+            }
             Value::Sequence(items) => items.iter_mut().for_each(|item| self.replace_in(item)),
             Value::Mapping(fields) => fields.values_mut().for_each(|field| self.replace_in(field)),
             Value::String(text) => {

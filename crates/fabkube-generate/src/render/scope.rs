@@ -102,7 +102,7 @@ pub struct Scope {
     /// The variables of the scope's templates, by name.
     pub variables: BTreeMap<&'static str, Variable>,
     /// The public values and secret placeholders in the variables.
-    pub(super) supplied: SuppliedValues,
+    pub(super) supplied_values: SuppliedValues,
 }
 
 impl Scope {

@@ -190,7 +190,7 @@ fn collect_leftovers<'a>(
         let is_leaf = managed_children
             .as_object()
             .is_none_or(serde_json::Map::is_empty);
-        // A map is never reported as a whole, because other field managers may own some keys.
+        // Report only leaves and list items: other field managers may own the rest of a map.
         let is_wholly_managed = is_leaf || is_list_item;
         if manifest_value.is_none() && is_wholly_managed {
             leftovers.push(FieldChange {

@@ -228,7 +228,7 @@ pub struct Cluster {
     /// failed request is retried only once.
     has_answered: Arc<AtomicBool>,
     /// How far this machine's clock is ahead of the API server's; negative if it is behind. Zero
-    /// before [`Self::compare_clocks`].
+    /// before [`Self::measure_clock_skew`].
     clock_skew: time::Duration,
 }
 

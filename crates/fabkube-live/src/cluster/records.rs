@@ -361,7 +361,7 @@ impl Cluster {
             match marker {
                 Some(marker) => {
                     self.write_bookkeeping_config_map(network, &key, RESTORE_FILE, marker)
-                        .await?
+                        .await?;
                 }
                 None => self.delete_config_map(namespace, &key.name).await?,
             }

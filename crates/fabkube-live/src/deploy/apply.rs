@@ -182,7 +182,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             )
             .await?;
             // Drop the steps that were just done: generating keys and blocks, and building images.
-            plan.steps.retain(|step| step.action != Action::OutsideLoop);
+            plan.steps.retain(|step| step.action != Action::DisplayOnly);
         }
 
         let target = &self.target;

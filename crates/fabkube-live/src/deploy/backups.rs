@@ -94,15 +94,13 @@ impl BackupSession {
         })
     }
 
-    /// Tells the user which network and cluster the command works on, and returns access to that
-    /// network. Fails if no cluster is available.
-    pub(super) fn announce_network(&self, user: &impl UserInterface) -> Result<&Live, Error> {
-        let live = self.live()?;
-        user.note(&live.heading());
-        Ok(live)
+    /// Tells the user which network and cluster the command works on. Fails without a cluster.
+    pub(super) fn announce_network(&self, user: &impl UserInterface) -> Result<(), Error> {
+        user.note(&self.live()?.heading());
+        Ok(())
     }
 
-    fn live(&self) -> Result<&Live, cluster::Error> {
+    pub(super) fn live(&self) -> Result<&Live, cluster::Error> {
         self.live.as_ref().map_err(Clone::clone)
     }
 
@@ -218,29 +216,28 @@ impl BackupSession {
         user.confirm(Question::DataLoss(&format!("delete the backup `{name}`")))
             .await?;
 
-        let deletion = Box::pin(self.store.delete_backup(name));
-        if is_offline {
-            deletion.await?;
-        } else {
-            let live = self.announce_network(user)?;
-            let cluster = &live.cluster;
-
-            let namespaces = self.input.scope().managed_namespaces();
-            let restore = cluster
+        let namespaces = self.input.scope().managed_namespaces();
+        if let Ok(live) = &self.live {
+            self.announce_network(user)?;
+            let restore = live
+                .cluster
                 .unfinished_restore(&self.input.desired.name, &namespaces)
                 .await?;
             if restore.is_some_and(|restore| restore.backup == name) {
                 return Err(cluster::Error::UnfinishedRestore(name.to_owned()).into());
             }
-            if may_be_under_way {
-                // Take the Leases, to wait for a backup that is still running.
-                let ignore_wait = |_holder: &str| {};
-                cluster
-                    .with_leases(&namespaces, user.timeout(), ignore_wait, deletion)
-                    .await??;
-            } else {
-                deletion.await?;
-            }
+        }
+
+        let deletion = Box::pin(self.store.delete_backup(name));
+        if may_be_under_way {
+            // Take the Leases, to wait for a backup that is still running.
+            let cluster = &self.live()?.cluster;
+            let ignore_wait = |_holder: &str| {};
+            cluster
+                .with_leases(&namespaces, user.timeout(), ignore_wait, deletion)
+                .await??;
+        } else {
+            deletion.await?;
         }
 
         self.free_parts_of_deleted_backup(index.as_ref(), user)
@@ -464,7 +461,7 @@ async fn prune_backups(
             .await?;
         if !pruned.deleted.is_empty() {
             VolumeRun::new(live, store, user.timeout(), &user.copy_progress())
-                .free_parts()
+                .free_unused_parts_or_warn()
                 .await;
         }
         Ok::<_, backup::Error>(pruned)

@@ -48,7 +48,7 @@ pub struct DeployOptions {
     pub templates: Rc<Templates>,
     pub applied_by: AppliedBy,
     /// Whether this project may create channels that it shares with other companies (`--found`).
-    pub creates_shared_channels: bool,
+    pub may_create_shared_channels: bool,
     /// The stage that each org's CA replacement has reached in the cluster; `None` to use the
     /// stages in the lock file.
     pub ca_rotations: Option<Replacements>,
@@ -64,7 +64,7 @@ impl DeployOptions {
             is_frozen: false,
             templates: Templates::built_in().into(),
             applied_by: AppliedBy::Fabkube,
-            creates_shared_channels: false,
+            may_create_shared_channels: false,
             ca_rotations: None,
             org: None,
         }
@@ -78,7 +78,7 @@ impl DeployOptions {
         };
         pipeline::BuildOptions {
             private_keys: self.applied_by.secrets_mode().private_keys(),
-            creates_shared_channels: self.creates_shared_channels,
+            may_create_shared_channels: self.may_create_shared_channels,
             ca_rotations: self.ca_rotations.as_ref(),
             ..pipeline::BuildOptions::new(&self.project, mode)
         }
@@ -118,7 +118,7 @@ pub fn prepare_despite_faults(
     options: DeployOptions,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
-    let build = pipeline::build_despite_faults(
+    let build = pipeline::build_without_deploy_checks(
         options.build_options(),
         network,
         &options.templates,
@@ -140,7 +140,7 @@ pub fn rendered_files(
         ..options
     };
     let network = pipeline::load_network(&options.project, problems)?;
-    let build = pipeline::build_despite_faults(
+    let build = pipeline::build_without_deploy_checks(
         options.build_options(),
         network,
         &options.templates,
@@ -297,7 +297,7 @@ fn channel_creation_refusals(
     let mut refusals = BTreeMap::new();
     for channel in &desired.channels {
         let is_shared = !channel.external_msp_ids.is_empty();
-        let may_create = !is_shared || options.creates_shared_channels;
+        let may_create = !is_shared || options.may_create_shared_channels;
         if may_create && let Some(refusal) = &build.faults[&channel.name].refusal {
             refusals.insert(channel.name.clone(), refusal.clone());
         }

@@ -124,7 +124,7 @@ fn damage_to_cure(
         // Nothing shows what is wrong with the node, so its database is suspected first.
         damage.push(Damage::Node {
             node: node.clone(),
-            fault: NodeFault::Database,
+            fault: NodeFault::DamagedDatabase,
             details: Vec::new(),
         });
     }

@@ -8,7 +8,7 @@ use super::{Error, Message, Question, UserInterface, discarding_warnings, run_un
 use crate::cluster::{self, Manifests};
 use crate::engine::Live;
 use crate::engine::backup::{
-    Error as BackupError, MissingStatefulSets, RestorablePart, Restoration, UnusableCopies,
+    Error as BackupError, MissingStatefulSets, RestorableSubset, Restoration, UnusableCopies,
     VolumeRun,
 };
 use crate::reconcile::backup::{self, BackupIndex};
@@ -30,7 +30,8 @@ impl BackupSession {
         unusable_copies: UnusableCopies,
         user: &impl UserInterface,
     ) -> Result<(), Error> {
-        let live = self.announce_network(user)?;
+        self.announce_network(user)?;
+        let live = self.live()?;
         let input = &*self.input;
         let retired_keys = read_retired_keys(&self.options.project, &self.network)?;
         let index = self.store.open_index(name).await?;
@@ -132,7 +133,7 @@ impl BackupSession {
     async fn wait_for_catch_up(
         &self,
         live: &Live,
-        restored_subset: &RestorablePart<'_>,
+        restored_subset: &RestorableSubset<'_>,
         user: &impl UserInterface,
     ) -> Result<(), BackupError> {
         let progress = user.copy_progress();

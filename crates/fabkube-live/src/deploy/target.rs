@@ -80,14 +80,14 @@ impl DeployTarget {
             }
         }
 
-        let chaincodes_to_build: Vec<_> = self.unbuilt_servers(&observed).cloned().collect();
+        let chaincodes_to_build: Vec<_> = self.chaincodes_to_build(&observed).cloned().collect();
         let images: BTreeSet<_> = chaincodes_to_build
             .iter()
             .map(|server| &server.image.reference)
             .collect();
         for image in images {
             plan.steps.push(Step::new(
-                Action::OutsideLoop,
+                Action::DisplayOnly,
                 Effect::Add,
                 "build image",
                 image,
@@ -130,7 +130,7 @@ impl DeployTarget {
     }
 
     /// The servers of chaincodes that fabkube builds, and that do not run with their image yet.
-    fn unbuilt_servers(&self, observed: &Observed) -> impl Iterator<Item = &ChaincodeServer> {
+    fn chaincodes_to_build(&self, observed: &Observed) -> impl Iterator<Item = &ChaincodeServer> {
         let managed_workloads: BTreeSet<_> = self
             .live
             .scope()
@@ -208,5 +208,5 @@ fn preparation_step(title: &str, path: &str) -> Step {
     } else {
         file_name.into_owned()
     };
-    Step::new(Action::OutsideLoop, Effect::Add, title, &subject)
+    Step::new(Action::DisplayOnly, Effect::Add, title, &subject)
 }

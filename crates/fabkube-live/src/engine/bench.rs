@@ -2,7 +2,7 @@
 
 use super::is_unanswered;
 use super::ledger::{Caller, POLL_PERIOD, at_node};
-use super::transactions::{TIME_TO_DISCOVER, is_refusal};
+use super::transactions::{DISCOVERY_TIMEOUT, is_refusal};
 use crate::bench::{
     ArgumentPattern, BenchReport, CallKind, CallTimes, Evidence, Load, Pace, PeerMetrics, Tally,
 };
@@ -91,7 +91,7 @@ impl<'a> Bench<'a> {
             match bench.endorse_or_evaluate(&gateway.peer, call_number).await {
                 // Try the next call, because the chaincode may accept other arguments.
                 Err(Error::Chaincode(_)) if call_number + 1 < TRIAL_CALLS => call_number += 1,
-                Err(Error::NoEndorsers(_)) if created_at.elapsed() < TIME_TO_DISCOVER => {
+                Err(Error::NoEndorsers(_)) if created_at.elapsed() < DISCOVERY_TIMEOUT => {
                     sleep(POLL_PERIOD).await;
                 }
                 Ok(Some(transaction)) => {

@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 /// How long other nodes get to show a higher ledger after the first node has answered.
 const LATE_ANSWER_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How long `follow` waits for a node to return.
+/// How long `follow_blocks` waits for a node to return.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The pause before a node is asked again.

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
 /// How long a round waits for steps that [`ActionKind::is_slow`]. Most end within one block.
-const TIME_FOR_SLOW_STEPS: Duration = Duration::from_secs(3);
+const SLOW_STEP_GRACE_PERIOD: Duration = Duration::from_secs(3);
 
 /// A step that has ended, with its result.
 pub(super) type EndedStep = (Step, Result<(), Error>);
@@ -106,7 +106,7 @@ impl<'a, O: Driver> RunningSteps<'a, O> {
     pub(super) async fn collect_ended_steps(&mut self) -> Vec<EndedStep> {
         let is_quick = |step: &Step| !step.action.kind().is_slow();
         let mut quick_steps_left = self.steps.values().filter(|step| is_quick(step)).count();
-        let mut grace_period = pin!(sleep(TIME_FOR_SLOW_STEPS));
+        let mut grace_period = pin!(sleep(SLOW_STEP_GRACE_PERIOD));
         while !self.tasks.is_empty() {
             tokio::select! {
                 biased;

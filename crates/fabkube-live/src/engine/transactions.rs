@@ -11,7 +11,7 @@ use fabric_client::proposal::{EndorsedTransaction, Invocation, Proposal};
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.
-pub(super) const TIME_TO_DISCOVER: Duration = Duration::from_secs(30);
+pub(super) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A transaction that was sent to the orderers.
 pub struct TransactionOutcome {
@@ -123,7 +123,7 @@ impl Caller {
         proposal: &Proposal,
         notify: fn(&str),
     ) -> Result<EndorsedTransaction, NodeFailure> {
-        let deadline = Instant::now() + TIME_TO_DISCOVER.min(gateway.timeout);
+        let deadline = Instant::now() + DISCOVERY_TIMEOUT.min(gateway.timeout);
         let mut has_announced_wait = false;
         loop {
             match self

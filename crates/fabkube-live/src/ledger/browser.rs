@@ -25,9 +25,9 @@ use std::time::{Duration, Instant};
 const SEARCH_DEPTH: u64 = 1000;
 
 /// The size in bytes above which fetched blocks are saved to the index.
-const BATCH_BYTES: usize = 16 << 20;
+const MAX_BATCH_BYTES: usize = 16 << 20;
 /// The time after which fetched blocks are saved to the index, however small they are.
-const BATCH_TIME: Duration = Duration::from_secs(2);
+const MAX_BATCH_AGE: Duration = Duration::from_secs(2);
 
 /// The length of a whole transaction ID, in hex digits.
 pub const TX_ID_LENGTH: usize = 64;
@@ -252,7 +252,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         let oldest_block = loser.height.block.saturating_sub(SEARCH_DEPTH);
         let mut searched_block_count = 0;
         for number in (oldest_block..loser.height.block).rev() {
-            if search.has_no_suspects_left() {
+            if search.has_ruled_out_all_reads() {
                 break;
             }
             let Some(earlier_block) = self.source.block(number).await? else {
@@ -351,7 +351,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             let oldest_block = self.oldest_available_block(height).await?;
             indexed_blocks = oldest_block..oldest_block;
         } else {
-            self.check_same_ledger(&index, &indexed_blocks, height)
+            self.check_index_is_reusable(&index, &indexed_blocks, height)
                 .await?;
         }
         let next_block = indexed_blocks.end;
@@ -382,7 +382,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             progress.step();
             batch_bytes += block.size();
             batch.push(block);
-            if batch_bytes > BATCH_BYTES || saved_at.elapsed() > BATCH_TIME {
+            if batch_bytes > MAX_BATCH_BYTES || saved_at.elapsed() > MAX_BATCH_AGE {
                 self.append_to_index(std::mem::take(&mut batch), first_indexed_block)
                     .await?;
                 batch_bytes = 0;
@@ -395,7 +395,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
     }
 
     /// Checks that the peers have the last block of the index, and none before its first.
-    async fn check_same_ledger(
+    async fn check_index_is_reusable(
         &self,
         index: &LedgerIndex,
         indexed_blocks: &Range<u64>,

@@ -43,7 +43,7 @@ impl<'a> ConflictSearch<'a> {
 
     /// Whether the search can stop, because no read is left that an older block could have made
     /// stale.
-    pub(super) fn has_no_suspects_left(&self) -> bool {
+    pub(super) fn has_ruled_out_all_reads(&self) -> bool {
         self.suspect_reads.is_empty() && self.suspect_ranges.is_empty()
     }
 
@@ -84,7 +84,7 @@ impl<'a> ConflictSearch<'a> {
             // Within a block, even the deletion of a missing key is a conflict.
             (None, ValueUpdate::Delete) => write_height.block == self.loser.height.block,
             // A metadata write does not show whether the key exists, so check older writes.
-            (None, ValueUpdate::Keep) => return None,
+            (None, ValueUpdate::MetadataOnly) => return None,
         };
         if !is_stale {
             // The read agrees with the key's latest write, so older writes do not matter.
@@ -116,7 +116,7 @@ impl<'a> ConflictSearch<'a> {
         let changes_results = |range: &RangeRead| match write.update {
             ValueUpdate::Put(_) => true,
             // Neither update can add a key, so it matters only if the query returned the key.
-            ValueUpdate::Delete | ValueUpdate::Keep => !is_missing_from_results(range),
+            ValueUpdate::Delete | ValueUpdate::MetadataOnly => !is_missing_from_results(range),
         };
         let range = self
             .suspect_ranges
@@ -144,7 +144,7 @@ impl<'a> ConflictSearch<'a> {
 
     /// The explanation if the search has found nothing in this many blocks.
     pub(super) fn fallback_explanation(&self, searched_blocks: u64) -> Explanation {
-        if self.has_no_suspects_left() {
+        if self.has_ruled_out_all_reads() {
             return Explanation::new(
                 "it read a version of a key that the ledger does not have: private data has \
                  expired, or the state of an endorser was altered",

@@ -75,7 +75,7 @@ impl PeerAnswer {
             let value = match &write.update {
                 ValueUpdate::Put(value) => Value::for_key(&write.key, value),
                 ValueUpdate::Delete => Value::new(b"(deleted)"),
-                ValueUpdate::Keep => Value::new(b"(unchanged)"),
+                ValueUpdate::MetadataOnly => Value::new(b"(unchanged)"),
             };
             values.insert(format!("the write of `{key_name}`"), value);
             if let Some(policy) = &write.policy {

@@ -171,7 +171,7 @@ fn explain_inherited_policy(
 /// of each endorser, and `policy_owner` names what the rule belongs to.
 fn explain_unmet_rule(endorsers: &[&str], policy_owner: &str, rule: &Rule) -> Option<Explanation> {
     // `None` means that the endorsers satisfy the rule, so there is nothing to explain.
-    let missing_principals = rule.principals_missing_after(PrincipalRole::Peer, endorsers)?;
+    let missing_principals = rule.unsatisfied_principals(PrincipalRole::Peer, endorsers)?;
     let missing_names: BTreeSet<_> = missing_principals.iter().map(ToString::to_string).collect();
     let message = format!(
         "{}, which does not meet the endorsement policy of {policy_owner}",

@@ -129,7 +129,7 @@ impl KeyWrite {
             is_delete: write.update == ValueUpdate::Delete,
             value: match &write.update {
                 ValueUpdate::Put(value) => Some(Value::for_key(&write.key, value)),
-                ValueUpdate::Delete | ValueUpdate::Keep => None,
+                ValueUpdate::Delete | ValueUpdate::MetadataOnly => None,
             },
             before: None,
             policy: write.policy.as_deref().map(policy_text),

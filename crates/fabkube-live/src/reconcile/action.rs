@@ -22,12 +22,12 @@ pub enum Action {
     GrowVolume { claim: Key, size: String },
     /// Scales a stopped StatefulSet back to `pods` replicas.
     Start { workload: Key, pods: usize },
-    /// Restarts a node by deleting the pod whose UID is `pod`. A peer leaves the channels in
-    /// `unjoin` when it starts again.
+    /// Restarts a node by deleting the pod whose UID is `pod_uid`. A peer leaves the channels in
+    /// `channels_to_leave` when it starts again.
     Restart {
         node: Key,
-        pod: String,
-        unjoin: Vec<String>,
+        pod_uid: String,
+        channels_to_leave: Vec<String>,
     },
     /// Joins a peer or an orderer to a channel.
     Join {
@@ -41,7 +41,7 @@ pub enum Action {
     CreateChannel { channel: String },
     /// Signs and delivers a config update, unless the channel's configuration has moved on from
     /// `sequence`.
-    Update {
+    UpdateConfig {
         channel: String,
         sequence: u64,
         edit: Edit,
@@ -52,7 +52,7 @@ pub enum Action {
     /// Installs the chaincode package with the ID `package` on a peer.
     Install { node: Key, package: String },
     /// Sends a transaction in the lifecycle of a chaincode, such as an approval or a commit.
-    Chaincode {
+    CallLifecycle {
         channel: String,
         call: LifecycleCall,
         /// The chaincode definition, including its sequence and, for an approval, the package.
@@ -70,11 +70,11 @@ pub enum Action {
         mark: VolumeMark,
         /// The genesis blocks of the old mark, if the ledgers have disproved them. Records with
         /// these blocks are corrected too.
-        wrong_blocks: BTreeSet<String>,
+        wrong_genesis_hashes: BTreeSet<String>,
     },
     /// A step that is shown in a plan, but that the loop does not run: new keys, genesis blocks and
     /// images before the run, or a cure of `repair`.
-    OutsideLoop,
+    DisplayOnly,
     /// Changes nothing: something is not as it should be yet, or cannot be seen.
     Wait,
 }
@@ -124,15 +124,15 @@ impl Action {
                 | JoinSource::GenesisFromNode(_)
                 | JoinSource::ConfigBlock(_) => ActionKind::Join,
             },
-            Self::Update { .. } => ActionKind::ConfigUpdate,
+            Self::UpdateConfig { .. } => ActionKind::ConfigUpdate,
             Self::Install { .. } => ActionKind::PackageInstall,
-            Self::Chaincode { .. } => ActionKind::LifecycleCall,
+            Self::CallLifecycle { .. } => ActionKind::LifecycleCall,
             Self::Leave { .. } => ActionKind::Leave,
             Self::Delete(_) => ActionKind::Deletion,
             Self::WriteRecord(_)
             | Self::WriteDigests { .. }
             | Self::MarkVolume { .. }
-            | Self::OutsideLoop
+            | Self::DisplayOnly
             | Self::Wait => ActionKind::Bookkeeping,
         }
     }
@@ -149,8 +149,8 @@ impl Action {
             Self::Restart { node, .. } | Self::Leave { node, .. } | Self::Install { node, .. } => {
                 vec![node]
             }
-            Self::Update { source, .. } => vec![source],
-            Self::Chaincode { endorsers, .. } => endorsers.iter().collect(),
+            Self::UpdateConfig { source, .. } => vec![source],
+            Self::CallLifecycle { endorsers, .. } => endorsers.iter().collect(),
             Self::Apply(_)
             | Self::Recreate(_)
             | Self::Delete(_)
@@ -160,7 +160,7 @@ impl Action {
             | Self::WriteRecord(_)
             | Self::WriteDigests { .. }
             | Self::MarkVolume { .. }
-            | Self::OutsideLoop
+            | Self::DisplayOnly
             | Self::Wait => Vec::new(),
         }
     }
@@ -218,7 +218,7 @@ impl ActionKind {
     }
 
     /// Whether the channel's record must announce such an action before it runs.
-    pub(super) fn needs_record(self) -> bool {
+    pub(super) fn must_be_recorded_first(self) -> bool {
         match self {
             Self::ConfigUpdate | Self::LifecycleCall => true,
             Self::Object
@@ -310,7 +310,7 @@ pub enum StepId {
     CreateChannel {
         channel: String,
     },
-    Update {
+    UpdateConfig {
         channel: String,
         edit: Edit,
         delivery: UpdateDelivery,
@@ -319,7 +319,7 @@ pub enum StepId {
         node: Key,
         package: String,
     },
-    Chaincode {
+    CallLifecycle {
         channel: String,
         name: String,
         call: LifecycleCall,
@@ -328,7 +328,7 @@ pub enum StepId {
     Record {
         channel: String,
     },
-    /// The ID of all steps that the loop never runs: [`Action::OutsideLoop`] and [`Action::Wait`].
+    /// The ID of all steps that the loop never runs: [`Action::DisplayOnly`] and [`Action::Wait`].
     NotRunnable,
 }
 
@@ -512,7 +512,7 @@ impl Step {
     pub fn only_signs(&self) -> bool {
         matches!(
             self.action,
-            Action::Update {
+            Action::UpdateConfig {
                 delivery: UpdateDelivery::Publish,
                 ..
             }
@@ -531,23 +531,23 @@ impl Step {
             Action::Join { node, channel, .. } => StepId::Join { node, channel },
             Action::Leave { node, channel } => StepId::Leave { node, channel },
             Action::CreateChannel { channel } => StepId::CreateChannel { channel },
-            Action::Update {
+            Action::UpdateConfig {
                 channel,
                 edit,
                 delivery,
                 ..
-            } => StepId::Update {
+            } => StepId::UpdateConfig {
                 channel,
                 edit,
                 delivery,
             },
             Action::Install { node, package } => StepId::Install { node, package },
-            Action::Chaincode {
+            Action::CallLifecycle {
                 channel,
                 call,
                 definition,
                 ..
-            } => StepId::Chaincode {
+            } => StepId::CallLifecycle {
                 channel,
                 name: definition.name,
                 call,
@@ -558,7 +558,7 @@ impl Step {
             },
             Action::WriteDigests { key, .. } => StepId::Digests(key),
             Action::MarkVolume { claim, .. } => StepId::MarkVolume(claim),
-            Action::OutsideLoop | Action::Wait => StepId::NotRunnable,
+            Action::DisplayOnly | Action::Wait => StepId::NotRunnable,
         }
     }
 

@@ -84,7 +84,7 @@ pub(super) fn starting_channels(plan: &Plan) -> impl Iterator<Item = &String> {
 /// an organization's own peers can show its approval.
 fn edited_channel(step: &Step) -> Option<&String> {
     match &step.action {
-        Action::Update { channel, .. } => Some(channel),
+        Action::UpdateConfig { channel, .. } => Some(channel),
         Action::WriteRecord(record) => Some(&record.channel),
         _ => None,
     }

@@ -18,9 +18,9 @@ pub enum Harm {
     /// Overwrites the value `what`, which both the files and somebody else have changed.
     OverwritesChange { what: String },
     /// Overwrites the value `what`, although no record says who has set it.
-    OverwritesUnknown { what: String },
+    OverwritesUnrecorded { what: String },
     /// Adds the member or consenter `what`, although no record shows that it was never removed.
-    AdmitsUnknown { what: String },
+    AdmitsUnrecorded { what: String },
     /// A rollback for which Fabric calls `Init`, or that changes collections.
     Downgrade {
         chaincode: String,
@@ -48,7 +48,7 @@ pub enum Harm {
     /// Deletes the StatefulSet of a node, but keeps its volumes.
     RemovesNode,
     /// Deletes a chaincode server that this channel still uses.
-    RemovesServer { channel: String },
+    RemovesChaincodeServer { channel: String },
     /// Deletes an object in a namespace that the files do not name.
     DeletesInUnlistedNamespace { namespace: String },
     /// Takes over an object that fabkube has not created.
@@ -94,8 +94,8 @@ impl Harm {
             Self::Setting(SettingHazard::UndoesRevocation(_)) | Self::UndoesRevocations { .. } => {
                 "undo-revocation"
             }
-            Self::OverwritesChange { .. } | Self::OverwritesUnknown { .. } => "overwrite",
-            Self::AdmitsUnknown { .. } => "admit",
+            Self::OverwritesChange { .. } | Self::OverwritesUnrecorded { .. } => "overwrite",
+            Self::AdmitsUnrecorded { .. } => "admit",
             Self::MayBreakChannel { .. } => "break-channel",
             Self::Downgrade { .. } => "downgrade",
             Self::ReplacesApproval { .. } => "replace-approval",
@@ -105,7 +105,7 @@ impl Harm {
             Self::LosesPrivateData => "lose-private-data",
             Self::KeepsStaleState => "keep-state",
             Self::RemovesNode => "remove-node",
-            Self::RemovesServer { .. } => "remove-server",
+            Self::RemovesChaincodeServer { .. } => "remove-server",
             Self::DeletesInUnlistedNamespace { .. } => "delete-elsewhere",
             Self::TakesOverObject => "take-over",
             Self::UpgradesFromFabric1 => "upgrade",
@@ -132,10 +132,10 @@ impl fmt::Display for Harm {
             Self::OverwritesChange { what } => {
                 write!(f, "overwrites somebody else's change of `{what}`")
             }
-            Self::OverwritesUnknown { what } => {
+            Self::OverwritesUnrecorded { what } => {
                 write!(f, "overwrites `{what}`, which fabkube has no record of")
             }
-            Self::AdmitsUnknown { what } => {
+            Self::AdmitsUnrecorded { what } => {
                 write!(
                     f,
                     "adds `{what}`, which may have been removed on purpose: fabkube has no record \
@@ -182,7 +182,9 @@ impl fmt::Display for Harm {
                 f.write_str("forks the peer, unless you have emptied its external CouchDB")
             }
             Self::RemovesNode => f.write_str("removes a node, but keeps its volumes"),
-            Self::RemovesServer { channel } => write!(f, "`{channel}` still defines its chaincode"),
+            Self::RemovesChaincodeServer { channel } => {
+                write!(f, "`{channel}` still defines its chaincode")
+            }
             Self::DeletesInUnlistedNamespace { namespace } => {
                 write!(f, "your files do not name the namespace `{namespace}`")
             }

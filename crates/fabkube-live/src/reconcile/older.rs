@@ -119,7 +119,7 @@ impl Inventory {
 
 impl Observed {
     /// Whether an org's Secrets are from before a revocation or a new CA.
-    pub(super) fn has_older_secret(&self, desired: &Desired, org: &DesiredOrg) -> bool {
+    pub(super) fn has_outdated_secret(&self, desired: &Desired, org: &DesiredOrg) -> bool {
         // Check the nodes' Secrets too. The org's Secret can look current after older manifests
         // were applied, because kubectl keeps the CRLs that `fabkube apply` has added.
         let has_revoked_node_secret = desired
@@ -147,8 +147,8 @@ impl Observed {
             return true;
         }
 
-        // If the files lack the newest CA, revocations cannot be compared: the Secret may rightly
-        // omit those of a CA that has been retired since.
+        // If the files lack the newest CA, revocations cannot be compared: the files cannot tell
+        // which revocations have ended with their own CA.
         if inventory.has_newer_ca(org) {
             return false;
         }

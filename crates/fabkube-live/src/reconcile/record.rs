@@ -47,7 +47,7 @@ pub struct Record {
     /// The versions that each chaincode has had, by its name.
     pub versions: BTreeMap<String, BTreeSet<String>>,
     /// The approvals that count as fabkube's own, by chaincode name and then by MSP ID.
-    pub approvals: BTreeMap<String, BTreeMap<String, OwnApprovals>>,
+    pub approvals: BTreeMap<String, BTreeMap<String, RecordedApprovals>>,
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
@@ -90,7 +90,7 @@ pub struct Record {
 /// What fabkube may have approved for one org and one chaincode.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub struct OwnApprovals {
+pub struct RecordedApprovals {
     /// The digests of the package IDs that the files have had since the org's approval last matched
     /// them.
     pub packages: BTreeSet<String>,
@@ -102,7 +102,7 @@ pub struct OwnApprovals {
     pub has_unlisted_packages: bool,
 }
 
-impl OwnApprovals {
+impl RecordedApprovals {
     /// The entry of an org that has approved the package in the files, and no other.
     pub(super) fn with_only_package(package_id: &str) -> Self {
         Self {
@@ -201,11 +201,11 @@ impl PublishedSignature {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DifferenceOrigin {
     /// The files have changed.
-    Files,
+    FilesChanged,
     /// Somebody else has changed the value in the channel, and the files have not changed.
-    Channel,
+    ChannelChanged,
     /// The files and somebody else have both changed the value.
-    Both,
+    BothChanged,
     /// No record says who has set or removed the running value.
     Unknown,
 }
@@ -342,16 +342,16 @@ impl Record {
 
         let is_recorded = |digest| recorded_digests.iter().any(|entry| entry == digest);
         let origin = if is_recorded(running_digest) {
-            DifferenceOrigin::Files
+            DifferenceOrigin::FilesChanged
         } else if recorded_digests.is_empty() {
             DifferenceOrigin::Unknown
         } else if is_recorded(wanted_digest) {
-            DifferenceOrigin::Channel
+            DifferenceOrigin::ChannelChanged
         } else {
-            DifferenceOrigin::Both
+            DifferenceOrigin::BothChanged
         };
 
-        if origin == DifferenceOrigin::Channel {
+        if origin == DifferenceOrigin::ChannelChanged {
             // fabkube keeps somebody else's change, so no change of its own is pending.
             self.values.insert(key, recorded_digests);
         } else {
@@ -421,19 +421,19 @@ mod tests {
     fn the_record_shows_who_has_changed_a_value() {
         assert_eq!(
             origin(&[("a", "a"), ("a", "b")]),
-            Some(DifferenceOrigin::Files)
+            Some(DifferenceOrigin::FilesChanged)
         );
         assert_eq!(
             origin(&[("a", "a"), ("b", "a")]),
-            Some(DifferenceOrigin::Channel)
+            Some(DifferenceOrigin::ChannelChanged)
         );
         assert_eq!(
             origin(&[("", ""), ("b", "")]),
-            Some(DifferenceOrigin::Channel)
+            Some(DifferenceOrigin::ChannelChanged)
         );
         assert_eq!(
             origin(&[("a", "a"), ("b", "c")]),
-            Some(DifferenceOrigin::Both)
+            Some(DifferenceOrigin::BothChanged)
         );
         assert_eq!(origin(&[("a", "a"), ("b", "b")]), None);
     }
@@ -447,6 +447,6 @@ mod tests {
     #[test]
     fn the_change_of_a_killed_run_can_be_reverted() {
         let history = [("a", "a"), ("a", "b"), ("b", "a")];
-        assert_eq!(origin(&history), Some(DifferenceOrigin::Files));
+        assert_eq!(origin(&history), Some(DifferenceOrigin::FilesChanged));
     }
 }

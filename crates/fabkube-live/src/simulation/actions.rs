@@ -28,7 +28,7 @@ impl Consent {
 impl World {
     /// Takes an action of fabkube. Returns false for a transaction that does not get into a block.
     pub(crate) fn execute(&mut self, action: &Action, consent: Consent) -> bool {
-        if let Action::Update {
+        if let Action::UpdateConfig {
             channel,
             edit: Edit::Settings(keys),
             ..
@@ -47,7 +47,7 @@ impl World {
     /// Lets the other company sign and submit an update, or approve a definition. Returns false for
     /// an update that does not get into a block.
     pub(crate) fn agree(&mut self, action: &Action, consent: Consent) -> bool {
-        let Action::Chaincode {
+        let Action::CallLifecycle {
             channel,
             definition,
             ..
@@ -97,8 +97,9 @@ impl World {
     }
 
     fn take(&mut self, action: &Action, consent: Consent) -> bool {
-        if let Action::Update { channel, .. } | Action::Chaincode { channel, .. } = action {
-            let is_late = matches!(action, Action::Update { sequence, .. } if *sequence != self.channels[channel].sequence);
+        if let Action::UpdateConfig { channel, .. } | Action::CallLifecycle { channel, .. } = action
+        {
+            let is_late = matches!(action, Action::UpdateConfig { sequence, .. } if *sequence != self.channels[channel].sequence);
             if is_late || !self.has_quorum(channel) {
                 return false;
             }
@@ -107,7 +108,7 @@ impl World {
             Action::Apply(object) | Action::Delete(object) => {
                 format!("{:?} {}", action.kind(), object.key)
             }
-            Action::Update { channel, edit, .. } => format!("Update {channel} {edit:?}"),
+            Action::UpdateConfig { channel, edit, .. } => format!("Update {channel} {edit:?}"),
             _ => format!(
                 "{:?} {}",
                 action.kind(),
@@ -127,18 +128,22 @@ impl World {
             }
             Action::Apply(object) => self.apply(&object.key.name),
             Action::Delete(object) => self.delete(&object.key.name, consent),
-            Action::Restart { node, unjoin, .. } => self.restart(&node.name, unjoin, consent),
+            Action::Restart {
+                node,
+                channels_to_leave: unjoin,
+                ..
+            } => self.restart(&node.name, unjoin, consent),
             Action::Join {
                 node,
                 channel,
                 from,
             } => self.join(&node.name, channel, from),
             Action::Leave { node, channel } => self.leave(&node.name, channel, consent),
-            Action::Update { channel, edit, .. } => self.update(channel, edit, consent),
+            Action::UpdateConfig { channel, edit, .. } => self.update(channel, edit, consent),
             Action::Install { node, package } => {
                 self.volume(&node.name).packages.insert(package.clone());
             }
-            Action::Chaincode {
+            Action::CallLifecycle {
                 channel,
                 call,
                 definition,
@@ -184,7 +189,7 @@ impl World {
         });
         // Once a channel has a consenter's new key, the others must follow, or it could not
         // restart.
-        if let Action::Update {
+        if let Action::UpdateConfig {
             edit: Edit::Settings(keys),
             ..
         } = action

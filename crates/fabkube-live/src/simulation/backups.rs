@@ -149,7 +149,7 @@ fn nodes_that_do_not_come_back_are_marked_and_two_end_the_stops() {
                 fake.api().controller.volume(node).heights.clear();
             }
         }));
-        assert_eq!(outcome.nodes_with(FlawKind::NotBack), broken);
+        assert_eq!(outcome.nodes_with(FlawKind::FailedToRecover), broken);
         assert_eq!(outcome.nodes_with(FlawKind::Skipped).concat(), skipped);
     }
 }

@@ -114,8 +114,8 @@ impl Controller for World {
                 {
                     let restart = Action::Restart {
                         node: key(node),
-                        pod: String::new(),
-                        unjoin: Vec::new(),
+                        pod_uid: String::new(),
+                        channels_to_leave: Vec::new(),
                     };
                     self.execute(&restart, Consent::Withheld);
                 }

@@ -438,7 +438,7 @@ impl World {
             let approved = OrgApprovals {
                 current,
                 next,
-                is_lost: false,
+                is_package_id_lost: false,
             };
             (org.to_owned(), approved)
         });

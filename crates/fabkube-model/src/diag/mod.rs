@@ -121,7 +121,7 @@ impl fmt::Display for Problem {
 
 /// The help for a conflict with something that keys, genesis blocks or the lock file have fixed.
 /// Only the user knows whether the network has run; `remedy` is for the case that it has.
-pub fn help_start_again_or(remedy: impl Into<Advice>) -> Advice {
+pub fn help_with_new_network_hint(remedy: impl Into<Advice>) -> Advice {
     advice!(
         "if the network has never run, start again: {}\n\
          to keep the network, {}",

@@ -205,7 +205,7 @@ impl Dir {
             .read_to_end(bytes)
             .map_err(io_context("read", &display_path))?;
         if bytes_read > expected_length {
-            // Only special files, such as those in `/proc`, are longer than their reported size.
+            // Special files, such as those in `/proc`, exceed their reported size and may not end.
             return Err(RefusalReason::SpecialFile.into_error_at(&display_path));
         }
 

@@ -37,7 +37,7 @@ impl Dir {
 
     /// Like [`Dir::committable_files`], but outside of a work tree, the files that git would commit
     /// once the project is a repository.
-    pub fn committable_files_after_init(&self, project: &Dir) -> FileListResult {
+    pub fn committable_files_after_git_init(&self, project: &Dir) -> FileListResult {
         let is_in_repository = self.work_tree().is_some();
         if is_in_repository {
             return self.committable_files();

@@ -89,7 +89,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     problems.stop_on_errors()?;
     let mut values = values.ok_or(Stop::Reported)?;
     let configtx_content = configtx.as_ref().map(|file| &file.content);
-    org_names::replace_with_domains(&mut values, &crypto_config, configtx_content);
+    org_names::replace_aliases_with_domains(&mut values, &crypto_config, configtx_content);
     Ok(Inputs {
         crypto_config,
         crypto_config_place,

@@ -13,7 +13,7 @@ struct OrgNames<'a> {
 
 /// Replaces names of orgs by Domains, in the maps of values that have orgs as keys. Skips ambiguous
 /// names.
-pub(super) fn replace_with_domains(
+pub(super) fn replace_aliases_with_domains(
     values: &mut Values,
     crypto_config: &CryptoConfig,
     configtx: Option<&ConfigTx>,

@@ -130,11 +130,11 @@ impl SchemaWriter {
             Shape::Number => json!({"type": ["integer", "null"]}),
             Shape::List(item_shape) => json!({
                 "type": ["array", "null"],
-                "items": self.schema(item_shape, path, &self.item_levels(path)),
+                "items": self.schema(item_shape, path, &self.default_levels_for_items(path)),
             }),
             Shape::Map(value_shape) => json!({
                 "type": ["object", "null"],
-                "additionalProperties": self.schema(value_shape, path, &self.item_levels(path)),
+                "additionalProperties": self.schema(value_shape, path, &self.default_levels_for_items(path)),
             }),
             Shape::Struct(fields) => {
                 let properties = fields.iter().map(|(key, field_shape)| {
@@ -210,7 +210,7 @@ impl SchemaWriter {
 
     /// The levels that describe the items of the list or map at `path`. An org has the settings of
     /// the whole file, and a node has the settings of its component.
-    fn item_levels(&self, path: &str) -> DefaultLevels<'_> {
+    fn default_levels_for_items(&self, path: &str) -> DefaultLevels<'_> {
         let fallback_levels = match path {
             "orgs" => vec![&self.defaults_tree],
             "orgs.nodes" => ["peer", "orderer", "defaults"]

@@ -6,7 +6,7 @@ mod merge;
 
 pub use holders::{CertificateLock, HolderLock};
 
-use crate::diag::{Code, Place, Problem, Problems, Stop, help_start_again_or};
+use crate::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
 use crate::fs::{self, Dir, FileMode, UserPath};
 use crate::yaml::{self, Dialect, Rules};
 use crate::{advice, command};
@@ -448,7 +448,10 @@ impl Lock {
         }
 
         if problems.has_errors() {
-            problems.set_default_help(&place, &help_start_again_or("restore the file from git"));
+            problems.set_default_help(
+                &place,
+                &help_with_new_network_hint("restore the file from git"),
+            );
         }
         problems.stop_on_errors()?;
         Ok(Some(lock))

@@ -65,7 +65,7 @@ impl MemberOrg {
     pub fn signature_rule(&self, name: &str) -> Option<Rule> {
         match find_policy(&self.policies, name) {
             Some(Policy::Signature(rule)) => Some(rule.clone()),
-            None if !self.is_foreign() => None,
+            None if !self.is_defined_elsewhere() => None,
             _ => Some(Rule::member_of(&self.msp_id)),
         }
     }

@@ -37,7 +37,7 @@ pub struct Chaincode {
 impl Chaincode {
     /// Whether peers install the chaincode. They do not if it needs a definition, and all its
     /// channels can only run chaincodes of Fabric 1.4.
-    pub fn is_installed(&self, channels: &[Channel]) -> bool {
+    pub fn needs_install(&self, channels: &[Channel]) -> bool {
         self.lifecycle == Lifecycle::Instantiation
             || self.channels.is_empty()
             || channels

@@ -296,7 +296,7 @@ pub struct MemberOrg {
 
 impl MemberOrg {
     /// Whether `SkipAsForeign` is set: others define the org, and the files only name it.
-    pub fn is_foreign(&self) -> bool {
+    pub fn is_defined_elsewhere(&self) -> bool {
         self.skip_as_foreign.is_some()
     }
 

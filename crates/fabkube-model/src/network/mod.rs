@@ -244,7 +244,7 @@ impl Network {
     pub fn installed_chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
         self.chaincodes
             .iter()
-            .filter(|chaincode| chaincode.is_installed(&self.channels))
+            .filter(|chaincode| chaincode.needs_install(&self.channels))
     }
 
     /// The orgs whose chaincode packages contain the certificate of their TLS CA.

@@ -1,7 +1,7 @@
 //! Compares the network with the lock file: new nodes and renamed nodes.
 
 use super::{Network, Node, Org, names};
-use crate::diag::{Code, Problem, Problems, help_start_again_or};
+use crate::diag::{Code, Problem, Problems, help_with_new_network_hint};
 use crate::lock::{self, DeployedOrg, Lock};
 use std::collections::BTreeMap;
 
@@ -191,7 +191,7 @@ fn renamed_nodes_problem(
     };
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
-        .help(help_start_again_or(remedy))
+        .help(help_with_new_network_hint(remedy))
 }
 
 fn reused_names_problem(org: &Org, reused_names: &[&str]) -> Problem {
@@ -208,5 +208,5 @@ fn reused_names_problem(org: &Org, reused_names: &[&str]) -> Problem {
     );
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
-        .help(help_start_again_or(help))
+        .help(help_with_new_network_hint(help))
 }

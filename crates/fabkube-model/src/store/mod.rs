@@ -171,12 +171,12 @@ impl Store {
     }
 
     /// An unused name for a new folder at the top of the store: the first of today's
-    /// [`dated_folder_name`] names for `stem`.
+    /// [`dated_name`] names for `stem`.
     pub fn unused_dated_folder(&self, stem: &str) -> Result<PathBuf, fs::Error> {
         let today = clock::now().date();
         let mut number = 1;
         loop {
-            let folder = PathBuf::from(dated_folder_name(stem, today, number));
+            let folder = PathBuf::from(dated_name(stem, today, number));
             if !self.exists(&folder)? {
                 return Ok(folder);
             }
@@ -285,7 +285,7 @@ impl Store {
 }
 
 /// The name of a folder for replaced files: `renewed-2026-11-20`, `renewed-2026-11-20.2`.
-pub fn dated_folder_name(stem: &str, day: Date, number: u32) -> String {
+pub fn dated_name(stem: &str, day: Date, number: u32) -> String {
     match number {
         1 => format!("{stem}-{day}"),
         _ => format!("{stem}-{day}.{number}"),

@@ -5,7 +5,7 @@ use crate::fs::{self, FileMode, IfExists, NewFile, SecretBytes};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, RwLock};
+use std::sync::{Arc, PoisonError, RwLock};
 
 /// The changes of a store that are not written to disk yet.
 #[derive(Debug, Default)]
@@ -232,11 +232,12 @@ impl Store {
     /// Writes the staged changes in their order, those of different orgs in parallel, and flushes
     /// them to the disk.
     pub fn commit(&mut self) -> Result<(), fs::Error> {
-        let staged = self
-            .staged
-            .take()
-            .and_then(|rw_lock| rw_lock.into_inner().ok());
-        let changes = staged.unwrap_or_default().changes;
+        let Some(staged_lock) = self.staged.take() else {
+            return Ok(());
+        };
+        let Staged { changes, .. } = staged_lock
+            .into_inner()
+            .unwrap_or_else(PoisonError::into_inner);
 
         // The changes of different orgs are applied in parallel. A change outside of any org is
         // a barrier: it is applied after all earlier changes and before all later ones.

@@ -78,7 +78,7 @@ impl PlanArgs {
             } else {
                 AppliedBy::Fabkube
             },
-            creates_shared_channels: self.is_founder,
+            may_create_shared_channels: self.is_founder,
             ..DeployOptions::new(project)
         })
     }

@@ -28,7 +28,7 @@ pub(crate) fn visible_steps(plan: &Plan) -> Vec<&Step> {
     steps.sort_by_key(|step| {
         let is_wait = !step.is_change();
         let changes_object = step.action.kind().changes_object();
-        let runs_outside_loop = step.action == Action::OutsideLoop;
+        let runs_outside_loop = step.action == Action::DisplayOnly;
         (is_wait, changes_object, runs_outside_loop)
     });
     steps

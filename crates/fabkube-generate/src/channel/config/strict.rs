@@ -62,7 +62,7 @@ impl ConfigPosition<'_> {
                 Label::Oneof => FieldSlot::Oneof,
                 _ => FieldSlot::Field { number, key },
             };
-            let is_duplicate = field.label != Label::Many && !seen_slots.insert(slot);
+            let is_duplicate = field.label != Label::Repeated && !seen_slots.insert(slot);
             if is_duplicate {
                 let key = key.escape_debug();
                 return Err(format!("its `{message_name}` has a duplicate `{key}`"));

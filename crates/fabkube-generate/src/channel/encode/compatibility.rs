@@ -3,7 +3,7 @@
 
 use crate::crypto::{Certificate, MspFolder, OuConfig};
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::network::{
     Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
     PrincipalRole, Rule, enables_v2_lifecycle,
@@ -41,7 +41,7 @@ pub(super) fn check_project_org_admins(
     let is_fixed_by_new_keys =
         unrecognized_admins_problem(channel, member, roles_with_new_keys).is_none();
     if is_fixed_by_new_keys {
-        problem.help = problem.help.map(help_start_again_or);
+        problem.help = problem.help.map(help_with_new_network_hint);
     }
     problems.push(problem);
     Ok(())
@@ -249,7 +249,7 @@ fn enable_node_ous_help(org_count: usize) -> Advice {
 }
 
 fn renew_certificates_help() -> Advice {
-    help_start_again_or(advice!(
+    help_with_new_network_hint(advice!(
         "add roles to the certificates: {} (`fabkube explain keys`)",
         command::fabkube("crypto renew --node-ous")
     ))

@@ -43,7 +43,7 @@ pub enum MspPart {
     /// One of the units to which members must belong.
     Unit(OrganizationalUnit),
     /// The units that define roles.
-    NodeOus(Vec<RoleUnit>),
+    NodeOus(Vec<NodeOu>),
     DisabledNodeOus,
     /// The hash algorithms, unless they are Fabric's defaults.
     Hashes(Vec<String>),
@@ -66,7 +66,7 @@ pub struct OrganizationalUnit {
 
 /// The unit whose members have a role.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct RoleUnit {
+pub struct NodeOu {
     /// Fabric's name for the role, such as `admin`.
     pub role: &'static str,
     pub unit: OrganizationalUnit,
@@ -96,7 +96,7 @@ impl MspContent {
         if let Some(part) = node_ous_part(&config["fabric_node_ous"]) {
             parts.insert(part);
         }
-        if let Some(part) = custom_hashes(&config["crypto_config"]) {
+        if let Some(part) = custom_hashes_part(&config["crypto_config"]) {
             parts.insert(part);
         }
         if let Some(key) = bytes_if_string(&config["ipk"]) {
@@ -233,13 +233,13 @@ fn node_ous_part(value: &Value) -> Option<MspPart> {
         let identifier = &value[format!("{role}_ou_identifier")];
         if identifier.is_object() {
             let unit = OrganizationalUnit::from_json(identifier);
-            node_ous.push(RoleUnit { role, unit });
+            node_ous.push(NodeOu { role, unit });
         }
     }
     Some(MspPart::NodeOus(node_ous))
 }
 
-fn custom_hashes(crypto_config: &Value) -> Option<MspPart> {
+fn custom_hashes_part(crypto_config: &Value) -> Option<MspPart> {
     let hashes: Vec<_> = json_entries(crypto_config)
         .map(|(_, hash)| json_str(hash).to_owned())
         .collect();

@@ -8,7 +8,7 @@ use crate::channel::config::block;
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{AddressForm, Encoding};
 use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::fs::FileMode;
 use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::network::{Channel, Network};
@@ -225,7 +225,7 @@ fn may_be_running_problem(channel: &Channel, system_channel: &str, store: &Store
     );
     Problem::new(Code::ChannelMayRun, message)
         .at(&channel.place)
-        .help(help_start_again_or(remedy))
+        .help(help_with_new_network_hint(remedy))
 }
 
 /// The note for a channel that gets a new genesis block, although its keys come from elsewhere.

@@ -7,7 +7,7 @@
 
 use super::genesis::StoredGenesis;
 use crate::channel::config::consensus::{OrdererType, orderer_type};
-use fabkube_model::diag::{Code, Place, Problems, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problems, help_with_new_network_hint};
 use fabkube_model::network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
 use fabric_proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
@@ -37,7 +37,7 @@ pub(super) fn check(
         channel.name,
         missing_brokers.join("`, `")
     );
-    let help = help_start_again_or(
+    let help = help_with_new_network_hint(
         "add these brokers to configtx.yaml again, because they store its messages; if others run \
          them, set `kafka: {create: false}` in values.yaml",
     );

@@ -43,7 +43,7 @@ impl BlockContent {
             ("OnlyInFirstBlock", &self.group, wanted_config.root_group()),
             ("NotInFirstBlock", wanted_config.root_group(), &self.group),
         ] {
-            let lines = describe_rights_beyond(group, baseline, root_path);
+            let lines = describe_extra_rights(group, baseline, root_path);
             if !lines.is_empty() {
                 differences.insert(heading.into(), lines.into());
             }
@@ -94,18 +94,18 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
 
 /// The facts about rights that `group` at `path` has, and `baseline` lacks. Equal bytes are not
 /// decoded.
-fn describe_rights_beyond(
+fn describe_extra_rights(
     group: &ConfigGroup,
     baseline: &ConfigGroup,
     path: &[&str],
 ) -> Vec<String> {
-    let mut lines = describe_values_beyond(group, baseline, path);
-    lines.extend(describe_policies_beyond(group, baseline, path));
+    let mut lines = describe_extra_values(group, baseline, path);
+    lines.extend(describe_extra_policies(group, baseline, path));
     for (name, subgroup) in &group.groups {
         let subgroup_path = [path, &[name.as_str()]].concat();
         match baseline.groups.get(name) {
             Some(baseline_subgroup) => {
-                lines.extend(describe_rights_beyond(
+                lines.extend(describe_extra_rights(
                     subgroup,
                     baseline_subgroup,
                     &subgroup_path,
@@ -117,7 +117,7 @@ fn describe_rights_beyond(
     lines
 }
 
-fn describe_values_beyond(
+fn describe_extra_values(
     group: &ConfigGroup,
     baseline: &ConfigGroup,
     path: &[&str],
@@ -143,7 +143,7 @@ fn describe_values_beyond(
     lines
 }
 
-fn describe_policies_beyond(
+fn describe_extra_policies(
     group: &ConfigGroup,
     baseline: &ConfigGroup,
     path: &[&str],

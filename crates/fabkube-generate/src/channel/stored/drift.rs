@@ -6,7 +6,7 @@ use super::ownership::SAME_MSP_ID_HELP;
 use crate::channel::config::addresses::orderer_addresses;
 use crate::channel::config::orgs::{KnownRoots, stored_msp};
 use crate::channel::encode::input::Encoding;
-use fabkube_model::diag::{Code, Place, Problems, Severity, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problems, Severity, help_with_new_network_hint};
 use fabkube_model::network::addresses::is_loopback;
 use fabkube_model::network::{Channel, MspSource, Network};
 use std::collections::BTreeSet;
@@ -68,7 +68,7 @@ fn check_hosts(
     } else {
         "restore the settings with which these hosts resolved"
     };
-    let help = help_start_again_or(remedy);
+    let help = help_with_new_network_hint(remedy);
     let place = Place::file(&genesis.path);
     problems.report_at(Code::UnresolvableBlockHosts, &place, message, help);
 }
@@ -106,7 +106,7 @@ fn check_root_cas(
                 )
                 .into()
             } else {
-                help_start_again_or(
+                help_with_new_network_hint(
                     "undo any change of the org's `Domain` or `ID`, and add a new org instead (`fabkube \
                  explain changes`); or restore the keys of this channel, or its original block",
                 )

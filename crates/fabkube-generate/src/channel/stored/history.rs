@@ -6,7 +6,7 @@ use super::{brokers, followed};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
 use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::lock::{ChannelLock, Lock, OrdererStates};
 use fabkube_model::network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK_FILE};
 use fabkube_model::store::Store;
@@ -181,7 +181,7 @@ fn missing_block_problem(channel: &Channel, path: &Path) -> Problem {
     );
     Problem::new(Code::BlocksElsewhere, message)
         .at(&channel.place)
-        .help(help_start_again_or(remedy))
+        .help(help_with_new_network_hint(remedy))
 }
 
 fn parse_stored_genesis(
@@ -223,7 +223,7 @@ fn parse_stored_genesis(
             // configtxgen takes the system channel's name from its command line, so the user's
             // files may not have it yet.
             let help = match channel.created_by {
-                CreatedBy::SystemBlock => help_start_again_or(format!(
+                CreatedBy::SystemBlock => help_with_new_network_hint(format!(
                     "write `network: {{systemChannelID: {}}}` in network.yaml",
                     block.channel_id
                 )),
@@ -254,7 +254,7 @@ fn changed_block_problem(channel_name: &str, locked_hash: &str) -> Problem {
         "if this file is the real block of the running channel, from {}, delete the entry of \
          `{channel_name}` under `channels` in `fabkube.lock`\n{}",
         command::on_cluster(format!("channel fetch 0 --channel {channel_name} -o FILE")),
-        help_start_again_or(restore_help)
+        help_with_new_network_hint(restore_help)
     );
     Problem::new(Code::ChangedBlock, message).help(help)
 }

@@ -5,7 +5,7 @@
 use super::history::StoredChannels;
 use crate::channel::config::block;
 use crate::channel::config::consensus::{OrdererType, orderer_type};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::lock::Lock;
 use fabkube_model::network::{Channel, CreatedBy, Network};
 use fabkube_model::store::Store;
@@ -91,7 +91,7 @@ fn migration_problem(
          change to `{new_type}`",
         channel.name
     );
-    let help = help_start_again_or("undo this edit of configtx.yaml");
+    let help = help_with_new_network_hint("undo this edit of configtx.yaml");
     Some(
         Problem::new(Code::UnusableBlock, message)
             .at_places([Place::file(block_path), channel.place.clone()])

@@ -367,7 +367,7 @@ impl OrdererHistory {
         let mut overrides = Vec::new();
         for (index, from) in changed_addresses.into_iter().enumerate() {
             // Round-robin keeps a new peer from depending on a single orderer.
-            if let Some((to, roots)) = pick_round_robin(&self.redirect_targets(from), index) {
+            if let Some((to, roots)) = pick_round_robin(&self.own_redirect_targets(from), index) {
                 overrides.push(AddressOverride { from, to, roots });
             }
         }
@@ -377,7 +377,7 @@ impl OrdererHistory {
     /// The current orderers to which an address may be redirected. An override applies to all
     /// channels of a peer. So an address that any channel still uses is its own successor, and
     /// others get the orderers that serve most of their channels.
-    fn redirect_targets(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
+    fn own_redirect_targets(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
         // An orderer that still exists keeps its address, and only gets its current TLS roots.
         for channel in self.own_channels.values() {
             if let Some(same_orderer) = channel.current_endpoints.get_key_value(address) {

@@ -34,7 +34,7 @@ impl BlockContent {
     /// orderers on both sides. Fabric keeps the MSPs of each channel apart, but a peer's gossip
     /// knows application organizations by their IDs in all its channels (fabric
     /// `internal/peer/gossip/sa.go`).
-    pub(crate) fn may_share_msp_id(&self, msp_id: &str, network: &Network) -> bool {
+    pub(crate) fn is_orderer_only_msp_id(&self, msp_id: &str, network: &Network) -> bool {
         let is_used_only_by_orderer_orgs = network
             .orgs
             .iter()
@@ -129,7 +129,7 @@ pub(super) fn conflict_problem(
         // Skip members: their CAs are checked against the running channel, which may be newer.
         let is_member = channel.members.contains(&org.id)
             && section_has_msp_id(&newest_block.group, "Application", &org.msp_id);
-        if is_member || newest_block.may_share_msp_id(&org.msp_id, network) {
+        if is_member || newest_block.is_orderer_only_msp_id(&org.msp_id, network) {
             continue;
         }
 

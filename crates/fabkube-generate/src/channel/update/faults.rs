@@ -6,7 +6,7 @@ use crate::channel::config::block;
 use crate::channel::config::orgs::{all_orgs, msp_of};
 use crate::channel::config::trial::{self, ChannelPlaces, Objections, TrialInputs};
 use crate::crypto::OwnCertificates;
-use fabkube_model::diag::{Code, Problem, Severity, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Severity, help_with_new_network_hint};
 use fabkube_model::network::{Channel, Network};
 use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
@@ -101,14 +101,14 @@ impl WantedConfig {
             // The chaincode's problem is more precise, so drop the general doubts about endorsers.
             reported_objections
                 .doubts
-                .retain(|key, _| !key.starts_with(trial::ENDORSERS_DOUBT_KEY_PREFIX));
+                .retain(|key, _| !key.starts_with(trial::DEFAULT_ENDORSEMENT_KEY_PREFIX));
         }
         let mut problems = reported_objections.warnings(channel);
 
         // The next two doubts must not become warnings, so they are added only now.
         if let Some(problem) = first_serious_problem {
             objections.doubts.insert(
-                trial::ENDORSERS_DOUBT_KEY_PREFIX.to_owned(),
+                trial::DEFAULT_ENDORSEMENT_KEY_PREFIX.to_owned(),
                 problem.message.clone(),
             );
         }
@@ -179,7 +179,7 @@ fn unworkable_block_problem(channel: &Channel, message: &str) -> Problem {
     let name = &channel.name;
     Problem::new(Code::UnusableBlock, message)
         .at(&channel.place)
-        .help(help_start_again_or(advice!(
+        .help(help_with_new_network_hint(advice!(
             "replace only this block: {}",
             command::fabkube(format!("channel genesis --replace --channel {name}"))
         )))

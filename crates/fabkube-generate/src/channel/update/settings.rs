@@ -197,7 +197,7 @@ impl RunningConfig {
 
         let objections = self.objections_to(&target.root_group, &target.trial_inputs);
         if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
-            let help = correct_changes_help(&self.root_group, &target.root_group);
+            let help = refused_changes_help(&self.root_group, &target.root_group);
             return Err(vec![refusal.help(help)]);
         }
 
@@ -279,7 +279,7 @@ fn membership_with_new_keys(
     membership
 }
 
-fn correct_changes_help(current: &ConfigGroup, target: &ConfigGroup) -> String {
+fn refused_changes_help(current: &ConfigGroup, target: &ConfigGroup) -> String {
     let mut help = "correct configtx.yaml, which changes:".to_owned();
     for change in changes::changes_between(current, target) {
         help.push('\n');

@@ -250,7 +250,7 @@ impl SignableUpdate {
     }
 
     /// The encoded `ConfigUpdate`, without signatures.
-    pub fn into_update(self) -> Vec<u8> {
+    pub fn into_update_bytes(self) -> Vec<u8> {
         self.update.config_update
     }
 

@@ -136,7 +136,7 @@ impl<'a> UpdateSimulator<'a> {
         write_set: &ConfigGroup,
     ) -> ConfigGroup {
         // A group that has the same version in both sets is only listed, not written.
-        let is_written = read_set.is_none_or(|read_group| read_group.version != write_set.version);
+        let is_modified = read_set.is_none_or(|read_group| read_group.version != write_set.version);
         let existing_group = self.root.group_at(path);
         let empty_group = ConfigGroup::default();
         let old_group = existing_group.unwrap_or(&empty_group);
@@ -165,7 +165,7 @@ impl<'a> UpdateSimulator<'a> {
         }
 
         // Only a written group can gain or lose elements, or change its `mod_policy`.
-        if is_written {
+        if is_modified {
             retain_elements_of(write_set, &mut new_group);
             new_group.mod_policy.clone_from(&write_set.mod_policy);
             let old_header = existing_group.map(|group| ElementHeader {
@@ -194,8 +194,8 @@ impl<'a> UpdateSimulator<'a> {
                 .read_set
                 .get(key)
                 .map(|read_element| header_of(read_element).version);
-            let is_written = read_version != Some(written_version);
-            if is_written {
+            let is_modified = read_version != Some(written_version);
+            if is_modified {
                 self.record_write(
                     path,
                     key,

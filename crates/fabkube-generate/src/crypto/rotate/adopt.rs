@@ -25,7 +25,7 @@ pub(super) struct Adoption<'a> {
     pub stored_org: &'a StoredOrg,
     pub org_lock: &'a OrgLock,
     pub issued_certs: &'a IssuedCerts,
-    pub old_san_policy: SanRetention,
+    pub san_retention: SanRetention,
 }
 
 impl Adoption<'_> {
@@ -115,7 +115,7 @@ impl Adoption<'_> {
             let has_current_key = current_key.as_ref() == Some(&certificate.key_fingerprint);
             !has_current_key && self.stored_org.msp.has_issued(certificate, Usage::Identity)
         });
-        self.issued_certs.with_all_for_same_keys(certificates)
+        self.issued_certs.including_same_key_certs(certificates)
     }
 
     /// The help that says which certificates to get from the CA for these usages, and what to do
@@ -134,7 +134,7 @@ impl Adoption<'_> {
                 stored_org: self.stored_org,
                 usage,
                 keys: KeysToCertify::New,
-                old_san_policy: self.old_san_policy,
+                san_retention: self.san_retention,
             };
             help += order.help([(member, stored_member)]);
             help += "\n";

@@ -73,7 +73,7 @@ impl Renewal<'_> {
             }
         };
 
-        let profile = CertProfile::for_authority(org, usage);
+        let profile = CertProfile::for_ca(org, usage);
         match reissue::renew_root_ca(old_cert, key, &profile, self.now) {
             Ok(new_cert) => {
                 problems.push(self.old_ca_in_channels_problem(old_cert, usage).at(&place));

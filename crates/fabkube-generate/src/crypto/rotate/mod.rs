@@ -40,7 +40,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
 
-/// The certificates to renew: those that any of the fields except `old_san_policy` selects.
+/// The certificates to renew: those that any of the fields except `san_retention` selects.
 #[derive(Clone, Debug)]
 pub struct RenewalSelection<'a> {
     /// Selects the members' certificates that expire within this time; CAs are only reported.
@@ -55,7 +55,7 @@ pub struct RenewalSelection<'a> {
     pub member_names: &'a [String],
     /// The names of the CAs whose own certificates are renewed, such as `ca.org1.example.com`.
     pub ca_names: &'a [String],
-    pub old_san_policy: SanRetention,
+    pub san_retention: SanRetention,
 }
 
 /// A certificate that was renewed, or the `config.yaml` of an MSP that got NodeOUs.
@@ -248,7 +248,7 @@ impl<'a> Renewal<'a> {
                     tasks.push((task, issuer.clone()));
                 } else {
                     let path = self.request.store.path(task.path);
-                    problems.push(foreign_issuer_problem(task.old_cert, &path));
+                    problems.push(issued_by_other_ca_problem(task.old_cert, &path));
                 }
             }
         }
@@ -290,7 +290,7 @@ impl<'a> Renewal<'a> {
                 stored_org,
                 usage,
                 keys: KeysToCertify::Current,
-                old_san_policy: self.selection.old_san_policy,
+                san_retention: self.selection.san_retention,
             };
             external_ca_order.help(tasks.iter().map(|task| (task.member, task.stored_member)))
         });
@@ -417,7 +417,7 @@ impl<'a> Renewal<'a> {
             task.old_cert,
             &profile,
             task.role_to_add,
-            self.selection.old_san_policy,
+            self.selection.san_retention,
             self.now,
         )?;
 
@@ -477,7 +477,7 @@ fn admincerts_dirs_containing(
 
 /// The problem of a certificate from another CA than the org's own. Only the CA that issued a
 /// certificate may renew it, because the MSP may not contain another CA's chain.
-fn foreign_issuer_problem(old_cert: &Certificate, path: &Path) -> Problem {
+fn issued_by_other_ca_problem(old_cert: &Certificate, path: &Path) -> Problem {
     let message = format!(
         "`{}` cannot be renewed here: it was issued by another CA, whose key is not here",
         old_cert.common_name

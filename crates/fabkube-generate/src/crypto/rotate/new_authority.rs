@@ -36,7 +36,7 @@ use std::path::{Path, PathBuf};
 pub struct CaReplacementSelection<'a> {
     /// The common names of the CAs to replace.
     pub ca_names: &'a [String],
-    pub old_san_policy: SanRetention,
+    pub san_retention: SanRetention,
 }
 
 /// A CA that was replaced.
@@ -121,7 +121,7 @@ impl CaReplacementSelection<'_> {
 
         let mut replaced_cas = Vec::new();
         for replacement in interrupted_replacements.iter().chain(&new_replacements) {
-            replaced_cas.extend(replacement.write_new_state(self.old_san_policy, &mut lock)?);
+            replaced_cas.extend(replacement.write_new_state(self.san_retention, &mut lock)?);
         }
         store.sync_to_disk()?;
         save_lock(&lock)?;
@@ -347,7 +347,7 @@ impl<'a> CaReplacement<'a> {
     /// `lock`. Returns the CAs that were replaced.
     fn write_new_state(
         &self,
-        old_san_policy: SanRetention,
+        san_retention: SanRetention,
         lock: &mut Lock,
     ) -> Result<Vec<ReplacedCa>, Stop> {
         let Self {
@@ -394,7 +394,7 @@ impl<'a> CaReplacement<'a> {
             for usage in self.affected_usages(holder, &replaced_usages) {
                 let issuer = issuer_for(usage)?;
                 let old_ca = stored_org.ca_pair(usage).certificate();
-                new_pairs.push(holder.generate_pair(usage, issuer, old_ca, old_san_policy)?);
+                new_pairs.push(holder.generate_pair(usage, issuer, old_ca, san_retention)?);
             }
             holder.write_pairs(store, &new_pairs)?;
             holder.record_in_lock(&new_pairs, lock);
@@ -447,7 +447,7 @@ impl<'a> CaReplacement<'a> {
         let usage = retired_ca.usage;
         let old_cert = &retired_ca.certificate;
         let now = issue::now();
-        let profile = CertProfile::for_authority(org, usage);
+        let profile = CertProfile::for_ca(org, usage);
         let key = signer::new_key(org.ca.key_algorithm)?;
         let new_cert = reissue::root_ca_with_same_subject(old_cert, &profile, &key, now)?;
         let issuer = Issuer::open(&new_cert, &key).map_err(Stop::Internal)?;

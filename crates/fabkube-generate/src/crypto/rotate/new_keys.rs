@@ -29,7 +29,7 @@ pub struct KeyReplacementSelection<'a> {
     pub member_names: &'a [String],
     /// The names of the orgs in which all nodes and `Admin` get new keys.
     pub org_names: &'a [String],
-    pub old_san_policy: SanRetention,
+    pub san_retention: SanRetention,
 }
 
 /// The result of giving one node or user new keys.
@@ -103,7 +103,7 @@ impl KeyReplacementSelection<'_> {
                 problems.push(problem);
             }
             let Some(replacer) =
-                KeyReplacer::open(request, org, stored_org, self.old_san_policy, problems)?
+                KeyReplacer::open(request, org, stored_org, self.san_retention, problems)?
             else {
                 continue;
             };
@@ -256,7 +256,7 @@ struct KeyReplacer<'a> {
     issued_certs: IssuedCerts,
     /// The CAs that can issue here. New keys for any other usage have to be adopted.
     issuers: Vec<(Usage, Issuer)>,
-    old_san_policy: SanRetention,
+    san_retention: SanRetention,
 }
 
 impl<'a> KeyReplacer<'a> {
@@ -266,7 +266,7 @@ impl<'a> KeyReplacer<'a> {
         request: &'a KeyRequest<'a>,
         org: &Org,
         stored_org: &'a StoredOrg,
-        old_san_policy: SanRetention,
+        san_retention: SanRetention,
         problems: &mut Problems,
     ) -> Result<Option<Self>, Stop> {
         let mut issuers = Vec::new();
@@ -294,7 +294,7 @@ impl<'a> KeyReplacer<'a> {
             org_lock: request.org_lock(org).cloned().unwrap_or_default(),
             issued_certs: IssuedCerts::read(request.store, org)?,
             issuers,
-            old_san_policy,
+            san_retention,
         }))
     }
 
@@ -322,7 +322,7 @@ impl<'a> KeyReplacer<'a> {
             stored_org: self.stored_org,
             org_lock: &self.org_lock,
             issued_certs: &self.issued_certs,
-            old_san_policy: self.old_san_policy,
+            san_retention: self.san_retention,
         };
 
         let mut generated_pairs = Vec::new();
@@ -335,7 +335,7 @@ impl<'a> KeyReplacer<'a> {
             {
                 // The CA stays the same, so it has also issued the old certificate.
                 let old_ca = Some(&issuer.certificate);
-                let pair = holder.generate_pair(usage, issuer, old_ca, self.old_san_policy)?;
+                let pair = holder.generate_pair(usage, issuer, old_ca, self.san_retention)?;
                 generated_pairs.push(pair);
             } else if let Some(pair) = adoption.pair_to_adopt(usage) {
                 adopted_pairs.push(pair);
@@ -470,7 +470,7 @@ impl<'a> KeyReplacer<'a> {
             adoption.old_certificates()
         } else {
             self.issued_certs
-                .with_all_for_same_keys(self.issued_certs.for_holder(name))
+                .including_same_key_certs(self.issued_certs.for_holder(name))
         };
         let is_recorded_in_lock = self.org_lock.holders.contains_key(name);
         if old_certs.is_empty() && !is_recorded_in_lock {

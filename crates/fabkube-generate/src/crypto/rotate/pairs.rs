@@ -91,7 +91,7 @@ impl Holder<'_> {
         usage: Usage,
         issuer: &Issuer,
         old_ca: Option<&Certificate>,
-        old_san_policy: SanRetention,
+        san_retention: SanRetention,
     ) -> Result<NewPair, Stop> {
         let Self {
             org,
@@ -102,7 +102,7 @@ impl Holder<'_> {
         let now = issue::now();
         let reissue = |template: &Certificate| {
             let role_to_add = None;
-            issuer.reissue(template, &profile, role_to_add, old_san_policy, now)
+            issuer.reissue(template, &profile, role_to_add, san_retention, now)
         };
         let old_cert = stored_member.pair(usage).certificate();
 

@@ -11,7 +11,7 @@ use crate::crypto::x509::{bundle, issue};
 use fabkube_model::diag::{Progress, Stop};
 use fabkube_model::fs::{self, FileMode, NewFile};
 use fabkube_model::network::Org;
-use fabkube_model::store::{Store, dated_folder_name};
+use fabkube_model::store::{Store, dated_name};
 use std::path::{Path, PathBuf};
 use time::{Date, OffsetDateTime};
 
@@ -147,7 +147,7 @@ pub(super) fn archive_files(
     // Reuse today's last archive, unless it has other content under one of these paths.
     let mut number = last_archive_number(store, dir, today)?;
     loop {
-        let archive_dir = dir.join(dated_folder_name(layout::RENEWED_PREFIX, today, number));
+        let archive_dir = dir.join(dated_name(layout::RENEWED_PREFIX, today, number));
         let mut new_files = Vec::new();
         let mut has_conflict = false;
         for (path, bytes) in files {
@@ -171,7 +171,7 @@ fn last_archive_number(store: &Store, dir: &Path, today: Date) -> Result<u32, St
     // The first folder of a day has no suffix, and later ones end with `.2`, `.3` and so on.
     // Numbers can have gaps, where another branch has left a folder behind.
     let first_number = 1;
-    let first_folder = dated_folder_name(layout::RENEWED_PREFIX, today, first_number);
+    let first_folder = dated_name(layout::RENEWED_PREFIX, today, first_number);
     let prefix = format!("{first_folder}.");
     let highest_suffix = store
         .list(dir)?
@@ -283,8 +283,7 @@ fn new_admincert_path(
     today: Date,
 ) -> Result<PathBuf, fs::Error> {
     let stem = format!("{}-renewed", replacement.name);
-    let numbered_path =
-        |number| dir.join(format!("{}.pem", dated_folder_name(&stem, today, number)));
+    let numbered_path = |number| dir.join(format!("{}.pem", dated_name(&stem, today, number)));
     let mut unused_number = 1;
     let mut last_pem = None;
     while let Some(pem) = store.read(&numbered_path(unused_number))? {

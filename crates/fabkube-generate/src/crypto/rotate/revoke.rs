@@ -19,7 +19,7 @@ use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, FileMode};
 use fabkube_model::network::Org;
-use fabkube_model::store::{Store, dated_folder_name};
+use fabkube_model::store::{Store, dated_name};
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -225,10 +225,8 @@ impl<'a> Revocation<'a> {
 
         let mut number = 1;
         loop {
-            let path = layout::org_msp_dir(self.org).join(format!(
-                "crls/{}.pem",
-                dated_folder_name(&stem, today, number)
-            ));
+            let path = layout::org_msp_dir(self.org)
+                .join(format!("crls/{}.pem", dated_name(&stem, today, number)));
             if !store.exists(&path)? {
                 return Ok(path);
             }
@@ -340,7 +338,7 @@ pub(crate) fn revoke(
                 problems.push(problem);
             }
             has_match = true;
-            let certificates = issued_certs.with_all_for_same_keys(certificates);
+            let certificates = issued_certs.including_same_key_certs(certificates);
             let revocation = check_revocable(org, stored_org, &certificates)
                 .and_then(|()| Revocation::new(store, org, stored_org, holder_name, certificates));
             match revocation {
@@ -350,7 +348,7 @@ pub(crate) fn revoke(
         }
         if !has_match {
             problems.push(match cert_from_file {
-                Some(_) => foreign_certificate_problem(Path::new(name)),
+                Some(_) => unknown_issuer_problem(Path::new(name)),
                 None => unknown_holder_problem(name, request),
             });
         }
@@ -413,7 +411,7 @@ fn unknown_holder_problem(name: &str, request: &KeyRequest<'_>) -> Problem {
     problem
 }
 
-fn foreign_certificate_problem(file: &Path) -> Problem {
+fn unknown_issuer_problem(file: &Path) -> Problem {
     let message = "this is not a signing certificate of one of your organizations";
     let help = "use a file from a `signcerts` folder; only the company that has issued a \
                 certificate can revoke it";

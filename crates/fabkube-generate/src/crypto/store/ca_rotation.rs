@@ -46,7 +46,7 @@ pub(crate) fn still_trusted_cas(
 /// Changes the material of all orgs, in memory, to what their stage of a CA replacement needs: MSPs
 /// also trust the former CAs, and in the first stage members have their old keys. Fails if a
 /// required old key is missing.
-pub(crate) fn rewind_to_stage(
+pub(crate) fn rewind_to_rotation_stage(
     request: &KeyRequest<'_>,
     stored_orgs: &mut [StoredOrg],
 ) -> Result<(), Stop> {

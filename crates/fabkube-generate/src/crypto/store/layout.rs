@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 pub(crate) const ORDERER_ORGS: &str = "ordererOrganizations";
 
 /// The folders of an org that contain its members' folders.
-pub(crate) const MEMBER_SECTIONS: [&str; 5] = [ORDERERS, "peers", USERS, FABRIC_CA, CHAINCODES];
+pub(crate) const MEMBER_FOLDERS: [&str; 5] = [ORDERERS, "peers", USERS, FABRIC_CA, CHAINCODES];
 
 /// The number of components in an org's path, such as `peerOrganizations/example.com`.
 pub(crate) const ORG_DIR_DEPTH: usize = 2;
@@ -170,7 +170,7 @@ pub(crate) fn is_member_path(path: &Path) -> bool {
     path.iter()
         .nth(ORG_DIR_DEPTH)
         .and_then(|section| section.to_str())
-        .is_some_and(|folder| MEMBER_SECTIONS.contains(&folder))
+        .is_some_and(|folder| MEMBER_FOLDERS.contains(&folder))
 }
 
 /// The folders that can contain the certificate of the key at this path, the most likely first.

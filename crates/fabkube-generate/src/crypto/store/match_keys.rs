@@ -66,7 +66,7 @@ fn plan_moves(store: &Store) -> Vec<KeyMove> {
     let mut holder_dirs = Vec::new();
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
         for org_dir in children_of(layout::orgs_dir(kind)) {
-            for folder in layout::MEMBER_SECTIONS {
+            for folder in layout::MEMBER_FOLDERS {
                 holder_dirs.extend(children_of(org_dir.join(folder)));
             }
             holder_dirs.push(org_dir);

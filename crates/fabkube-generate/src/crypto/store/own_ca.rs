@@ -81,7 +81,7 @@ pub(crate) struct CertificateOrder<'a> {
     pub stored_org: &'a StoredOrg,
     pub usage: Usage,
     pub keys: KeysToCertify,
-    pub old_san_policy: SanRetention,
+    pub san_retention: SanRetention,
 }
 
 impl CertificateOrder<'_> {
@@ -125,7 +125,7 @@ impl CertificateOrder<'_> {
 
         let mut hosts = profile.sans;
         if usage == Usage::Tls
-            && self.old_san_policy == SanRetention::Kept
+            && self.san_retention == SanRetention::KeepOldHosts
             && let Some(old_cert) = pair.certificate()
         {
             let mut extra_hosts = old_cert.sans();

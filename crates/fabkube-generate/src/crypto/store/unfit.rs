@@ -174,7 +174,7 @@ fn key_algorithm_differs(certificate: &Certificate, algorithm: KeyAlgorithm) -> 
 }
 
 fn ca_differs_from_config(org: &Org, usage: Usage, ca: &Certificate) -> bool {
-    let subject = CertProfile::for_authority(org, usage).subject;
+    let subject = CertProfile::for_ca(org, usage).subject;
     let lacks = |value: &str| !ca.subject_text.contains(&format!("={value}"));
     key_algorithm_differs(ca, org.ca.key_algorithm) || subject.iter().any(|(_, value)| lacks(value))
 }

@@ -65,7 +65,7 @@ pub fn read_wallets(
 ) -> Result<Vec<Wallet>, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let mut stored_orgs = reader::read_orgs(network, store, problems)?;
-    ca_rotation::rewind_to_stage(request, &mut stored_orgs)?;
+    ca_rotation::rewind_to_rotation_stage(request, &mut stored_orgs)?;
 
     let mut wallets = Vec::new();
     for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
@@ -87,7 +87,7 @@ pub fn read_wallets(
             revoked_user_serials: revoked_user_serials(org, stored_org, request.lock),
             certificates: inventory::org_entries(org, stored_org, store),
             users: user_credentials,
-            ..Wallet::from_authorities(&identity_cas, &tls_cas, &stored_org.retired_cas)
+            ..Wallet::from_cas(&identity_cas, &tls_cas, &stored_org.retired_cas)
         });
     }
     Ok(wallets)
@@ -128,11 +128,11 @@ impl Wallet {
         let [identity_cas, tls_cas] = &org.authorities;
         Self {
             revocations: org.revocations.clone(),
-            ..Self::from_authorities(identity_cas, tls_cas, &org.retired_cas)
+            ..Self::from_cas(identity_cas, tls_cas, &org.retired_cas)
         }
     }
 
-    fn from_authorities(
+    fn from_cas(
         identity_cas: &[Certificate],
         tls_cas: &[Certificate],
         retired_cas: &[RetiredCa],

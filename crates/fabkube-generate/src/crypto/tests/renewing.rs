@@ -24,7 +24,7 @@ const NOTHING: RenewalSelection<'_> = RenewalSelection {
     adds_missing_roles: false,
     member_names: &[],
     ca_names: &[],
-    old_san_policy: SanRetention::Kept,
+    san_retention: SanRetention::KeepOldHosts,
 };
 const EXPIRING: RenewalSelection<'_> = RenewalSelection {
     expiring_within: Some(Duration::days(20 * 365)),

@@ -39,7 +39,7 @@ mod tests {
     fn certificate() -> String {
         let key = signer::new_key(KeyAlgorithm::Ecdsa).unwrap();
         let org = sample::two_orgs().orgs.remove(1);
-        let profile = CertProfile::for_authority(&org, Usage::Identity);
+        let profile = CertProfile::for_ca(&org, Usage::Identity);
         issue::root_ca(&profile, &key, issue::now())
             .unwrap()
             .pem_block()

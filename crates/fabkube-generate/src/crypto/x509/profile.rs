@@ -219,7 +219,7 @@ pub(crate) struct CertProfile {
 
 impl CertProfile {
     /// The profile of an org's CA for this usage.
-    pub(crate) fn for_authority(org: &Org, usage: Usage) -> Self {
+    pub(crate) fn for_ca(org: &Org, usage: Usage) -> Self {
         let ca_rdns = [
             (DnType::OrganizationName, org.domain.clone()),
             (

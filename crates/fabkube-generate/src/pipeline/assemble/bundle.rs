@@ -340,7 +340,8 @@ fn genesis_artifacts(
             block.bytes.clone()
         } else {
             let creation_tx = channel::creation_transaction(channel)?;
-            SignableUpdate::from_bytes(&creation_tx, channel.place.clone(), problems)?.into_update()
+            SignableUpdate::from_bytes(&creation_tx, channel.place.clone(), problems)?
+                .into_update_bytes()
         };
         artifacts.insert(channel.name.clone(), bytes);
     }

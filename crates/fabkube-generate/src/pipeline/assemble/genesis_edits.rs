@@ -8,7 +8,7 @@ use crate::channel::{self, Comparison, Faults, RunningConfig, Setting};
 use crate::desired::{digest, sanitize_subject};
 use crate::pipeline::Generated;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Problems, help_with_new_network_hint};
 use fabkube_model::lock::{ChannelEdits, Lock};
 use fabkube_model::network::{Channel, CreatedBy, Network};
 use fabkube_model::words::list_at_most;
@@ -245,7 +245,7 @@ fn edit_help(network: &Network, edited_channels: &[&Channel], remedy: Advice) ->
             remedy
         )
     } else {
-        help_start_again_or(remedy)
+        help_with_new_network_hint(remedy)
     };
     // Orderers keep the system channel's genesis block in their ledgers, and ignore a new one.
     if network.system_channel().is_some() {

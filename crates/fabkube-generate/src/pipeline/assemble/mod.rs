@@ -47,7 +47,7 @@ pub fn build(
 ) -> Result<Build, Stop> {
     // Collect problems separately, so that `--deny-warnings` stops the run only after all stages.
     let mut stage_problems = Problems::new();
-    let result = build_despite_faults(options, network, templates, &mut stage_problems);
+    let result = build_without_deploy_checks(options, network, templates, &mut stage_problems);
     problems.append(stage_problems);
     let mut build = result?;
 
@@ -83,7 +83,7 @@ pub fn build(
 /// Builds a network as [`build`] does, but does not report the faults of channels, chaincodes that
 /// cannot be packed, or the state of the project's files. Backups and repairs must also work for
 /// such a network.
-pub fn build_despite_faults(
+pub fn build_without_deploy_checks(
     options: BuildOptions<'_>,
     network: Network,
     templates: &Templates,

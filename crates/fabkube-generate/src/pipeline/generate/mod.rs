@@ -104,7 +104,7 @@ pub(crate) fn provision_keys_and_blocks(
     // The user must fix missing certificates of other members before the founders are checked.
     let is_missing_member =
         |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
-    if !options.creates_shared_channels && !problems.iter().any(is_missing_member) {
+    if !options.may_create_shared_channels && !problems.iter().any(is_missing_member) {
         channel::check_founders(network, &stored_channels, problems);
     }
 
@@ -123,7 +123,9 @@ pub(crate) fn provision_keys_and_blocks(
         &stores.blocks,
         problems,
     )?;
-    if !channels_getting_new_block.is_empty() && may_run_elsewhere(request, &material, stores)? {
+    if !channels_getting_new_block.is_empty()
+        && network_may_run_elsewhere(request, &material, stores)?
+    {
         for channel in channels_getting_new_block {
             problems.push(channel::new_block_for_existing_keys_note(
                 channel,
@@ -139,7 +141,7 @@ pub(crate) fn provision_keys_and_blocks(
 
 /// Whether the network may have channels that this project has not created, because its CAs or
 /// certificates come from elsewhere.
-fn may_run_elsewhere(
+fn network_may_run_elsewhere(
     request: ProvisionRequest<'_>,
     material: &Material,
     stores: &Stores,
@@ -161,7 +163,7 @@ pub(crate) fn provision_keys(
 ) -> Result<(Material, Stores), Stop> {
     let mut stores = Stores::open(options, problems)?;
     new_network::prepare(options, network, stage, &mut stores)?;
-    // Skip the channel checks for keys, which are generated before other members send their MSPs.
+    // Keys need no channel checks: they can be generated before other members send their MSPs.
     let needs_channels = stage > Stage::Keys;
     if needs_channels {
         channel::preflight(

@@ -1,7 +1,7 @@
 //! Refuses genesis blocks that lead to the orderers of another namespace.
 
 use crate::channel::{first_external_participant, read_genesis_block};
-use fabkube_model::diag::{Code, Place, Problem, Stop, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Stop, help_with_new_network_hint};
 use fabkube_model::lock::Lock;
 use fabkube_model::network::{Channel, HostPort, Network, Node, Role, addresses};
 use fabkube_model::project::Project;
@@ -56,12 +56,12 @@ pub(crate) fn check_orderers_have_not_moved(
         || lock.current_imported_channel(&channel.name).is_some();
     // Another company may have chosen the old namespace, so do not advise using or deleting it.
     let help = if is_shared_or_imported {
-        help_start_again_or(
+        help_with_new_network_hint(
             "if you have moved your orderers, use the same `-f`, `--set` and `-n` as before; \
              otherwise, ask the company that created the channel for a block with their addresses",
         )
     } else {
-        help_start_again_or(advice!(
+        help_with_new_network_hint(advice!(
             "leave its orderers in `{old_namespace}`: use the same `-f`, `--set` and `-n` as \
              before, or set `namespaces` in {}\n\
              to run a second network, add an environment (`fabkube explain environments`)\n\

@@ -4,7 +4,7 @@
 use crate::channel::AddressForm;
 use crate::crypto;
 use crate::pipeline::{BuildMode, BuildOptions, Stores};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
 use fabkube_model::network::{Addressing, CreatedBy, Network};
 use fabkube_model::project::Project;
@@ -92,7 +92,7 @@ pub(crate) fn record_guessed_channels(network: &Network, lock: &mut Lock) {
 /// Fails if the output has deployed addresses, and their node ports are not in the lock file yet.
 /// It is for commands that cannot record new ports: others use these ports, so they must not
 /// change.
-pub(crate) fn require_allotted_ports(
+pub(crate) fn require_recorded_node_ports(
     project: &Project,
     network: &Network,
     problems: &mut Problems,
@@ -121,7 +121,7 @@ pub(crate) fn lost_ports_problem(
     };
 
     let message = "`fabkube.lock` is missing, so the node ports of this network are unknown";
-    let help = help_start_again_or("restore `fabkube.lock` from git");
+    let help = help_with_new_network_hint("restore `fabkube.lock` from git");
     Ok(Some(
         Problem::new(Code::PortsLost, message)
             .at(&Place::file(&options.project.lock_file()))

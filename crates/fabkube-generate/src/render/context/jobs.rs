@@ -131,7 +131,7 @@ impl ScopeBuilder<'_> {
             })
             .collect();
 
-        let mut omitted_values = agent_scope.supplied.omitted_when_redacted.clone();
+        let mut omitted_values = agent_scope.supplied_values.omitted_when_redacted.clone();
         let name_digest = agent.workload.name.rsplit('-').next().unwrap_or_default();
         omitted_values.add_digest(name_digest);
         omitted_values.add_digest(&scripts.checksum);

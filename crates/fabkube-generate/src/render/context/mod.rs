@@ -113,7 +113,7 @@ pub struct ScopeBuilder<'a> {
     /// Whether the templates allow several peers to use one ConfigMap for their core.yaml.
     peers_share_config: bool,
     /// The public values and secret placeholders given to the scope that is being built.
-    supplied: Mutex<SuppliedValues>,
+    supplied_values: Mutex<SuppliedValues>,
     network_variable: Variable,
     /// The variable `org` of each org.
     org_variables: Arc<[Variable]>,
@@ -132,7 +132,7 @@ impl<'a> ScopeBuilder<'a> {
             material,
             masking,
             peers_share_config: templates.allows_shared_peer_config(),
-            supplied: Mutex::default(),
+            supplied_values: Mutex::default(),
             network_variable: network_variable(network),
             org_variables: network.orgs.par_iter().map(org_variable).collect(),
         }
@@ -142,7 +142,7 @@ impl<'a> ScopeBuilder<'a> {
     /// at a time, so scopes that are built in parallel each need a copy.
     pub fn fork(&self) -> Self {
         Self {
-            supplied: Mutex::default(),
+            supplied_values: Mutex::default(),
             network_variable: self.network_variable.clone(),
             org_variables: self.org_variables.clone(),
             ..*self
@@ -150,7 +150,9 @@ impl<'a> ScopeBuilder<'a> {
     }
 
     fn supplied_values(&self) -> MutexGuard<'_, SuppliedValues> {
-        self.supplied.lock().unwrap_or_else(PoisonError::into_inner)
+        self.supplied_values
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Calls `map` for all scopes of the network in parallel, and returns the results in the order
@@ -228,7 +230,7 @@ impl<'a> ScopeBuilder<'a> {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
             variables,
-            supplied: std::mem::take(&mut self.supplied_values()),
+            supplied_values: std::mem::take(&mut self.supplied_values()),
         }
     }
 

@@ -138,7 +138,7 @@ impl<'a> Engine<'a> {
             }
             let required_pod_security = self.patches.apply(&mut document, problems);
             gitops::disable_flux_substitution(&mut document);
-            match Object::new(document, template, &scope.supplied, self.salt) {
+            match Object::new(document, template, &scope.supplied_values, self.salt) {
                 Ok(object) => objects.push(Object {
                     required_pod_security,
                     ..object

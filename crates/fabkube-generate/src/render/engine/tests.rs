@@ -20,7 +20,7 @@ fn peer(value: serde_json::Value) -> Scope {
         name: "org1-peer0".into(),
         namespace: "fabric".into(),
         variables: [("peer", variable(value))].into(),
-        supplied: SuppliedValues::default(),
+        supplied_values: SuppliedValues::default(),
     }
 }
 

@@ -4,7 +4,7 @@
 //! each one. `templates/peer/_start.sh` shortens that wait until the peer has caught up. It needs
 //! only a folder on the volume, so the usual wait also returns if fabkube is killed.
 
-use super::{Error, RestorablePart, VolumeRun};
+use super::{Error, RestorableSubset, VolumeRun};
 use crate::cluster::{Backoff, Script};
 use crate::reconcile::{Observed, backup};
 use fabkube_generate::desired::{DesiredNode, Key};
@@ -41,7 +41,7 @@ impl VolumeRun<'_> {
     /// is only a warning, because the data is restored, and `apply` may have the cure.
     pub(crate) async fn wait_for_catch_up(
         &self,
-        restored_subset: &RestorablePart<'_>,
+        restored_subset: &RestorableSubset<'_>,
     ) -> Result<(), Error> {
         // Skip peers that are not in the backup: they are empty until `apply` joins them again.
         let mut pending_peers: Vec<_> = restored_subset

@@ -29,7 +29,7 @@ pub(super) struct Copies<'a>(BTreeMap<&'a Key, NodeCopy<'a>>);
 
 impl<'a> Copies<'a> {
     /// The copy of a StatefulSet, which begins now if there is none.
-    pub(super) fn get_or_begin(&mut self, workload: &'a DesiredWorkload) -> &mut NodeCopy<'a> {
+    pub(super) fn get_or_create(&mut self, workload: &'a DesiredWorkload) -> &mut NodeCopy<'a> {
         self.0.entry(&workload.key).or_insert_with(|| NodeCopy {
             workload,
             volumes: BTreeMap::new(),
@@ -39,9 +39,9 @@ impl<'a> Copies<'a> {
     }
 
     /// The copies of these StatefulSets, in the order of their keys. Missing ones begin now.
-    fn get_or_begin_all(&mut self, workloads: &[&'a DesiredWorkload]) -> Vec<&mut NodeCopy<'a>> {
+    fn get_or_create_all(&mut self, workloads: &[&'a DesiredWorkload]) -> Vec<&mut NodeCopy<'a>> {
         for workload in workloads {
-            self.get_or_begin(workload);
+            self.get_or_create(workload);
         }
         let is_selected = |key: &Key| workloads.iter().any(|workload| workload.key == *key);
         self.0
@@ -86,7 +86,7 @@ impl<'a> VolumeRun<'a> {
         pool: &Pool<'_>,
     ) -> Result<(), Error> {
         let tasks = copies
-            .get_or_begin_all(workloads)
+            .get_or_create_all(workloads)
             .into_iter()
             .map(|copy| self.copy_while_running(copy, pool));
 
@@ -144,7 +144,7 @@ impl<'a> VolumeRun<'a> {
             for ordinal in 0..workload.stateful_pods {
                 for volume in stateful_set.data_volumes() {
                     let copy = copies
-                        .get_or_begin(workload)
+                        .get_or_create(workload)
                         .volume_copy(stateful_set.claim(volume, ordinal));
                     let content = self
                         .copy_stopped_volume(&stateful_set, volume, ordinal, copy, pool)

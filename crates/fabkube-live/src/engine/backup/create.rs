@@ -125,7 +125,7 @@ impl<'a> VolumeRun<'a> {
             draft.pool.commit(&mut draft.index).await?;
         }
 
-        self.free_parts().await;
+        self.free_unused_parts_or_warn().await;
         Ok(SavedBackup {
             index: draft.index.clone(),
             bytes_written: draft.pool.bytes_written(),
@@ -213,11 +213,14 @@ impl<'a> VolumeRun<'a> {
             // node can fail meanwhile, so the next iteration chooses again.
             let outdated_workload = workloads.iter().copied().find(|workload| {
                 !refreshed_workloads.contains(&workload.key)
-                    && !draft.copies.get_or_begin(workload).has_recently_caught_up()
+                    && !draft
+                        .copies
+                        .get_or_create(workload)
+                        .has_recently_caught_up()
             });
             let copy_result = if let Some(workload) = outdated_workload {
                 refreshed_workloads.insert(workload.key.clone());
-                self.copy_while_running(draft.copies.get_or_begin(workload), &draft.pool)
+                self.copy_while_running(draft.copies.get_or_create(workload), &draft.pool)
                     .await
             } else {
                 self.stop_and_save(&workloads, draft).await
@@ -312,7 +315,7 @@ impl<'a> VolumeRun<'a> {
         draft: &mut Draft<'a>,
     ) -> Result<(), Error> {
         for workload in workloads {
-            if draft.stops.has_only_dead_substitutes(workload) {
+            if draft.stops.is_last_surviving_peer(workload) {
                 self.progress.note(&format!(
                     "warning: {} is the last working peer of its organization, whose transactions \
                      fail while it is stopped",

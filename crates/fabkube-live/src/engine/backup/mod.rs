@@ -37,7 +37,7 @@ pub(crate) use pool::pool_folder;
 pub(crate) use repair::RepairOutcome;
 pub(crate) use restore::Restoration;
 pub(crate) use retention::unfreed_parts_warning;
-pub(crate) use salvage::RestorablePart;
+pub(crate) use salvage::RestorableSubset;
 pub use salvage::UnusableCopies;
 pub use store::BackupStore;
 

@@ -67,7 +67,7 @@ fn padded_size(size: usize) -> usize {
 }
 
 /// Whether [`pack`] can return a file of this many bytes. Most truncated files fail this check.
-pub(super) fn is_possible_file_size(file_size: u64) -> bool {
+pub(super) fn is_plausible_file_size(file_size: u64) -> bool {
     let padded_sizes = successors(Some(padded_size(1)), |size| Some(padded_size(size + 1)))
         .take_while(|size| *size <= MAX_PART_FILE_BYTES);
     padded_sizes

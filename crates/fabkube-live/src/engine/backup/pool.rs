@@ -68,7 +68,7 @@ impl<'a> Pool<'a> {
         let wrong_size_parts = store.parts_with_wrong_size(origin.pool, &files).await?;
         // Treat parts with a wrong size as missing, so that they are uploaded again if needed.
         files.part_sizes.retain(|id, size| {
-            parts::is_possible_file_size(*size) && !wrong_size_parts.contains(id)
+            parts::is_plausible_file_size(*size) && !wrong_size_parts.contains(id)
         });
         Ok(Self {
             store,
@@ -161,7 +161,7 @@ impl<'a> Pool<'a> {
 
         // Accept any plausible size, because another cluster may have rewritten the same parts.
         let mut stored_parts = self.store.pool_files(index.pool).await?.part_sizes;
-        stored_parts.retain(|_, size| parts::is_possible_file_size(*size));
+        stored_parts.retain(|_, size| parts::is_plausible_file_size(*size));
         if let Some(id) = index.parts.iter().find(|id| !stored_parts.contains_key(id)) {
             return Err(Error::Failed(format!(
                 "somebody else has deleted or damaged `{}` in the store during the backup",

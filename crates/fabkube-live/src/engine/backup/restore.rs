@@ -3,7 +3,9 @@
 use super::retries::Retries;
 use super::salvage::refuse_risks;
 use super::unpack::{Archive, UNPACK_SCRIPT};
-use super::{Error, MissingStatefulSets, RestorablePart, UnusableCopies, VolumeRun, helper_script};
+use super::{
+    Error, MissingStatefulSets, RestorableSubset, UnusableCopies, VolumeRun, helper_script,
+};
 use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
 use crate::engine::{Journal, observe};
 use crate::reconcile::Observed;
@@ -57,7 +59,7 @@ impl<'a> VolumeRun<'a> {
         restoration: &Restoration<'_, 't>,
         journal: &Journal,
         stop_signal: impl Future,
-    ) -> Result<RestorablePart<'t>, Error> {
+    ) -> Result<RestorableSubset<'t>, Error> {
         self.create_namespaces(&restoration.missing).await?;
         let work = self.with_leases_allowing_missing(
             &restoration.missing.keys,
@@ -93,7 +95,7 @@ impl<'a> VolumeRun<'a> {
         &self,
         restoration: &Restoration<'_, 't>,
         journal: &Journal,
-    ) -> Result<RestorablePart<'t>, Error> {
+    ) -> Result<RestorableSubset<'t>, Error> {
         let Restoration { index, targets, .. } = *restoration;
         let observed = self.observe_objects().await?;
         backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
@@ -104,7 +106,7 @@ impl<'a> VolumeRun<'a> {
         };
         let verification = self
             .store
-            .find_restorable_part(index, targets, restoration.unusable_copies, self.progress)
+            .find_restorable_subset(index, targets, restoration.unusable_copies, self.progress)
             .await;
         let restorable_subset = refuse_risks(unaccepted_risks, verification)?;
 
@@ -225,10 +227,10 @@ impl<'a> VolumeRun<'a> {
     async fn replace_data(
         &self,
         restoration: &Restoration<'_, 'a>,
-        restorable_subset: &RestorablePart<'a>,
+        restorable_subset: &RestorableSubset<'a>,
         marker: &RestoreMarker,
     ) -> Result<(), Error> {
-        let RestorablePart { index, targets } = restorable_subset;
+        let RestorableSubset { index, targets } = restorable_subset;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = self.live.scope().managed_namespaces();

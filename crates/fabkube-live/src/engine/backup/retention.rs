@@ -78,7 +78,7 @@ impl<'a> VolumeRun<'a> {
     /// Frees the parts that no backup needs, or tells the user why it cannot. The caller must hold
     /// this run's Leases. Nothing is freed if those leave out a namespace, because the backup of
     /// another organization may be under way there.
-    pub(crate) async fn free_parts(&self) {
+    pub(crate) async fn free_unused_parts_or_warn(&self) {
         let desired = &self.live.desired;
         let leased_namespaces = self.live.scope().managed_namespaces();
         let holds_all_leases = desired

@@ -24,14 +24,14 @@ pub enum UnusableCopies {
 
 /// The part of a backup that can be restored.
 #[derive(Debug)]
-pub(crate) struct RestorablePart<'a> {
+pub(crate) struct RestorableSubset<'a> {
     /// The backup's index, without the volumes of nodes whose copy is unusable.
     pub index: BackupIndex,
     /// The StatefulSets whose volumes are replaced. Those that `index` lacks are emptied.
     pub targets: Vec<RestoreTarget<'a>>,
 }
 
-impl RestorablePart<'_> {
+impl RestorableSubset<'_> {
     fn discard_copy_of(&mut self, node: &LostNode<'_>) {
         // A peer's blocks and its CouchDB only work together, so it gets neither.
         self.index
@@ -73,13 +73,13 @@ impl LostNode<'_> {
 impl BackupStore {
     /// Verifies the saved volumes of the `targets`, and no others. Fails if the store does, if the
     /// ordering service cannot be restored, or if `unusable_copies` refuses the loss of a node.
-    pub(super) async fn find_restorable_part<'a>(
+    pub(super) async fn find_restorable_subset<'a>(
         &self,
         index: &BackupIndex,
         targets: &[RestoreTarget<'a>],
         unusable_copies: UnusableCopies,
         progress: ProgressRef<'_>,
-    ) -> Result<RestorablePart<'a>, Error> {
+    ) -> Result<RestorableSubset<'a>, Error> {
         progress.begin(
             &format!("verifying `{}`", index.name),
             saved_bytes(index, targets),
@@ -108,11 +108,11 @@ impl BackupStore {
                         .await?,
                 );
             }
-            let orderer_check = check_orderer_came_back(index, targets).map_err(Error::from);
+            let orderer_check = check_orderer_restarted(index, targets).map_err(Error::from);
             refuse_risks(risks, orderer_check)?;
         }
 
-        let mut restorable_subset = RestorablePart {
+        let mut restorable_subset = RestorableSubset {
             index: index.clone(),
             targets: targets.to_vec(),
         };
@@ -191,7 +191,7 @@ impl BackupStore {
             let index = self.open_index(name).await?;
             for workload in workloads {
                 let is_intact = index.has_volumes_of(workload)
-                    && !index.has_flaw(workload, FlawKind::NotBack)
+                    && !index.has_flaw(workload, FlawKind::FailedToRecover)
                     && verifier.find_damage(&index, workload).await?.is_none();
                 if !is_intact {
                     continue 'backups;
@@ -258,7 +258,7 @@ async fn unusable_reason(
 }
 
 /// Fails if the saved orderer or Kafka did not work again. All orderers depend on these copies.
-fn check_orderer_came_back(
+fn check_orderer_restarted(
     index: &BackupIndex,
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
@@ -266,7 +266,7 @@ fn check_orderer_came_back(
         .iter()
         .map(|target| target.workload)
         .filter(|workload| is_ordering_service(workload))
-        .any(|workload| index.has_flaw(workload, FlawKind::NotBack));
+        .any(|workload| index.has_flaw(workload, FlawKind::FailedToRecover));
     if !has_failed_to_restart {
         return Ok(());
     }

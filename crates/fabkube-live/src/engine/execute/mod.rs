@@ -81,7 +81,11 @@ impl Executor<'_> {
             Action::GrowVolume { claim, size } => {
                 cluster.resize_claim(claim, size, WriteMode::Write).await?;
             }
-            Action::Restart { node, pod, unjoin } => {
+            Action::Restart {
+                node,
+                pod_uid: pod,
+                channels_to_leave: unjoin,
+            } => {
                 self.restart(self.node(node)?, pod, unjoin).await?;
             }
             Action::Start { workload, pods } => self.start_workload(workload, *pods).await?,
@@ -94,7 +98,7 @@ impl Executor<'_> {
             Action::MarkVolume {
                 claim,
                 mark,
-                wrong_blocks,
+                wrong_genesis_hashes: wrong_blocks,
             } => {
                 // Correct the records first: once the mark is replaced, those with wrong genesis
                 // blocks no longer count as this network's.
@@ -109,13 +113,13 @@ impl Executor<'_> {
                     .mark_claim(&self.live.desired.name, claim, mark)
                     .await?;
             }
-            Action::OutsideLoop | Action::Wait => {}
+            Action::DisplayOnly | Action::Wait => {}
             Action::Join { .. }
             | Action::Leave { .. }
             | Action::CreateChannel { .. }
-            | Action::Update { .. }
+            | Action::UpdateConfig { .. }
             | Action::Install { .. }
-            | Action::Chaincode { .. } => self.live.node_backend.execute(self, step).await?,
+            | Action::CallLifecycle { .. } => self.live.node_backend.execute(self, step).await?,
         }
         Ok(())
     }
@@ -132,7 +136,7 @@ impl Executor<'_> {
             Action::CreateChannel { channel } => {
                 self.create_channel(channel, &step.signers).await?;
             }
-            Action::Update {
+            Action::UpdateConfig {
                 channel,
                 sequence,
                 edit,
@@ -156,7 +160,7 @@ impl Executor<'_> {
                 }
             }
             Action::Install { node, package } => self.install(self.node(node)?, package).await?,
-            Action::Chaincode {
+            Action::CallLifecycle {
                 channel,
                 call,
                 definition,

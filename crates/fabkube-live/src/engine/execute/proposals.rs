@@ -41,7 +41,7 @@ impl<'a> ProposalHandler<'a> {
         &self,
         step: &Step,
     ) -> Result<Option<SignableUpdate>, Error> {
-        let Action::Update {
+        let Action::UpdateConfig {
             channel,
             sequence,
             edit,

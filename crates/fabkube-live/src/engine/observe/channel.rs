@@ -297,7 +297,7 @@ async fn observe_chaincode(
     let has_lost_approval = observed
         .approvals_by_org
         .values()
-        .any(|approvals| approvals.is_lost);
+        .any(|approvals| approvals.is_package_id_lost);
     if has_desired_content && !has_lost_approval {
         let endorsing_peers = desired
             .orgs
@@ -330,7 +330,7 @@ async fn fetch_current_approvals(
             let mut approvals = OrgApprovals::default();
             match fetch_approved_definition(peers, queried_peers.channel, chaincode, sequence).await
             {
-                Err(Error::NoPrivateData(_)) => approvals.is_lost = true,
+                Err(Error::NoPrivateData(_)) => approvals.is_package_id_lost = true,
                 answer => approvals.current = answer?,
             }
             Ok((org.to_string(), approvals))
@@ -381,16 +381,14 @@ async fn fetch_approved_definition(
     name: &str,
     sequence: i64,
 ) -> QueryResult<Option<lifecycle::Definition>> {
-    let mut answer = Ok(None);
-    for peer in peers {
-        answer = match peer.approved_definition(channel, name, sequence).await {
-            Err(Error::NotFound(_)) => Ok(None),
-            result => result.map(Some),
-        };
-        // An approval is private data, which another peer of the org may still have.
-        if !matches!(answer, Err(Error::NoPrivateData(_))) {
-            break;
+    for (index, peer) in peers.iter().enumerate() {
+        let has_more_peers = index + 1 < peers.len();
+        match peer.approved_definition(channel, name, sequence).await {
+            // An approval is private data, which another peer of the org may still have.
+            Err(Error::NoPrivateData(_)) if has_more_peers => {}
+            Err(Error::NotFound(_)) => return Ok(None),
+            result => return result.map(Some),
         }
     }
-    answer
+    Ok(None)
 }

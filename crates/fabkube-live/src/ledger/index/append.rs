@@ -124,7 +124,7 @@ impl<'a> Inserts<'a> {
         let value = match &write.update {
             ValueUpdate::Put(value) => Some(&value[..]),
             ValueUpdate::Delete => None,
-            ValueUpdate::Keep => {
+            ValueUpdate::MetadataOnly => {
                 previous_value = self.index.value_before(&write.key, height)?;
                 if previous_value.is_none() {
                     // A change of metadata has no effect on a key that does not exist.
@@ -143,7 +143,7 @@ impl<'a> Inserts<'a> {
         } else {
             write.policy.as_ref()
         };
-        let keeps_value = write.update == ValueUpdate::Keep;
+        let keeps_value = write.update == ValueUpdate::MetadataOnly;
         let position = encode_height(height);
 
         self.insert_write.execute(params![

@@ -160,7 +160,7 @@ impl BackupIndex {
                 continue;
             }
             let matching_retired_keys = retired_keys.iter().find(|keys| {
-                keys.holder == orderer.common_name && is_saved_consenter(keys.tls_key())
+                keys.holder == orderer.common_name && is_saved_consenter(keys.tls_key_fingerprint())
             });
             if let Some(keys) = matching_retired_keys {
                 usable_count += 1;

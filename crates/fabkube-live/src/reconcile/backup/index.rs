@@ -108,14 +108,16 @@ pub enum FlawKind {
     Skipped,
     /// The node did not work again after its volumes were saved, so they may be damaged.
     #[serde(rename = "notBack")]
-    NotBack,
+    FailedToRecover,
 }
 
 impl fmt::Display for Flaw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.kind {
             FlawKind::Skipped => write!(f, "`{}` was skipped", self.node),
-            FlawKind::NotBack => write!(f, "`{}` did not come back after its copy", self.node),
+            FlawKind::FailedToRecover => {
+                write!(f, "`{}` did not come back after its copy", self.node)
+            }
         }
     }
 }

@@ -48,26 +48,30 @@ pub(crate) fn check_orderers_interchangeable(scope: RunScope<'_>) -> Result<(), 
         return Ok(());
     }
 
+    let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from \
+                the orderers";
+    let refusal =
+        |message: &str| Problem::new(Code::PartialOrdererRestore, message.to_owned()).help(help);
+
     let is_limited_to_orgs = scope.limits.orgs.is_some();
-    let has_common_consenter = || consenters_of_all_channels(scope).next().is_some();
-    let message = if is_limited_to_orgs {
-        "orderers can only be saved and restored with the whole network".to_owned()
-    } else if let Some(differing_orderer) = orderers
+    if is_limited_to_orgs {
+        return Err(refusal(
+            "orderers can only be saved and restored with the whole network",
+        ));
+    }
+    if let Some(differing_orderer) = orderers
         .iter()
         .find(|node| node.channels != orderers[0].channels)
     {
-        format!(
+        return Err(refusal(&format!(
             "all orderers would get the same data, but `{}` and `{}` have different channels",
             orderers[0].key, differing_orderer.key
-        )
-    } else if !has_common_consenter() {
-        "no orderer is a consenter of every channel".to_owned()
-    } else {
-        return Ok(());
-    };
-    let help = "select an organization with peers: `--org ORG`; its peers fetch newer blocks from \
-                the orderers";
-    Err(Problem::new(Code::PartialOrdererRestore, message).help(help))
+        )));
+    }
+    if consenters_of_all_channels(scope).next().is_none() {
+        return Err(refusal("no orderer is a consenter of every channel"));
+    }
+    Ok(())
 }
 
 /// The orderers that are consenters of all their channels.
@@ -201,7 +205,7 @@ pub fn restore_targets<'a>(
     let rolls_back_orderers = has_saved_orderers(scope, index);
     if rolls_back_orderers {
         check_orderers_interchangeable(scope)?;
-        check_no_foreign_consenters(&input.desired)?;
+        check_no_external_consenters(&input.desired)?;
     } else {
         check_orderers_not_skipped(scope, index)?;
     }
@@ -254,7 +258,7 @@ fn check_orderers_not_skipped(scope: RunScope<'_>, index: &BackupIndex) -> Resul
     Ok(())
 }
 
-fn check_no_foreign_consenters(desired: &Desired) -> Result<(), Problem> {
+fn check_no_external_consenters(desired: &Desired) -> Result<(), Problem> {
     let shared_channel = desired
         .channels
         .iter()

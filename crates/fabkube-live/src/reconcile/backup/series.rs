@@ -76,7 +76,7 @@ impl Expiry {
         }
 
         // Only backups of the same kind as the newest one (which is judged first) can expire, so
-        // that backups marked as flawed never displace complete ones, or the reverse.
+        // that backups marked as flawed never displace flawless ones, or the reverse.
         let is_newest_marked = *self.is_newest_marked.get_or_insert(backup.is_marked);
         if backup.is_marked != is_newest_marked {
             return Verdict::Kept;

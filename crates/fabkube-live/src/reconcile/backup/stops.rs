@@ -38,10 +38,10 @@ pub(crate) struct Stops<'a> {
     /// The state to which all nodes must return before the next stop.
     baseline: Observed,
     /// The StatefulSets for which the backup no longer waits.
-    dead: BTreeSet<&'a Key>,
+    dead_nodes: BTreeSet<&'a Key>,
     /// The StatefulSets that the backup has stopped, even if their copy has then failed.
-    stopped: BTreeSet<&'a Key>,
-    saved: BTreeSet<&'a Key>,
+    stopped_nodes: BTreeSet<&'a Key>,
+    saved_nodes: BTreeSet<&'a Key>,
 }
 
 impl<'a> Stops<'a> {
@@ -50,9 +50,9 @@ impl<'a> Stops<'a> {
         Self {
             scope,
             baseline: Observed::default(),
-            dead: BTreeSet::new(),
-            stopped: BTreeSet::new(),
-            saved: BTreeSet::new(),
+            dead_nodes: BTreeSet::new(),
+            stopped_nodes: BTreeSet::new(),
+            saved_nodes: BTreeSet::new(),
         }
     }
 
@@ -63,21 +63,21 @@ impl<'a> Stops<'a> {
 
     /// Whether the backup has given up waiting for a StatefulSet.
     pub(crate) fn is_dead(&self, workload: &DesiredWorkload) -> bool {
-        self.dead.contains(&workload.key)
+        self.dead_nodes.contains(&workload.key)
     }
 
     fn is_saved(&self, workload: &DesiredWorkload) -> bool {
-        self.saved.contains(&workload.key)
+        self.saved_nodes.contains(&workload.key)
     }
 
     /// Records that the backup is about to stop a StatefulSet.
     pub(crate) fn record_stopped(&mut self, workload: &'a DesiredWorkload) {
-        self.stopped.insert(&workload.key);
+        self.stopped_nodes.insert(&workload.key);
     }
 
     /// Records that the backup has all volumes of a StatefulSet.
     pub(crate) fn record_saved(&mut self, workload: &'a DesiredWorkload) {
-        self.saved.insert(&workload.key);
+        self.saved_nodes.insert(&workload.key);
     }
 
     /// Whether the backup has given up waiting for any orderer.
@@ -85,13 +85,13 @@ impl<'a> Stops<'a> {
         self.scope
             .desired
             .orderers()
-            .any(|orderer| self.dead.contains(&orderer.key))
+            .any(|orderer| self.dead_nodes.contains(&orderer.key))
     }
 
     /// The usual orderer to save, if this run should save one and has not done so.
     fn unsaved_orderer(&self) -> Option<&'a DesiredNode> {
         let has_saved_an_orderer =
-            consenters_of_all_channels(self.scope).any(|node| self.saved.contains(&node.key));
+            consenters_of_all_channels(self.scope).any(|node| self.saved_nodes.contains(&node.key));
         if has_saved_an_orderer {
             return None;
         }
@@ -128,7 +128,7 @@ impl<'a> Stops<'a> {
 
     /// What to stop next; `None` if everything is saved that can be.
     pub(crate) fn next_stop(&self) -> Option<NextStop<'a>> {
-        let nodes_lost_after_stop = self.stopped.intersection(&self.dead).count();
+        let nodes_lost_after_stop = self.stopped_nodes.intersection(&self.dead_nodes).count();
         if nodes_lost_after_stop >= MAX_LOST_NODES {
             return None;
         }
@@ -180,7 +180,7 @@ impl<'a> Stops<'a> {
 
         self.scope
             .managed_nodes()
-            .filter(|node| !self.dead.contains(&node.key))
+            .filter(|node| !self.dead_nodes.contains(&node.key))
             .find(|node| self.has_lost_chaincodes(node, observed))
             .map(|node| format!("{}: does not serve its chaincodes yet", node.key))
     }
@@ -191,7 +191,7 @@ impl<'a> Stops<'a> {
         let mut failures = Vec::new();
         for workload in self.scope.stateful_sets() {
             if let Some(failure) = self.describe_failure(workload, &observed)
-                && self.dead.insert(&workload.key)
+                && self.dead_nodes.insert(&workload.key)
             {
                 failures.push(failure);
             }
@@ -209,7 +209,7 @@ impl<'a> Stops<'a> {
                 FAILED_POD_WAIT
             }
             // A node that has just worked may only be waiting for a new machine.
-            _ if self.stopped.contains(&workload.key) => Duration::MAX,
+            _ if self.stopped_nodes.contains(&workload.key) => Duration::MAX,
             PodState::Ready | PodState::Starting | PodState::Stopping => Duration::MAX,
             PodState::NotReady => UNREADY_POD_WAIT,
             _ => FAILED_POD_WAIT,
@@ -308,7 +308,7 @@ impl<'a> Stops<'a> {
     }
 
     /// Whether a peer's org has other peers in one of its channels, and all of these are dead.
-    pub(crate) fn has_only_dead_substitutes(&self, workload: &DesiredWorkload) -> bool {
+    pub(crate) fn is_last_surviving_peer(&self, workload: &DesiredWorkload) -> bool {
         let org_peers: Vec<_> = self
             .scope
             .managed_nodes()
@@ -324,7 +324,10 @@ impl<'a> Stops<'a> {
                 .filter(|peer| peer.key != this_peer.key && peer.channels.contains(channel))
                 .collect();
             // If the files give the channel only this peer, its outage is expected.
-            !substitutes.is_empty() && substitutes.iter().all(|peer| self.dead.contains(&peer.key))
+            !substitutes.is_empty()
+                && substitutes
+                    .iter()
+                    .all(|peer| self.dead_nodes.contains(&peer.key))
         })
     }
 
@@ -340,9 +343,9 @@ impl<'a> Stops<'a> {
             .chain(self.unsaved_orderer().map(|orderer| &orderer.key))
             .map(|key| flaw(key, FlawKind::Skipped));
         let unrecovered = self
-            .saved
-            .intersection(&self.dead)
-            .map(|key| flaw(key, FlawKind::NotBack));
+            .saved_nodes
+            .intersection(&self.dead_nodes)
+            .map(|key| flaw(key, FlawKind::FailedToRecover));
         unrecovered.chain(skipped).collect()
     }
 }

@@ -50,13 +50,13 @@ impl NodeFault {
     /// other has, so that every cure would lose them.
     fn depth(&self) -> Option<DamageDepth> {
         match self {
-            Self::Database | Self::Unloaded { .. } | Self::StaleState { .. } => {
+            Self::DamagedDatabase | Self::UnloadableLedger { .. } | Self::StaleState { .. } => {
                 Some(DamageDepth::Databases)
             }
             // A rebuild goes by the verdicts that the peer has stored in its blocks.
-            Self::ForkedState { .. } | Self::Disputed { .. } | Self::ConsensusLog => {
-                Some(DamageDepth::Ledgers)
-            }
+            Self::ForkedState { .. }
+            | Self::DisputedValidity { .. }
+            | Self::DamagedConsensusLog => Some(DamageDepth::Ledgers),
             Self::ForkedBlocks { .. } | Self::RejectsBlocks => None,
         }
     }
@@ -259,7 +259,7 @@ impl QuorumRecovery<'_> {
         let reason = "it has every block that your peers have; these orderers all stop meanwhile";
         Step {
             interrupts: true,
-            ..Step::new(Action::OutsideLoop, Effect::Change, title, &subject).with_reason(reason)
+            ..Step::new(Action::DisplayOnly, Effect::Change, title, &subject).with_reason(reason)
         }
     }
 }
@@ -284,14 +284,14 @@ impl<'a> Cure<'a> {
         let mut step = match self {
             Self::RebuildDatabases(_) => {
                 let title = "rebuild databases";
-                Step::new(Action::OutsideLoop, Effect::Change, title, &node.key).with_reason(
+                Step::new(Action::DisplayOnly, Effect::Change, title, &node.key).with_reason(
                     "from its own blocks; nothing is lost, and it serves no clients meanwhile",
                 )
             }
             Self::DeleteLedgers(_) => {
                 let reason =
                     "it fetches all blocks again; fabkube first checks that an orderer has them";
-                let mut step = Step::new(Action::OutsideLoop, Effect::Remove, "empty", &node.key)
+                let mut step = Step::new(Action::DisplayOnly, Effect::Remove, "empty", &node.key)
                     .with_reason(reason);
                 if node.role == Role::Peer {
                     step.hazards

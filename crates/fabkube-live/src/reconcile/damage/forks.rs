@@ -136,7 +136,10 @@ impl<'a> ForkSearch<'a> {
             self.blame(&minority, &NodeFault::ForkedState { channel, block });
         } else {
             let disputing_nodes = [majority, minority].concat();
-            self.blame(&disputing_nodes, &NodeFault::Disputed { channel, block });
+            self.blame(
+                &disputing_nodes,
+                &NodeFault::DisputedValidity { channel, block },
+            );
         }
     }
 

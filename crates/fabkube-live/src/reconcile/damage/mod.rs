@@ -55,11 +55,11 @@ pub enum Damage {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeFault {
     /// A database or a block file is damaged.
-    Database,
+    DamagedDatabase,
     /// An orderer's consensus log is damaged or outdated.
-    ConsensusLog,
+    DamagedConsensusLog,
     /// A peer has failed to load its ledger of this channel, and runs without it.
-    Unloaded { channel: String },
+    UnloadableLedger { channel: String },
     /// A peer has lost its ledger, but its CouchDB may still have the state.
     StaleState { channel: String },
     /// A peer has the right blocks, but its state differs from that of other peers since `block`.
@@ -67,7 +67,7 @@ pub enum NodeFault {
     /// The node has forked: its block with the number `block` differs from that of other nodes.
     ForkedBlocks { channel: String, block: u64 },
     /// Peers differ as in [`Self::ForkedState`], but nothing shows which of them are right.
-    Disputed { channel: String, block: u64 },
+    DisputedValidity { channel: String, block: u64 },
     /// The node crashes because the orderers' next block does not follow its last one.
     RejectsBlocks,
 }
@@ -106,9 +106,9 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
         // The details end with the node's panic message, or else with its last log line.
         let last_line = pod.details.last()?;
         let fault = match Symptom::from_text(last_line)? {
-            Symptom::Database => NodeFault::Database,
-            Symptom::ConsensusLog => NodeFault::ConsensusLog,
-            Symptom::OtherBlocks => NodeFault::RejectsBlocks,
+            Symptom::Database => NodeFault::DamagedDatabase,
+            Symptom::ConsensusLog => NodeFault::DamagedConsensusLog,
+            Symptom::ChainMismatch => NodeFault::RejectsBlocks,
         };
         return Some(node_damage(fault, &pod.details));
     }
@@ -117,14 +117,17 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
     if let Some((channel, log_line)) = observed_node.unloaded_channels.first_key_value() {
         let channel = channel.clone();
         return Some(node_damage(
-            NodeFault::Unloaded { channel },
+            NodeFault::UnloadableLedger { channel },
             std::slice::from_ref(log_line),
         ));
     }
 
     let ledgers = observed_node.ledgers.as_ref().ok()?;
     if let Some(error) = find_database_error(ledgers) {
-        return Some(node_damage(NodeFault::Database, &[error.to_string()]));
+        return Some(node_damage(
+            NodeFault::DamagedDatabase,
+            &[error.to_string()],
+        ));
     }
 
     diagnose_stale_state(desired, observed, node, ledgers)
@@ -214,7 +217,7 @@ fn diagnose_ordering(
         return None;
     }
     let membership = observed.membership(channel_name)?;
-    // Kafka orderers recover missing blocks from Kafka, so they cannot lose any.
+    // Kafka orderers recover missing blocks from Kafka, so a short ledger proves no loss.
     if membership.is_kafka() {
         return None;
     }
@@ -336,7 +339,7 @@ impl Damage {
     fn is_state_fork(&self) -> bool {
         matches!(
             self.fault(),
-            Some(NodeFault::ForkedState { .. } | NodeFault::Disputed { .. })
+            Some(NodeFault::ForkedState { .. } | NodeFault::DisputedValidity { .. })
         )
     }
 
@@ -345,9 +348,9 @@ impl Damage {
         matches!(self, Self::Node { node, .. } if node == key)
     }
 
-    /// Whether it is clear which nodes are wrong. False only for [`NodeFault::Disputed`].
+    /// Whether it is clear which nodes are wrong. False only for [`NodeFault::DisputedValidity`].
     pub fn is_certain(&self) -> bool {
-        !matches!(self.fault(), Some(NodeFault::Disputed { .. }))
+        !matches!(self.fault(), Some(NodeFault::DisputedValidity { .. }))
     }
 
     /// Whether the node `key` is the damaged one, or is an empty consenter of a lost quorum.
@@ -369,9 +372,13 @@ impl Damage {
     pub fn message(&self) -> String {
         match self {
             Self::Node { fault, .. } => match fault {
-                NodeFault::Database => "a database or a block file is damaged".to_owned(),
-                NodeFault::ConsensusLog => "its consensus log is damaged or outdated".to_owned(),
-                NodeFault::Unloaded { channel } => format!("cannot load its ledger of `{channel}`"),
+                NodeFault::DamagedDatabase => "a database or a block file is damaged".to_owned(),
+                NodeFault::DamagedConsensusLog => {
+                    "its consensus log is damaged or outdated".to_owned()
+                }
+                NodeFault::UnloadableLedger { channel } => {
+                    format!("cannot load its ledger of `{channel}`")
+                }
                 NodeFault::StaleState { channel } => format!(
                     "has lost its ledger of `{channel}`, and would fork with the old state in its \
                      CouchDB"
@@ -383,7 +390,7 @@ impl Damage {
                 NodeFault::ForkedBlocks { channel, block } => format!(
                     "has forked: its block {block} of `{channel}` is not that of the other nodes"
                 ),
-                NodeFault::Disputed { channel, block } => format!(
+                NodeFault::DisputedValidity { channel, block } => format!(
                     "some of these peers have forked: they disagree on the valid transactions in \
                      block {block} of `{channel}`"
                 ),
@@ -435,7 +442,7 @@ impl Damage {
                 restore_advice
             ),
             Self::Node {
-                fault: NodeFault::Disputed { .. },
+                fault: NodeFault::DisputedValidity { .. },
                 ..
             } => advice!(
                 "compare {} for each organization, and run {} for each peer that is wrong",

@@ -17,7 +17,7 @@ pub struct OrgApprovals {
     pub next: Option<lifecycle::Definition>,
     /// Whether none of the org's peers knows which package the org has approved. That is private
     /// data, which peers lose with their volumes.
-    pub is_lost: bool,
+    pub is_package_id_lost: bool,
 }
 
 /// The definitions of a chaincode in a channel.

@@ -268,7 +268,7 @@ impl Observed {
     }
 
     /// Whether the Secret of an org has only CAs that the project has never had.
-    pub fn has_only_foreign_cas(&self, org: &desired::DesiredOrg) -> bool {
+    pub fn secret_has_only_unknown_cas(&self, org: &desired::DesiredOrg) -> bool {
         let Some(secret_cas) = self.ca_fingerprints.get(&org.msp_secret) else {
             return false;
         };

@@ -74,7 +74,7 @@ impl Planner<'_> {
             .any(|(step, objection)| objection.is_some() && !step.hazards.is_empty());
 
         for (step, objection) in plan.steps.iter_mut().zip(objections) {
-            // Only repairs continue without consent. Other steps need the channel's record to be
+            // While consent is missing, only repairs continue. Other steps need the record to be
             // written first, and that would also record the blocked change.
             let may_continue = step.action.is_repair() || step.action == Action::Wait;
             if let Some(problem) = objection {
@@ -90,7 +90,7 @@ impl Planner<'_> {
     /// Reduces a plan while the manifests of some workloads have not been applied: only other nodes
     /// are repaired, and none restarts. kubectl applies objects one by one, and can fail for some.
     fn restrict_until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
-        let is_awaited = |key: &Key| {
+        let counts_as_unapplied = |key: &Key| {
             if self.observed.workloads.contains_key(key) {
                 self.unapplied_workloads.contains(key)
             } else {
@@ -98,13 +98,13 @@ impl Planner<'_> {
                 self.desired.node(key).is_some()
             }
         };
-        let awaited_workloads: Vec<_> = self
+        let unapplied_keys: Vec<_> = self
             .scope
             .managed_workloads()
             .map(|workload| &workload.key)
-            .filter(|key| is_awaited(key))
+            .filter(|key| counts_as_unapplied(key))
             .collect();
-        let Some(first_awaited) = awaited_workloads.first() else {
+        let Some(first_unapplied) = unapplied_keys.first() else {
             return plan;
         };
 
@@ -112,18 +112,18 @@ impl Planner<'_> {
             let unblocks_applied_workload = step
                 .dependent_workload
                 .as_ref()
-                .is_some_and(|workload| !awaited_workloads.contains(&workload));
+                .is_some_and(|workload| !unapplied_keys.contains(&workload));
             let is_restart = step.action.kind() == ActionKind::Restart;
             step.action.is_repair() && !is_restart && unblocks_applied_workload
         });
 
         plan.add(Step::wait_only(
-            first_awaited,
+            first_unapplied,
             "its manifest has not been applied yet",
         ));
         let problem = Problem::new(
             Code::OperatorDiffers,
-            format!("`{first_awaited}` differs from its manifest"),
+            format!("`{first_unapplied}` differs from its manifest"),
         );
         plan.obstacles.push(problem.help(advice!(
             "if kubectl cannot apply it, run {}",
@@ -140,8 +140,8 @@ impl Planner<'_> {
             return Some(problem.help(advice!("run {}", command::apply())));
         }
 
-        let is_update_lacking_signatures =
-            matches!(step.action, Action::Update { .. }) && step.wait == Some(Wait::OtherOrgs);
+        let is_update_lacking_signatures = matches!(step.action, Action::UpdateConfig { .. })
+            && step.wait == Some(Wait::OtherOrgs);
         // If the update awaits an org for which this agent signs, one administrator is not enough.
         if is_update_lacking_signatures
             && let Some(msp_id) = step

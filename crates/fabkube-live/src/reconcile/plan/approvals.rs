@@ -10,7 +10,7 @@ use super::rollout::Rollout;
 use super::view::ChannelView;
 use crate::reconcile::action::{Action, LifecycleCall, Step};
 use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::record::OwnApprovals;
+use crate::reconcile::record::RecordedApprovals;
 use fabkube_generate::desired::{DesiredChaincode, DesiredNode, Digests, Key, NO_PACKAGE};
 use fabkube_model::network::names;
 use fabric_proto::rpc::lifecycle::Definition;
@@ -23,7 +23,7 @@ enum Approver {
     Fabkube,
     Foreign,
     /// fabkube has no record of it, and none of the org's peers has caught up to show it.
-    Unseen,
+    NotYetVisible,
 }
 
 impl<'a> Planner<'a> {
@@ -59,10 +59,10 @@ impl<'a> Planner<'a> {
                     || digests
                         .is_some_and(|digests| digests.predates_package_tracking(chaincode_name));
                 // Older versions of fabkube approved packages without listing them.
-                OwnApprovals {
+                RecordedApprovals {
                     has_ever_matched_files: predates_package_tracking,
                     has_unlisted_packages: predates_package_tracking,
-                    ..OwnApprovals::default()
+                    ..RecordedApprovals::default()
                 }
             });
             if digests.is_some_and(|digests| digests.has_approval(chaincode_name, msp_id)) {
@@ -88,7 +88,7 @@ impl<'a> Planner<'a> {
                 && observed_approvals.current.as_ref().is_some_and(is_desired)
                 && observed_approvals.next.as_ref().is_none_or(is_desired)
             {
-                *recorded_approvals = OwnApprovals::with_only_package(desired_package);
+                *recorded_approvals = RecordedApprovals::with_only_package(desired_package);
             }
         }
     }
@@ -121,7 +121,7 @@ impl<'a> Planner<'a> {
         // for consent again whenever the peers of one of them catch up.
         approvers
             .into_iter()
-            .filter(|(_, approver)| matches!(approver, Approver::Foreign | Approver::Unseen))
+            .filter(|(_, approver)| matches!(approver, Approver::Foreign | Approver::NotYetVisible))
             .map(|(msp_id, _)| (msp_id, self.replacement_hazard(rollout, msp_id)))
             .collect()
     }
@@ -154,13 +154,13 @@ impl<'a> Planner<'a> {
         &self,
         rollout: &Rollout<'_, 'a>,
         msp_id: &str,
-        recorded_approvals: &OwnApprovals,
+        recorded_approvals: &RecordedApprovals,
     ) -> Approver {
         let observed = rollout.observed;
         let Some(observed_approvals) = observed.approvals_by_org.get(msp_id) else {
             let has_approved = observed.is_committed_with_approval_of(msp_id);
             return if has_approved && !recorded_approvals.has_ever_matched_files {
-                Approver::Unseen
+                Approver::NotYetVisible
             } else {
                 Approver::Fabkube
             };
@@ -179,7 +179,7 @@ impl<'a> Planner<'a> {
         // These two cases are suspicious only until the org's approval first matches the files.
         // After that, a lost approval is fabkube's, and one for the next sequence may be left over
         // from an edit that was reverted.
-        let has_doubtful_approval = observed_approvals.is_lost
+        let has_doubtful_approval = observed_approvals.is_package_id_lost
             || observed_approvals
                 .next
                 .as_ref()
@@ -279,7 +279,7 @@ fn package_id(approval: &Definition) -> &str {
 /// Whether a step can change the package that an org's peers run. An approval of the next sequence
 /// counts, because others can commit that.
 fn replaces_approval(step: &Step, org: &str) -> bool {
-    let Action::Chaincode { call, .. } = &step.action else {
+    let Action::CallLifecycle { call, .. } = &step.action else {
         return false;
     };
     match call {

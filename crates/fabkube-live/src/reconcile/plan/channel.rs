@@ -27,7 +27,7 @@ impl<'a> Planner<'a> {
     /// Plans the joins, config updates, chaincodes and records of all channels.
     pub(super) fn plan_channels(&self, views: &[ChannelView<'a>]) -> ChannelsPlan<'a> {
         let mut combined = ChannelsPlan {
-            plan: Plan::refused(self.impossible_migrations(views)),
+            plan: Plan::refused(self.impossible_migration_problems(views)),
             ..ChannelsPlan::default()
         };
         let may_have_old_consensus = views.iter().any(ChannelView::may_have_old_consensus);
@@ -341,7 +341,7 @@ fn record_step(view: &ChannelView<'_>, record: &Record) -> Option<Step> {
 /// Adds the step `record` to a plan, and makes the changes that the record announces wait for it.
 fn with_record_first(mut plan: Plan, record: Step) -> Plan {
     for step in &mut plan.steps {
-        if step.action.kind().needs_record() {
+        if step.action.kind().must_be_recorded_first() {
             step.wait = Some(Wait::EarlierSteps);
         }
     }

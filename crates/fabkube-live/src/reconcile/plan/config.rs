@@ -61,7 +61,7 @@ impl<'a> Planner<'a> {
         self.take_back_rights(view, &mut differences);
         let (external_changes, mut to_apply): (Vec<_>, Vec<_>) = differences
             .iter()
-            .partition(|difference| difference.origin == DifferenceOrigin::Channel);
+            .partition(|difference| difference.origin == DifferenceOrigin::ChannelChanged);
         if !external_changes.is_empty() {
             draft
                 .plan
@@ -123,13 +123,13 @@ impl<'a> Planner<'a> {
             .map(|(key, _)| key)
             .collect();
         let revokes_certificates = differences.iter().any(|difference| {
-            difference.origin == DifferenceOrigin::Files
+            difference.origin == DifferenceOrigin::FilesChanged
                 && difference.revoking_msp_id().is_some()
                 && self.can_sign(difference.required_signers)
         });
 
         let grants_foreign_right = |difference: &Difference<'_>| {
-            difference.origin == DifferenceOrigin::Channel
+            difference.origin == DifferenceOrigin::ChannelChanged
                 && granting_settings.contains(&difference.key)
         };
         if revokes_certificates {
@@ -142,7 +142,7 @@ impl<'a> Planner<'a> {
         // are overwritten after consent.
         for difference in differences {
             if grants_foreign_right(difference) {
-                difference.origin = DifferenceOrigin::Both;
+                difference.origin = DifferenceOrigin::BothChanged;
             }
         }
     }
@@ -245,7 +245,7 @@ impl<'a> Planner<'a> {
             };
 
             let origin = if view.is_new || is_lost_consenter {
-                DifferenceOrigin::Files
+                DifferenceOrigin::FilesChanged
             } else {
                 let setting = ChangedSetting {
                     key,
@@ -254,11 +254,11 @@ impl<'a> Planner<'a> {
                 };
                 self.actual_origin(view, comparison, setting, recorded_origin)
             };
-            if origin == DifferenceOrigin::Files {
+            if origin == DifferenceOrigin::FilesChanged {
                 draft
                     .record
                     .record_pending_change(key.to_string(), running_digest, wanted_digest);
-            } else if origin == DifferenceOrigin::Channel {
+            } else if origin == DifferenceOrigin::ChannelChanged {
                 draft.record.forget_digest(&key.to_string(), running_digest);
             }
 
@@ -305,7 +305,7 @@ impl<'a> Planner<'a> {
         // Other companies add (or re-add) a member without its anchor peers, so missing anchor
         // peers are not a deliberate change to the channel.
         if is_missing_from_channel && key.is_value_named("AnchorPeers") && view.is_shared() {
-            return DifferenceOrigin::Files;
+            return DifferenceOrigin::FilesChanged;
         }
 
         let mut origin = view.origin_corrected_by_digests(
@@ -330,7 +330,8 @@ impl<'a> Planner<'a> {
     ) -> DifferenceOrigin {
         let old_record = view.settled_record();
         let has_new_tls_key = setting.has_new_tls_key(comparison, old_record);
-        let was_key_changed_by_others = has_new_tls_key && origin == DifferenceOrigin::Channel;
+        let was_key_changed_by_others =
+            has_new_tls_key && origin == DifferenceOrigin::ChannelChanged;
         // Without a record, the origin comes from the Job's digests. The Job cannot read a BFT
         // channel, so they can still list a key that has been replaced.
         let restores_old_key = was_key_changed_by_others && old_record.is_none();
@@ -343,10 +344,10 @@ impl<'a> Planner<'a> {
             (has_new_tls_key || is_added_again) && view.has_record_or_digests();
 
         if is_own_consenter_change && !restores_old_key {
-            DifferenceOrigin::Files
+            DifferenceOrigin::FilesChanged
         } else if was_key_changed_by_others {
             // The channel cannot keep a key that the orderer does not have.
-            DifferenceOrigin::Both
+            DifferenceOrigin::BothChanged
         } else {
             origin
         }

@@ -5,9 +5,9 @@
 //! would crash at the leader's first message. So it is first removed from the configuration, and
 //! then goes the way of a new one.
 //!
-//! For each channel, `lost_orderers` runs first, then `wait_to_rejoin` as a part of the joins,
-//! `set_goal_heights`, and `consenter_updates`. The later ones read what the earlier ones have put
-//! into the record.
+//! For each channel, `lost_orderers` runs first, then `rejoin_wait` as a part of the joins,
+//! `record_follower_goal_heights`, and `consenter_updates`. The later ones read what the earlier
+//! ones have put into the record.
 
 use super::difference::{Difference, is_consenter_entry_for, workload_at};
 use super::draft::Draft;
@@ -321,7 +321,7 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'a>,
     ) -> ConsenterChange {
         let ledger = node.and_then(|node| self.ordering_ledger(node, view));
-        let may_work_unseen = node.is_none() && !self.is_missed_by_leader(difference, view);
+        let may_work_unseen = node.is_none() && !self.is_reported_down_by_leader(difference, view);
         ConsenterChange {
             is_working: may_work_unseen || ledger.is_some(),
             operation: difference.operation(),
@@ -365,7 +365,11 @@ impl<'a> Planner<'a> {
 
     /// Whether the leader misses the vote of a consenter that the files lack. The leader only
     /// counts votes, so it must miss as many as there are such consenters without a sign of life.
-    fn is_missed_by_leader(&self, difference: &Difference<'a>, view: &ChannelView<'a>) -> bool {
+    fn is_reported_down_by_leader(
+        &self,
+        difference: &Difference<'a>,
+        view: &ChannelView<'a>,
+    ) -> bool {
         let Some(comparison) = view.comparison else {
             return false;
         };
@@ -445,7 +449,7 @@ impl<'a> Planner<'a> {
             // (`UnacceptableQuorumLoss` in Fabric), which makes a wrong guess harmless.
             None if view.is_raft() => {
                 let vote = self.apparent_vote(difference.key, difference.consenter_address(), view);
-                vote != Vote::Missing && !self.is_missed_by_leader(difference, view)
+                vote != Vote::Missing && !self.is_reported_down_by_leader(difference, view)
             }
             None => true,
         };

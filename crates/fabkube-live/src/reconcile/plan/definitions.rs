@@ -69,7 +69,7 @@ pub(super) fn check_definition(
         Some(&new_digest),
     );
     let origin = actual_origin(view, chaincode, committed, origin);
-    if origin == DifferenceOrigin::Files {
+    if origin == DifferenceOrigin::FilesChanged {
         draft.record.record_pending_change(
             record_key(chaincode),
             Some(&old_digest),
@@ -80,7 +80,7 @@ pub(super) fn check_definition(
     let changed_field = committed
         .first_differing_field(chaincode)
         .unwrap_or("version");
-    if origin == DifferenceOrigin::Channel {
+    if origin == DifferenceOrigin::ChannelChanged {
         draft
             .record
             .forget_digest(&record_key(chaincode), Some(&old_digest));
@@ -135,14 +135,15 @@ fn actual_origin(
     let has_v2_lifecycle = committed.sequence.is_some();
     if has_v2_lifecycle && desired_sequence >= sequence_after(committed) {
         // A user who writes the next sequence means to replace the committed definition.
-        return DifferenceOrigin::Files;
+        return DifferenceOrigin::FilesChanged;
     }
 
     let is_unrecorded = recorded_origin == DifferenceOrigin::Unknown
-        || (recorded_origin == DifferenceOrigin::Both && !view.was_in_earlier_files(chaincode));
+        || (recorded_origin == DifferenceOrigin::BothChanged
+            && !view.was_in_earlier_files(chaincode));
     if is_unrecorded && !view.is_defined_by_others {
         // No genesis block has a definition, so one without a record is somebody else's.
-        return DifferenceOrigin::Channel;
+        return DifferenceOrigin::ChannelChanged;
     }
     recorded_origin
 }

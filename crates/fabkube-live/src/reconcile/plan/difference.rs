@@ -148,7 +148,7 @@ impl<'a> Difference<'a> {
         let mut harms: Vec<_> = setting_hazards.into_iter().map(Harm::Setting).collect();
         let is_admission = self.running.is_none() && self.key.is_member_or_consenter();
         if is_admission && self.origin == DifferenceOrigin::Unknown {
-            harms.push(Harm::AdmitsUnknown { what: self.label() });
+            harms.push(Harm::AdmitsUnrecorded { what: self.label() });
         }
 
         let may_undo_unrecorded_removal =
@@ -202,8 +202,8 @@ pub(super) fn workload_at(address: &str) -> Key {
 pub(super) fn overwrite_harm(origin: DifferenceOrigin, what: &str) -> Option<Harm> {
     let what = what.to_owned();
     match origin {
-        DifferenceOrigin::Files | DifferenceOrigin::Channel => None,
-        DifferenceOrigin::Both => Some(Harm::OverwritesChange { what }),
-        DifferenceOrigin::Unknown => Some(Harm::OverwritesUnknown { what }),
+        DifferenceOrigin::FilesChanged | DifferenceOrigin::ChannelChanged => None,
+        DifferenceOrigin::BothChanged => Some(Harm::OverwritesChange { what }),
+        DifferenceOrigin::Unknown => Some(Harm::OverwritesUnrecorded { what }),
     }
 }

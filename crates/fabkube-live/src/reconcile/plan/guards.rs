@@ -60,7 +60,7 @@ fn foreign_ca_evidence(desired: &Desired, observed: &Observed) -> Option<String>
     if let Some(org) = desired
         .orgs
         .iter()
-        .find(|org| observed.has_only_foreign_cas(org))
+        .find(|org| observed.secret_has_only_unknown_cas(org))
     {
         return Some(format!(
             "the namespace `{}` contains another project's network: the CAs in its Secret `{}` \

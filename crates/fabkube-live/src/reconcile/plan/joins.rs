@@ -387,7 +387,7 @@ impl<'a> Planner<'a> {
         let mut unrecorded_channels = BTreeSet::new();
         let version = self.desired.version;
         for node in self.managed_nodes() {
-            // While there is a system channel, Fabric does not let orderers leave any channel.
+            // While there is a system channel, Fabric lets orderers leave no application channel.
             if node.role == Role::Orderer && self.desired.has_system_channel() {
                 continue;
             }

@@ -30,7 +30,7 @@ impl Planner<'_> {
             };
             let old_mark = observed_claim.mark.as_ref();
             let has_matching_mark = old_mark.is_some_and(|mark| mark.matches(&desired_mark));
-            let has_verified_blocks = has_matching_genesis_block && self.has_shown_blocks(node);
+            let has_verified_blocks = has_matching_genesis_block && self.has_reported_blocks(node);
             let belongs_to_network =
                 has_matching_mark || has_verified_blocks || self.observed.has_no_ledgers(node);
             if !belongs_to_network {
@@ -51,7 +51,7 @@ impl Planner<'_> {
                 let action = Action::MarkVolume {
                     claim,
                     mark: new_mark,
-                    wrong_blocks: wrong_fingerprints,
+                    wrong_genesis_hashes: wrong_fingerprints,
                 };
                 plan.add(Step::new(action, Effect::None, "mark volume", &node.key));
             }
@@ -109,7 +109,7 @@ impl Planner<'_> {
         plan
     }
 
-    fn has_shown_blocks(&self, node: &DesiredNode) -> bool {
+    fn has_reported_blocks(&self, node: &DesiredNode) -> bool {
         !self.is_damaged(node)
             && node
                 .channels

@@ -59,7 +59,7 @@ impl ChannelView<'_> {
 
 impl<'a> Planner<'a> {
     /// The changes of the consensus type that Fabric does not allow.
-    pub(super) fn impossible_migrations(&self, views: &[ChannelView<'a>]) -> Vec<Problem> {
+    pub(super) fn impossible_migration_problems(&self, views: &[ChannelView<'a>]) -> Vec<Problem> {
         let mut refusals = Vec::new();
         for view in views {
             let Some(comparison) = view.comparison else {

@@ -73,7 +73,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         migrating_orderers: channel_changes.migrating_orderers,
         gateway_restarts: channel_changes.gateway_restarts,
         channels_to_leave: departures.channels_to_leave,
-        awaits_objects: object_changes.are_changing || channel_changes.undoes_revocations,
+        awaits_objects: object_changes.has_pending_changes || channel_changes.undoes_revocations,
     };
 
     let mut plan = Plan::refused(planner.unusable_admin_problems());

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct ObjectsPlan {
     pub plan: Plan,
     /// Whether an object changes before any pod may restart.
-    pub are_changing: bool,
+    pub has_pending_changes: bool,
 }
 
 /// The order in which objects are applied.
@@ -80,7 +80,7 @@ impl<'a> Planner<'a> {
                 .objects
                 .get(object)
                 .unwrap_or(&ObjectState::Missing);
-            if let Some(problem) = apply_refusal(object, state) {
+            if let Some(problem) = reason_not_to_apply(object, state) {
                 plan.refuse(problem);
             }
             match apply_step(object, state, help_for_tool) {
@@ -111,7 +111,7 @@ impl<'a> Planner<'a> {
         }
         ObjectsPlan {
             plan,
-            are_changing: first_stage.is_some(),
+            has_pending_changes: first_stage.is_some(),
         }
     }
 
@@ -273,7 +273,7 @@ impl<'a> Planner<'a> {
                     } else {
                         let channel = package_use.channel.clone();
                         step = step.with_hazard(
-                            Harm::RemovesServer { channel }.into_hazard(&change_identity),
+                            Harm::RemovesChaincodeServer { channel }.into_hazard(&change_identity),
                         );
                     }
                 }
@@ -398,7 +398,7 @@ fn apply_step(
 }
 
 /// Why the manifest of an object cannot be applied.
-fn apply_refusal(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
+fn reason_not_to_apply(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
     let ObjectKey { kind, key } = object;
     match state {
         ObjectState::Rejected { reason, applier } => {

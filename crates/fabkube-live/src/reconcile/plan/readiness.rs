@@ -74,7 +74,7 @@ impl Planner<'_> {
                 && !workloads_with_steps.contains(&workload.key)
             {
                 plan.add(Step {
-                    awaited_orgs: self.awaited_companies(&workload.key, earlier_plan),
+                    awaited_orgs: self.orgs_awaited_by(&workload.key, earlier_plan),
                     ..Step::wait_only(&workload.key, reason)
                 });
             }
@@ -84,7 +84,7 @@ impl Planner<'_> {
 
     /// The companies whose orderers a peer's channel waits for. A new peer cannot catch up without
     /// them, so it does not become ready.
-    fn awaited_companies(&self, workload: &Key, earlier_plan: &Plan) -> Vec<String> {
+    fn orgs_awaited_by(&self, workload: &Key, earlier_plan: &Plan) -> Vec<String> {
         let peer = self
             .desired
             .node(workload)

@@ -83,7 +83,7 @@ impl<'a> Planner<'a> {
 
         // If a restarted node fails, the new settings may be the cause, so no more peers get them.
         let fails_with_new_settings =
-            |node| self.has_up_to_date_pod(node) && self.refuses_blocks(node);
+            |node| self.has_up_to_date_pod(node) && self.refuses_to_deliver(node);
         let must_peers_wait = !orderers_to_restart.is_empty()
             || !roles_with_rejected_key.is_empty()
             || self.managed_nodes().any(fails_with_new_settings);
@@ -108,7 +108,7 @@ impl<'a> Planner<'a> {
             let is_ordering = views.iter().all(|view| {
                 !view.has_consenter(node) || self.ordering_ledger(node, view).is_some()
             });
-            let delivers_blocks = !self.refuses_blocks(node);
+            let delivers_blocks = !self.refuses_to_deliver(node);
             (
                 self.is_ready(node),
                 is_ordering,
@@ -219,8 +219,8 @@ impl<'a> Planner<'a> {
             .unwrap_or_default();
         let action = Action::Restart {
             node: node.key.clone(),
-            pod: pod.map(|pod| pod.uid.clone()).unwrap_or_default(),
-            unjoin: channels_to_leave.clone(),
+            pod_uid: pod.map(|pod| pod.uid.clone()).unwrap_or_default(),
+            channels_to_leave: channels_to_leave.clone(),
         };
         let mut step = if channels_to_leave.is_empty() {
             Step::new(action, Effect::Change, "restart", &node.key)
@@ -327,7 +327,7 @@ impl<'a> Planner<'a> {
         let quorum = &view.quorum;
         // Don't wait for an outdated pod that refuses to deliver blocks: only its own restart fixes
         // an old setting, certificate or administrator, and it may still vote until then.
-        if self.refuses_blocks(node) && self.is_ready(node) {
+        if self.refuses_to_deliver(node) && self.is_ready(node) {
             return !self.is_outdated(node);
         }
         if let Some(ledger) = self.ordering_ledger(node, view) {
@@ -355,7 +355,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node answers, but gives this run no blocks.
-    fn refuses_blocks(&self, node: &DesiredNode) -> bool {
+    fn refuses_to_deliver(&self, node: &DesiredNode) -> bool {
         match self.observed.nodes.get(&node.key).map(|node| &node.ledgers) {
             None => false,
             Some(Err(error)) => !error.is_transient(),

@@ -54,7 +54,7 @@ impl Rollout<'_, '_> {
             title += &format!(" as sequence {}", definition.sequence);
         }
 
-        let action = Action::Chaincode {
+        let action = Action::CallLifecycle {
             channel: channel.to_owned(),
             call,
             definition,
@@ -71,7 +71,7 @@ impl<'a> Planner<'a> {
         let is_lost_here = observed
             .approvals_by_org
             .iter()
-            .any(|(org, approvals)| approvals.is_lost && self.acts_for(rollout, org));
+            .any(|(org, approvals)| approvals.is_package_id_lost && self.acts_for(rollout, org));
         // A partner shows its loss by approving the committed definition again.
         let is_lost_by_partner = !view.is_shared()
             && self

@@ -92,7 +92,7 @@ impl<'a> Planner<'a> {
             && satisfy_policies(&self.admins_with(signers_with_partners))
             && has_unpublished_signer;
 
-        let action = Action::Update {
+        let action = Action::UpdateConfig {
             channel: view.name().to_owned(),
             sequence: view.sequence(),
             edit,
@@ -190,7 +190,7 @@ impl<'a> Planner<'a> {
             let mut step =
                 self.signed_update_step(view, request.edit.clone(), policies.into_iter());
             // Only add our signature; the partner submits its own update.
-            if let Action::Update { delivery, .. } = &mut step.action {
+            if let Action::UpdateConfig { delivery, .. } = &mut step.action {
                 *delivery = UpdateDelivery::Publish;
             }
             let can_sign_now = step.wait.is_none() && !step.signers.is_empty();
@@ -219,7 +219,8 @@ impl<'a> Planner<'a> {
                     let difference = differences
                         .iter()
                         .find(|difference| difference.key == key)?;
-                    let undoes_external_change = difference.origin == DifferenceOrigin::Channel;
+                    let undoes_external_change =
+                        difference.origin == DifferenceOrigin::ChannelChanged;
                     if undoes_external_change || self.awaits_restarts(view, difference) {
                         return None;
                     }

@@ -54,7 +54,7 @@ impl<'a> ChannelView<'a> {
         // Other companies wrote the genesis block, so it says nothing about our earlier files.
         if self.is_defined_by_others {
             return if is_addition || self.only_adds_anchor_peers(key) {
-                DifferenceOrigin::Files
+                DifferenceOrigin::FilesChanged
             } else {
                 DifferenceOrigin::Unknown
             };
@@ -67,7 +67,7 @@ impl<'a> ChannelView<'a> {
                 .any(|digests| digests.has_settings() && digests.has_value(&setting_name, digest))
         };
         if self.was_never_updated() || was_deployed_with(running_digest) {
-            return DifferenceOrigin::Files;
+            return DifferenceOrigin::FilesChanged;
         }
 
         let genesis_digest = self
@@ -89,7 +89,7 @@ impl<'a> ChannelView<'a> {
             || (would_job_have_applied_it && was_deployed_with(wanted_digest))
             || (!is_addition && self.wants_default_anchor_peers(key));
         if are_files_unchanged {
-            return DifferenceOrigin::Channel;
+            return DifferenceOrigin::ChannelChanged;
         }
 
         // Without the genesis block, only anchor peers are known to be absent at first.
@@ -100,7 +100,7 @@ impl<'a> ChannelView<'a> {
         // A member that the genesis block lacks may have been added and deliberately removed since.
         let is_new_value = is_addition && was_absent_at_genesis && !key.is_member_or_consenter();
         if is_new_value {
-            DifferenceOrigin::Files
+            DifferenceOrigin::FilesChanged
         } else {
             DifferenceOrigin::Unknown
         }

@@ -107,9 +107,9 @@ impl<'a> ChannelView<'a> {
                 .iter()
                 .any(|digests| !digests.is_unfinished());
             let is_from_earlier_files =
-                origin != DifferenceOrigin::Channel && running_digest.is_some();
+                origin != DifferenceOrigin::ChannelChanged && running_digest.is_some();
             return if has_finished_deployment || is_from_earlier_files {
-                DifferenceOrigin::Files
+                DifferenceOrigin::FilesChanged
             } else {
                 origin
             };
@@ -136,9 +136,9 @@ impl<'a> ChannelView<'a> {
 
         match self.digests.first() {
             Some(deployed) if deployed.has_value(subject, wanted_digest) => {
-                DifferenceOrigin::Channel
+                DifferenceOrigin::ChannelChanged
             }
-            Some(_) => DifferenceOrigin::Both,
+            Some(_) => DifferenceOrigin::BothChanged,
             None => origin,
         }
     }

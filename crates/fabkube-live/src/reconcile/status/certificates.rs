@@ -84,7 +84,7 @@ impl Diagnosis<'_> {
         };
 
         for org in orgs {
-            let has_older_secret = observed.has_older_secret(self.desired, org);
+            let has_older_secret = observed.has_outdated_secret(self.desired, org);
             if has_older_secret {
                 let message = "the Secrets are from older manifests, with keys that were revoked or \
                                replaced since; nodes read them when they restart";
@@ -95,7 +95,8 @@ impl Diagnosis<'_> {
                                replaced keys since";
                 let mut finding = Cause::OlderFiles.finding(message, &help);
                 // An old checkout does no harm until it is deployed.
-                let are_old_files_deployed = has_older_secret || observed.has_only_foreign_cas(org);
+                let are_old_files_deployed =
+                    has_older_secret || observed.secret_has_only_unknown_cas(org);
                 if !are_old_files_deployed {
                     finding = finding.into_warning();
                 }

@@ -46,7 +46,7 @@ impl Diagnosis<'_> {
             }
             VolumeOwner::ThisNetwork => self.check_overwritten_keys(),
             VolumeOwner::Unknown => {
-                if let Some(namespace) = self.namespace_with_foreign_keys() {
+                if let Some(namespace) = self.namespace_with_other_network_keys() {
                     let message = "this namespace has the keys of another network: its CAs are not \
                                    in your `crypto-config`";
                     let finding = Cause::OtherNetwork.finding(message, other_network_help());
@@ -100,7 +100,7 @@ impl Diagnosis<'_> {
 
     /// A namespace whose Secrets or TLS certificates are from other CAs. This evidence is used only
     /// if no volume has a mark.
-    fn namespace_with_foreign_keys(&self) -> Option<String> {
+    fn namespace_with_other_network_keys(&self) -> Option<String> {
         let observed = self.observed;
         // Prefer the Secrets to a node's TLS error: the node may only have missed a change of CAs.
         let has_ca_secrets = !observed.ca_fingerprints.is_empty();
@@ -108,7 +108,7 @@ impl Diagnosis<'_> {
             self.desired
                 .orgs
                 .iter()
-                .find(|org| observed.has_only_foreign_cas(org))
+                .find(|org| observed.secret_has_only_unknown_cas(org))
                 .map(|org| org.msp_secret.namespace.clone())
         } else {
             observed
@@ -126,7 +126,7 @@ impl Diagnosis<'_> {
         let help = Self::redeploy_help();
         for org in &desired.orgs {
             let are_files_older = observed.inventory.has_newer_keys_than(desired, org);
-            if observed.has_only_foreign_cas(org) && !are_files_older {
+            if observed.secret_has_only_unknown_cas(org) && !are_files_older {
                 let message = "the manifests of another network have replaced the Secrets";
                 self.report(&org.msp_id, Cause::OtherSecrets.finding(message, &help));
             }

@@ -99,7 +99,7 @@ enum StartMode {
 }
 
 /// The warnings for a chaincode that seems to start no server.
-pub(super) fn no_server_warnings(context: &BuildContext) -> Result<Vec<Problem>, Error> {
+pub(super) fn missing_server_warnings(context: &BuildContext) -> Result<Vec<Problem>, Error> {
     let mut warnings = Vec::new();
     let mut warn = |reason: &str, place: &Place, help: &'static str| {
         let message = format!("the chaincode seems to start no server: {reason}");
@@ -166,7 +166,7 @@ impl Library {
         let source_files = context
             .files
             .iter()
-            .filter(|file| has_source_extension(file) && is_own_code(file));
+            .filter(|file| has_source_extension(file) && is_application_code(file));
 
         let mut client_call_place = None;
         for file in source_files {
@@ -222,7 +222,7 @@ fn newest_version_with_prefix(version: &str) -> [u32; 3] {
 }
 
 /// Whether a file is neither a dependency nor a test. Those mention both ways to start a chaincode.
-fn is_own_code(file: &Path) -> bool {
+fn is_application_code(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let foreign_folders = ["vendor", "node_modules", "test", "tests", "testdata"];
     let is_in_foreign_folder = file

@@ -265,7 +265,7 @@ impl BuildSources {
     pub fn read(folder: &SourceFolder) -> Result<Self, Error> {
         let (context, filter) = BuildContext::list_with_filter(folder)?;
         let digest = context.write_archive(Sha256::new())?;
-        let mut warnings = listener::no_server_warnings(&context)?;
+        let mut warnings = listener::missing_server_warnings(&context)?;
         if let Some(warning) = filter.tracked_files_warning() {
             warnings.push(warning);
         }

@@ -1,7 +1,7 @@
 //! The settings of a node, an org or a component: merged from general to specific levels.
 
 use super::changed::{self, ChangedSetting};
-use super::nulls::without_applied_nulls;
+use super::nulls::without_nulls_outside_security_contexts;
 use super::{
     CaSettings, ChaincodeSettings, CliSettings, CouchDbSettings, ExposureSettings, GatewaySettings,
     NodeSettings, Settings,
@@ -104,7 +104,7 @@ impl Values {
     /// Whether a node itself has a setting that reaches core.yaml or the file of its CouchDB. This
     /// does not depend on other nodes, so an edit of one never moves the others to another
     /// ConfigMap.
-    pub fn has_own_config(&self, domain: &str, hostname: &str) -> bool {
+    pub fn has_node_specific_config(&self, domain: &str, hostname: &str) -> bool {
         const CONFIG_PATHS: [&str; 5] = [
             "config",
             "extraEnv",
@@ -346,6 +346,9 @@ fn merge_levels<T: DeserializeOwned + Default, const N: usize>(
         return T::default();
     };
     levels.for_each(|level| tree.overlay(level));
-    yaml::read_ignoring_problems(&without_applied_nulls(tree), STRICT_BUT_PARTIAL)
-        .unwrap_or_default()
+    yaml::read_ignoring_problems(
+        &without_nulls_outside_security_contexts(tree),
+        STRICT_BUT_PARTIAL,
+    )
+    .unwrap_or_default()
 }

@@ -33,7 +33,7 @@ pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
 
 /// Removes the nulls from a section whose levels are merged. Those in security contexts stay,
 /// because they still have to remove the defaults of templates.
-pub(super) fn without_applied_nulls(section: YamlNode) -> YamlNode {
+pub(super) fn without_nulls_outside_security_contexts(section: YamlNode) -> YamlNode {
     let contexts_with_nulls =
         ["podSecurityContext", "securityContext"].map(|key| (key, section.get(key).cloned()));
 

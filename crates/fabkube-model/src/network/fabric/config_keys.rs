@@ -69,7 +69,7 @@ impl ConfigKeys {
         let Self(key_paths) = self;
         let matching_keys: Vec<&Vec<&str>> = key_paths
             .iter()
-            .filter(|key| is_either_a_prefix(key, path))
+            .filter(|key| one_is_prefix_of_other(key, path))
             .collect();
         let is_at_or_below_key = matching_keys.iter().any(|key| key.len() <= path.len());
         if is_at_or_below_key {
@@ -86,7 +86,7 @@ impl ConfigKeys {
         let mut names: Vec<&str> = self
             .0
             .iter()
-            .filter(|key| is_either_a_prefix(key, section))
+            .filter(|key| one_is_prefix_of_other(key, section))
             .filter_map(|key| key.get(section.len()).copied())
             .collect();
         names.dedup();
@@ -105,7 +105,7 @@ impl ConfigKeys {
 }
 
 /// Whether a key and a path are the same up to the end of the shorter one.
-fn is_either_a_prefix(key: &[&str], path: &[&str]) -> bool {
+fn one_is_prefix_of_other(key: &[&str], path: &[&str]) -> bool {
     key.iter()
         .zip(path)
         .all(|(pattern, word)| *pattern == "*" || pattern.eq_ignore_ascii_case(word))

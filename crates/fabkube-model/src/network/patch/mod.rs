@@ -64,7 +64,7 @@ impl Patch {
 
         let target = match &settings.target {
             Some(target) => PatchTarget::new(target)?,
-            None => PatchTarget::named_in(&document).ok_or_else(|| {
+            None => PatchTarget::from_patch_document(&document).ok_or_else(|| {
                 let help = "add one, such as `target: {kind: StatefulSet, name: org1-peer0}`";
                 invalid_patch("it has no `target`", help)
             })?,
@@ -181,7 +181,7 @@ impl Patch {
         {
             structures::check_structure(problems, "ServiceSpec", spec);
         }
-        self.check_pod_and_required_level(&before, object, &object_description, problems)
+        self.check_patched_pod(&before, object, &object_description, problems)
     }
 
     fn patched_copy(&self, object: &Value) -> Result<Value, String> {
@@ -206,7 +206,7 @@ impl Patch {
     }
 
     /// Checks a patched pod as if it had these fields from settings.
-    fn check_pod_and_required_level(
+    fn check_patched_pod(
         &self,
         before: &Value,
         after: &Value,

@@ -76,7 +76,7 @@ impl PatchTarget {
 
     /// The target for the object that a strategic merge patch names itself; `None` if the patch
     /// lacks a kind or a name.
-    pub(super) fn named_in(patch: &Value) -> Option<Self> {
+    pub(super) fn from_patch_document(patch: &Value) -> Option<Self> {
         let fields = identifying_fields(patch);
         if fields.kind.is_empty() || fields.name.is_empty() {
             return None;

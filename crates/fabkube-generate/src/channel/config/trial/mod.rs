@@ -12,13 +12,13 @@ mod undo;
 pub(crate) use chaincodes::{capability_problems, chaincode_problems};
 pub(crate) use evaluator::{Identity, IdentityKind, TrialInputs};
 pub(crate) use requirements::{
-    BATCH_TIMEOUT_DOUBT_KEY, ENDORSERS_DOUBT_KEY_PREFIX, ENDPOINTS_DOUBT_KEY,
+    BATCH_TIMEOUT_DOUBT_KEY, DEFAULT_ENDORSEMENT_KEY_PREFIX, ENDPOINTS_DOUBT_KEY,
     SIGNED_SIZE_DOUBT_KEY, SLOW_ELECTION_DOUBT_KEY, max_bytes_doubt,
 };
 
 use crate::crypto::OwnCertificates;
 use evaluator::{Assumption, PolicyEvaluator};
-use fabkube_model::diag::{Code, Place, Problem, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, help_with_new_network_hint};
 use fabkube_model::network::{Channel, CreatedBy};
 use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
@@ -38,8 +38,8 @@ pub(crate) struct Objections {
     pub doubts: BTreeMap<String, String>,
 }
 
-/// Tries the change from `old_root` to `new_root`, and returns what it would break. If `old_root`
-/// is `None`, tries `new_root` as a new channel.
+/// Tries the change from `before` to `after`, and returns what it would break. Failures that
+/// `before` already has do not count.
 pub(crate) fn objections_to_change(
     before: &ConfigGroup,
     after: &ConfigGroup,
@@ -205,7 +205,7 @@ impl Objections {
         let has_genesis_block = channel.created_by != CreatedBy::Transaction;
         if has_genesis_block {
             help += "; this does not change the genesis block, so afterwards:\n";
-            help += help_start_again_or(advice!(
+            help += help_with_new_network_hint(advice!(
                 "run {}; if no node has joined this channel, first run {}",
                 command::apply(),
                 command::fabkube(format!("channel genesis --replace --channel {name}"))

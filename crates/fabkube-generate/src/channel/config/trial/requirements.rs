@@ -26,7 +26,7 @@ pub(super) const APPLICATION_WRITERS: &str = "/Channel/Application/Writers";
 pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
 
 /// The prefix of the keys of doubts about the endorsement of future chaincodes.
-pub(crate) const ENDORSERS_DOUBT_KEY_PREFIX: &str = "endorsers";
+pub(crate) const DEFAULT_ENDORSEMENT_KEY_PREFIX: &str = "endorsers";
 
 /// The key of the doubt that peers may find no orderer at the channel's endpoints.
 pub(crate) const ENDPOINTS_DOUBT_KEY: &str = "endpoints";
@@ -515,48 +515,59 @@ impl Requirements<'_> {
         let evaluator = self.evaluator;
         let peers_assuming = |assumption| evaluator.signers(&[IdentityKind::Peer], assumption);
         let root_path: &[&str] = &[];
-        let mut unused_default_policies = vec![
+        let mut unused_default_paths = vec![
             "/Channel/Application/Endorsement",
             "/Channel/Application/LifecycleEndorsement",
         ];
 
         for (chaincode, encoded_policy) in &inputs.chaincodes {
+            // An undecodable policy counts as an empty one, which nothing satisfies.
             let policy = ApplicationPolicy::decode(encoded_policy.as_slice()).unwrap_or_default();
             let policy_path = policy
                 .channel_config_policy_reference
                 .map(|reference| absolute_policy_path(root_path, &reference));
             let policy_path = policy_path.as_deref();
             if let Some(used_path) = policy_path {
-                unused_default_policies.retain(|path| *path != used_path);
+                unused_default_paths.retain(|path| *path != used_path);
             }
 
-            let key = format!("chaincode {chaincode}");
+            let requirement_key = format!("chaincode {chaincode}");
             let policy_label =
                 policy_path.map_or("its policy".to_owned(), |path| format!("`{path}`"));
             let failure = format!(
                 "`{chaincode}` could not be endorsed: the peers do not satisfy {policy_label}"
             );
-            self.require(Importance::Vital, &key, &failure, |assumption| {
-                let peers = peers_assuming(assumption);
-                match &policy.signature_policy {
-                    Some(signature_policy) => satisfies_signature_policy(&peers, signature_policy),
-                    None => evaluator.satisfies(&peers, policy_path.unwrap_or_default()),
-                }
-            });
+            self.require(
+                Importance::Vital,
+                &requirement_key,
+                &failure,
+                |assumption| {
+                    let peers = peers_assuming(assumption);
+                    match &policy.signature_policy {
+                        Some(signature_policy) => {
+                            satisfies_signature_policy(&peers, signature_policy)
+                        }
+                        None => policy_path.is_some_and(|path| evaluator.satisfies(&peers, path)),
+                    }
+                },
+            );
         }
 
         // Later chaincodes will rely on the default policies.
-        for policy in unused_default_policies {
-            if find_policy(evaluator.root, root_path, policy).is_none() {
+        for policy_path in unused_default_paths {
+            if find_policy(evaluator.root, root_path, policy_path).is_none() {
                 continue;
             }
-            let key = format!("{ENDORSERS_DOUBT_KEY_PREFIX} {policy}");
+            let requirement_key = format!("{DEFAULT_ENDORSEMENT_KEY_PREFIX} {policy_path}");
             let failure = format!(
-                "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"
+                "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy_path}`"
             );
-            self.require(Importance::Useful, &key, &failure, |assumption| {
-                evaluator.satisfies(&peers_assuming(assumption), policy)
-            });
+            self.require(
+                Importance::Useful,
+                &requirement_key,
+                &failure,
+                |assumption| evaluator.satisfies(&peers_assuming(assumption), policy_path),
+            );
         }
     }
 }

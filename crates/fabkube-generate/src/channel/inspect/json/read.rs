@@ -160,8 +160,8 @@ impl Reader {
 
     fn read_field(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
         match field.label {
-            Label::One | Label::Oneof => self.read_singular(wire, field),
-            Label::Many => {
+            Label::Singular | Label::Oneof => self.read_singular(wire, field),
+            Label::Repeated => {
                 let mut list = Vec::new();
                 for (index, bytes) in wire.all_bytes(field.number).enumerate() {
                     let element = self.with_path_segment(format!("[{index}]"), |reader| {

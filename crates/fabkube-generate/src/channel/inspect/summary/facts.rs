@@ -5,7 +5,7 @@ use super::page::{display_name, fingerprint_and_checksum, json_bytes, short_dige
 use super::{Facts, json_array, json_entries, json_str, policy};
 use crate::channel::inspect::content::{ConsenterEntry, SettingContent, host_and_port};
 use crate::channel::inspect::json;
-use crate::channel::inspect::msp::{MspContent, MspPart, OrganizationalUnit, RoleUnit};
+use crate::channel::inspect::msp::{MspContent, MspPart, NodeOu, OrganizationalUnit};
 use crate::crypto::Certificate;
 use fabric_proto::policies::Policy;
 use fabric_proto::schema::{Declared, MajorVersion};
@@ -223,8 +223,8 @@ fn msp_facts(msp: &MspContent) -> Facts {
 }
 
 /// The units that define roles, and the CAs that must issue their certificates.
-fn describe_node_ous(node_ous: &[RoleUnit]) -> String {
-    let role_name = |RoleUnit { role, unit }: &RoleUnit| {
+fn describe_node_ous(node_ous: &[NodeOu]) -> String {
+    let role_name = |NodeOu { role, unit }: &NodeOu| {
         if unit.name == *role {
             unit.name.clone()
         } else {

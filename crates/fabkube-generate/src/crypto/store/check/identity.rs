@@ -9,7 +9,7 @@ use crate::crypto::store::missing::PublicFile;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Problem, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, help_with_new_network_hint};
 use fabkube_model::network::{PrincipalRole, Role};
 
 impl OrgCheck<'_> {
@@ -47,7 +47,7 @@ impl OrgCheck<'_> {
             certificate.common_name, certificate.key_kind
         );
         let problem = self.member_problem(member, pair, Code::UnsupportedKeyType, message);
-        Some(problem.help(help_start_again_or(
+        Some(problem.help(help_with_new_network_hint(
             "have the CA issue a certificate for a new ECDSA P-256 key; only TLS certificates may \
              use other types",
         )))

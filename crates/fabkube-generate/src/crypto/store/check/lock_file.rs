@@ -6,7 +6,7 @@ use crate::crypto::store::layout;
 use crate::crypto::store::reader::{PairState, StoredOrg};
 use crate::crypto::store::request::{ConsenterKeyKind, KeyRequest, OrgInBlock};
 use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::lock::{self, OrgLock};
 use fabkube_model::network::{Org, OrgKind, Role};
 use fabkube_model::store::Store;
@@ -123,7 +123,7 @@ fn require_cas_of_org_in_block(
         Problem::new(Code::BlockWithOtherCas, message)
             .at(&org_in_block.place)
             .at(&request.store.place(&layout::authority_dir(org, usage)))
-            .help(help_start_again_or(
+            .help(help_with_new_network_hint(
                 "undo any change of the org's `Domain`, or else restore the CA from a backup; if \
                  the keys are in another folder, add `--crypto-dir DIR`",
             )),
@@ -208,7 +208,7 @@ fn check_ca_keys(
                  {ca_kind} was not found",
                 org.domain
             );
-            let help = help_start_again_or(
+            let help = help_with_new_network_hint(
                 "copy the `crypto-config` folder from the machine where the keys were generated, \
                  or select another folder with `--crypto-dir DIR`",
             );
@@ -227,7 +227,7 @@ fn check_ca_keys(
             "the key of the {ca_kind} of `{}` differs from the one in `fabkube.lock`",
             org.domain
         );
-        let help = help_start_again_or(
+        let help = help_with_new_network_hint(
             "restore the org's folders `ca`, `tlsca` and `msp` from a backup; if a colleague has \
              replaced the CA, get their `fabkube.lock`",
         );
@@ -280,7 +280,7 @@ fn changed_consenter_problems(
             changed_key_problem(ConsenterKeyKind::Signing, Usage::Identity, recorded_key)
         };
         if let Some(problem) = tls_problem.or_else(signing_problem) {
-            problems.push(problem.help(help_start_again_or(advice!(
+            problems.push(problem.help(help_with_new_network_hint(advice!(
                 "restore the certificate and its key from a backup, because the channel \
                  identifies the orderer by them; if they are lost or have leaked, or if your own \
                  CA has certified a new key, run {}",
@@ -374,7 +374,7 @@ fn check_consenters_in_blocks(
             key.consenter_address,
             key.kind.as_str()
         );
-        let help = help_start_again_or(format!(
+        let help = help_with_new_network_hint(format!(
             "restore the orderer's `{}` folder from a backup, or the channel's original block",
             key.kind.folder()
         ));

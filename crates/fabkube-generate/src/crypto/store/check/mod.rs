@@ -24,7 +24,7 @@ use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, help_with_new_network_hint};
 use fabkube_model::network::{FabricVersion, NodeOus, Org};
 use fabkube_model::store::Store;
 use fabkube_model::words::and_more;
@@ -190,7 +190,7 @@ impl<'a> OrgCheck<'a> {
             Problem::new(Code::NodeOusDiffer, message)
                 .at(&self.org.place)
                 .at(&self.store.place(&layout::org_msp_dir(self.org)))
-                .help(help_start_again_or(help)),
+                .help(help_with_new_network_hint(help)),
         );
     }
 

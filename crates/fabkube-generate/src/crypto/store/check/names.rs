@@ -6,7 +6,7 @@ use crate::crypto::store::reader::StoredPair;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Severity, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Severity, help_with_new_network_hint};
 use fabkube_model::network::addresses::is_service_fqdn;
 use fabkube_model::network::{FabricVersion, Node, Role};
 use fabkube_model::{advice, command};
@@ -76,7 +76,7 @@ impl OrgCheck<'_> {
         if certificate.sans().is_empty() && ignores_common_name {
             problem.severity = Severity::Error;
         }
-        Some(problem.help(help_start_again_or(help)))
+        Some(problem.help(help_with_new_network_hint(help)))
     }
 }
 

@@ -10,7 +10,7 @@ use crate::crypto::store::reader::StoredOrg;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Severity, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Severity, help_with_new_network_hint};
 use fabkube_model::lock::{self, CertificateLock, HolderLock, OrgLock};
 use fabkube_model::network::Org;
 use fabkube_model::store::Store;
@@ -44,7 +44,7 @@ pub(super) fn reused_key_problems(
 
         let name = member.common_name();
         let message = format!("`{name}` has a key that was replaced, and may have leaked");
-        let help = help_start_again_or(advice!(
+        let help = help_with_new_network_hint(advice!(
             "restore its newest certificates from git; if their keys are lost, run {}",
             command::fabkube(format!("crypto renew --new-key --node {name}"))
         ));

@@ -95,10 +95,10 @@ fn orphaned_member_dirs(
     defined_member_dirs: &BTreeSet<PathBuf>,
 ) -> Result<Vec<PathBuf>, Stop> {
     let mut orphans = Vec::new();
-    for folder in layout::MEMBER_SECTIONS {
-        let members_dir = org_dir.join(folder);
-        for member_name in store.list(&members_dir)? {
-            let member_dir = members_dir.join(member_name);
+    for folder in layout::MEMBER_FOLDERS {
+        let parent_dir = org_dir.join(folder);
+        for member_name in store.list(&parent_dir)? {
+            let member_dir = parent_dir.join(member_name);
             if !defined_member_dirs.contains(&member_dir) && store.dir().is_dir(&member_dir)? {
                 orphans.push(member_dir);
             }

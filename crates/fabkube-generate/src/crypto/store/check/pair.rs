@@ -6,7 +6,7 @@ use crate::crypto::store::reader::{self, PairState, StoredPair};
 use crate::crypto::store::request::KeyRequirement;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, help_start_again_or};
+use fabkube_model::diag::{Code, Problem, Problems, Severity, help_with_new_network_hint};
 use fabkube_model::words::format_minute;
 use fabkube_model::{advice, command};
 use std::path::Path;
@@ -33,7 +33,7 @@ impl OrgCheck<'_> {
             "the certificate of `{}` was not issued by the {ca_kind} of `{}`",
             certificate.common_name, self.org.domain
         );
-        let help = help_start_again_or(
+        let help = help_with_new_network_hint(
             "restore the CA that issued it, or the holder's original certificate",
         );
         let place = self.place(pair);

@@ -7,7 +7,7 @@ use crate::crypto::store::reader::{StoredMember, StoredPair};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Place, Problem, Severity, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Severity, help_with_new_network_hint};
 use fabkube_model::{advice, command};
 use std::path::Path;
 
@@ -150,7 +150,7 @@ impl OrgCheck<'_> {
             Problem::new(Code::UserDiffers, message)
                 .at(&named_user.place)
                 .at(&self.place(pair))
-                .help(help_start_again_or(help)),
+                .help(help_with_new_network_hint(help)),
         )
     }
 }

@@ -253,7 +253,7 @@ impl OrgGenerator<'_> {
 
     fn generate_ca(&self, usage: Usage) -> Result<IssuingCa, Stop> {
         let key = &signer::new_key(self.org.ca.key_algorithm)?;
-        let profile = CertProfile::for_authority(self.org, usage);
+        let profile = CertProfile::for_ca(self.org, usage);
         let certificate = issue::root_ca(&profile, key, self.now)?;
 
         let dir = layout::authority_dir(self.org, usage);

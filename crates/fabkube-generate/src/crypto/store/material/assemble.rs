@@ -28,7 +28,7 @@ pub(crate) fn build_material(
     mut stored_orgs: Vec<StoredOrg>,
     mut generated_paths: Vec<String>,
 ) -> Result<Material, Stop> {
-    ca_rotation::rewind_to_stage(request, &mut stored_orgs)?;
+    ca_rotation::rewind_to_rotation_stage(request, &mut stored_orgs)?;
     let org_results: Vec<_> = request
         .network
         .orgs

@@ -64,7 +64,7 @@ pub struct OrgCerts {
     /// The TLS certificate of the org's Fabric CA, if it has one.
     pub fabric_ca: Option<TlsCerts>,
     /// The TLS certificates of the chaincode servers that use TLS, in the order of
-    /// `Org::chaincodes`.
+    /// `Org::chaincode_servers`.
     pub chaincodes: Vec<TlsCerts>,
 }
 

@@ -10,7 +10,7 @@ use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use crate::crypto::x509::reissue::SanRetention;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Place, Problem, Problems, help_start_again_or};
+use fabkube_model::diag::{Code, Place, Problem, Problems, help_with_new_network_hint};
 use fabkube_model::network::Org;
 use fabkube_model::words::and_more;
 use fabkube_model::{advice, command};
@@ -236,7 +236,7 @@ impl MissingMaterial {
                 stored_org,
                 usage,
                 keys: KeysToCertify::New,
-                old_san_policy: SanRetention::Kept,
+                san_retention: SanRetention::KeepOldHosts,
             };
             let help =
                 help.unwrap_or_else(|| external_ca_order.help(uncertified_members.iter().copied()));
@@ -290,7 +290,7 @@ impl MissingMaterial {
         };
 
         for &usage in &self.usages_without_ca {
-            let profile = CertProfile::for_authority(org, usage);
+            let profile = CertProfile::for_ca(org, usage);
             report_if_invalid(layout::check_name(&org.domain), &org.place);
             report_if_invalid(layout::check_name(&usage.ca_name(org)), &org.place);
             report_if_invalid(issue::check_profile(&profile), &org.place);
@@ -390,7 +390,7 @@ fn check_no_orphaned_certs(
         "a CA of `{}` is missing, but certificates that it issued exist",
         org.domain
     );
-    let help = help_start_again_or("restore the CA from a backup");
+    let help = help_with_new_network_hint("restore the CA from a backup");
     let ca_place = request.store.place(&stored_org.ca_pair(usage).path);
     let orphan_place = request.store.place(&orphan.path);
     let places = [&ca_place, &orphan_place];

@@ -164,7 +164,7 @@ impl IssuedCerts {
     }
 
     /// These certificates, and all others for their keys, each once.
-    pub(crate) fn with_all_for_same_keys(
+    pub(crate) fn including_same_key_certs(
         &self,
         certificates: Vec<Certificate>,
     ) -> Vec<Certificate> {

@@ -257,7 +257,7 @@ pub struct RetiredKeys {
 
 impl RetiredKeys {
     /// The fingerprint of the TLS key.
-    pub fn tls_key(&self) -> &str {
+    pub fn tls_key_fingerprint(&self) -> &str {
         let (certificate, _) = &self.tls;
         &certificate.key_fingerprint
     }

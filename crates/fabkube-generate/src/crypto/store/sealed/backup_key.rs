@@ -339,7 +339,7 @@ fn untrusted_key_error(store: &Store) -> Stop {
 fn read_age_identity(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
     let key_file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     match (key_file, BackupPublicFile::read(store)?) {
-        // The key is sealed on this git branch, so somebody must have deleted `backup.pub`.
+        // The key is sealed on this git branch, so `backup.pub` was deleted or damaged.
         (Some(key_file), None) if super::is_backup_key_sealed(store, key_file.expose())? => {
             Err(untrusted_key_error(store))
         }

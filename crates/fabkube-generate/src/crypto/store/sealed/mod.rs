@@ -63,7 +63,7 @@ struct StoredKey {
 
 /// The parts of the name of a sealed file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct SealedName {
+struct SealedEntry {
     /// The path of the unencrypted key.
     key_path: PathBuf,
     /// The [`digest`] of the public key.
@@ -72,7 +72,7 @@ struct SealedName {
     audience: String,
 }
 
-impl SealedName {
+impl SealedEntry {
     fn parse(file: &Path) -> Option<Self> {
         let text = fs::to_slash_path(file.strip_prefix(layout::SEALED_DIR).ok()?);
         let (path, digests) = text.strip_suffix(".age")?.rsplit_once('.')?;
@@ -151,25 +151,25 @@ fn environment_suffix(store: &Store) -> String {
 }
 
 /// The sealed files in the store, sorted.
-fn list_sealed_names(store: &Store) -> Result<Vec<SealedName>, Stop> {
+fn list_sealed_entries(store: &Store) -> Result<Vec<SealedEntry>, Stop> {
     let files = store.dir().walk(layout::SEALED_DIR.as_ref())?;
     Ok(files
         .iter()
-        .filter_map(|file| SealedName::parse(file))
+        .filter_map(|file| SealedEntry::parse(file))
         .collect())
 }
 
 /// Whether this key for backups has a sealed copy.
 pub(crate) fn is_backup_key_sealed(store: &Store, key: &[u8]) -> Result<bool, Stop> {
     let id = key_id(store, layout::BACKUP_KEY.as_ref(), key)?;
-    Ok(list_sealed_names(store)?
+    Ok(list_sealed_entries(store)?
         .into_iter()
         .any(|entry| Some(entry.key_id) == id))
 }
 
 /// Whether the store has sealed keys.
 pub(crate) fn has_sealed_keys(store: &Store) -> bool {
-    list_sealed_names(store).is_ok_and(|entries| !entries.is_empty())
+    list_sealed_entries(store).is_ok_and(|entries| !entries.is_empty())
 }
 
 /// The certificates to which a key at this path can belong.
@@ -253,7 +253,7 @@ fn recipients_with_digest(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
 /// unchanged.
 pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, Stop> {
     let keys = read_stored_keys(store)?;
-    let old_entries = list_sealed_names(store)?;
+    let old_entries = list_sealed_entries(store)?;
     let owners = recipients_with_digest(&[audience.owners]);
     let owners_and_deployers = recipients_with_digest(&[audience.owners, audience.deployers]);
     let owner_only_key_ids: BTreeSet<_> = keys
@@ -270,7 +270,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
         } else {
             &owners_and_deployers
         };
-        let entry = SealedName {
+        let entry = SealedEntry {
             key_path: key.path.clone(),
             key_id: key.id.clone(),
             audience: format!("{audience_digest}{}", environment_suffix(store)),
@@ -311,7 +311,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
 }
 
 /// Whether the key of an old sealed file has just been sealed under another name.
-fn is_superseded(store: &Store, old_entry: &SealedName, keys: &[StoredKey]) -> Result<bool, Stop> {
+fn is_superseded(store: &Store, old_entry: &SealedEntry, keys: &[StoredKey]) -> Result<bool, Stop> {
     let is_key_in_store = keys.iter().any(|key| key.id == old_entry.key_id);
     let has_moved = is_key_in_store && !old_entry.seals_current_key(store)?;
     let is_resealed = keys.iter().any(|key| old_entry.seals_key(key));
@@ -381,7 +381,7 @@ fn warn_of_unreadable_keys(
 
 /// Warns of keys that a clone could not restore, if any others are sealed.
 pub fn warn_of_unsealed_keys(store: &Store, problems: &mut Problems) -> Result<(), Stop> {
-    let sealed_entries = list_sealed_names(store)?;
+    let sealed_entries = list_sealed_entries(store)?;
     if sealed_entries.is_empty() {
         return Ok(());
     }
@@ -405,7 +405,7 @@ pub fn warn_of_unsealed_keys(store: &Store, problems: &mut Problems) -> Result<(
         problems.push(problem);
     }
 
-    let current_entries = review::filter_current_names(store, &sealed_entries)?;
+    let current_entries = review::filter_current_entries(store, &sealed_entries)?;
     if let Some(problem) = review::mixed_recipients_problem(store, &current_entries) {
         problems.push(problem);
     }

@@ -2,7 +2,7 @@
 
 use super::backup_key::BackupPublicFile;
 use super::{
-    SealedName, list_sealed_names, short_digest, unsealed_keys_problem,
+    SealedEntry, list_sealed_entries, short_digest, unsealed_keys_problem,
     warn_of_ignored_sealed_files,
 };
 use crate::crypto::store::layout;
@@ -24,7 +24,7 @@ pub(crate) fn warn_if_undeployable(
     ungenerated_items: &[String],
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let sealed_entries = list_sealed_names(store)?;
+    let sealed_entries = list_sealed_entries(store)?;
     if sealed_entries.is_empty() {
         return Ok(());
     }
@@ -40,7 +40,7 @@ pub(crate) fn warn_if_undeployable(
         problems.push(Problem::new(Code::MissingInClone, message).help(help));
     }
 
-    let current_entries = filter_current_names(store, &sealed_entries)?;
+    let current_entries = filter_current_entries(store, &sealed_entries)?;
     let mut unsealed_paths = BTreeSet::new();
     for entry in &current_entries {
         if !entry.has_usable_file(store)? {
@@ -82,7 +82,7 @@ pub(crate) fn warn_if_undeployable(
 /// The paths of the keys for which none of `sealed_entries` has the same folder and key ID.
 fn paths_without_sealed_file(
     public_keys_by_path: BTreeMap<PathBuf, String>,
-    sealed_entries: &[&SealedName],
+    sealed_entries: &[&SealedEntry],
 ) -> Vec<PathBuf> {
     let sealed_dirs_and_ids: BTreeSet<_> = sealed_entries
         .iter()
@@ -100,10 +100,10 @@ fn paths_without_sealed_file(
 }
 
 /// The sealed files whose keys still belong at their paths. `unseal` opens only these.
-pub(super) fn filter_current_names<'n>(
+pub(super) fn filter_current_entries<'n>(
     store: &Store,
-    entries: &'n [SealedName],
-) -> Result<Vec<&'n SealedName>, Stop> {
+    entries: &'n [SealedEntry],
+) -> Result<Vec<&'n SealedEntry>, Stop> {
     let mut current_entries = Vec::new();
     for entry in entries {
         if entry.seals_current_key(store)? {
@@ -138,7 +138,7 @@ fn deployed_key_fingerprints(org: &Org, stored_org: &StoredOrg) -> BTreeMap<Path
     fingerprints
 }
 
-fn fabric_ca_audience_problem(org: &Org, current_entries: &[&SealedName]) -> Option<Problem> {
+fn fabric_ca_audience_problem(org: &Org, current_entries: &[&SealedEntry]) -> Option<Problem> {
     let runs_fabric_ca = org.fabric_ca.is_some();
     if !runs_fabric_ca {
         return None;
@@ -179,9 +179,9 @@ fn fabric_ca_audience_problem(org: &Org, current_entries: &[&SealedName]) -> Opt
 /// right one, so the problem names the files of the rarer ones.
 pub(super) fn mixed_recipients_problem(
     store: &Store,
-    current_entries: &[&SealedName],
+    current_entries: &[&SealedEntry],
 ) -> Option<Problem> {
-    let (deployer_key_entries, ca_key_entries): (Vec<&SealedName>, Vec<&SealedName>) =
+    let (deployer_key_entries, ca_key_entries): (Vec<&SealedEntry>, Vec<&SealedEntry>) =
         current_entries
             .iter()
             .partition(|entry| layout::is_deployer_key(&entry.key_path));
@@ -210,7 +210,7 @@ pub(super) fn mixed_recipients_problem(
 }
 
 /// The entries whose audience differs from the most common one.
-fn with_minority_audience<'a>(entries: &[&'a SealedName]) -> Vec<&'a SealedName> {
+fn with_minority_audience<'a>(entries: &[&'a SealedEntry]) -> Vec<&'a SealedEntry> {
     let mut entries_by_audience = BTreeMap::<_, Vec<_>>::new();
     for &entry in entries {
         entries_by_audience

@@ -2,7 +2,7 @@
 
 use super::backup_key::BackupPublicFile;
 use super::encryption::{DecryptFailure, Identities};
-use super::{SealedName, StoredKey, header_line, key_id, list_sealed_names, read_stored_keys};
+use super::{SealedEntry, StoredKey, header_line, key_id, list_sealed_entries, read_stored_keys};
 use crate::crypto::store::{layout, spare_keys};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::SecretBytes;
@@ -31,7 +31,7 @@ pub(crate) fn unseal(
     identities: &Identities,
     problems: &mut Problems,
 ) -> Result<UnsealCounts, Stop> {
-    let sealed_entries = list_sealed_names(store)?;
+    let sealed_entries = list_sealed_entries(store)?;
     let stored_keys = read_stored_keys(store)?;
 
     let mut decrypted_keys = Vec::<StoredKey>::new();
@@ -114,7 +114,7 @@ fn restore_keys(network: &Network, store: &Store, missing_keys: &[&StoredKey]) -
 
 fn decrypt_key(
     store: &Store,
-    entry: &SealedName,
+    entry: &SealedEntry,
     identities: &Identities,
 ) -> Result<Result<StoredKey, DecryptFailure>, Stop> {
     let ciphertext = store.read(&entry.sealed_path())?.unwrap_or_default();
@@ -137,7 +137,7 @@ fn decrypt_key(
     }
 }
 
-fn damaged_file_problem(store: &Store, entry: &SealedName) -> Problem {
+fn damaged_file_problem(store: &Store, entry: &SealedEntry) -> Problem {
     if entry.is_from_other_environment(store) {
         let help = advice!(
             "if you have moved the folder, repeat {} where the keys are, or move it back to \

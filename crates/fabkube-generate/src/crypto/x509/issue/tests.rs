@@ -15,7 +15,7 @@ fn org() -> (Org, Certificate, Issuer, PrivateKey) {
     org.ca.subject.street_address = "1 Canal Street".into();
     org.ca.subject.postal_code = "3511 AB".into();
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let profile = CertProfile::for_authority(&org, Usage::Identity);
+    let profile = CertProfile::for_ca(&org, Usage::Identity);
     let certificate = root_ca(&profile, &key, now()).unwrap();
     let issuer = Issuer::open(&certificate, &key).unwrap();
     (org, certificate, issuer, key)
@@ -45,7 +45,7 @@ fn signatures_are_low_s() {
 fn leaf_validity_never_starts_before_its_ca() {
     let (org, certificate, issuer, key) = org();
     assert!(leaf(&org, &issuer, Usage::Tls).not_before >= certificate.not_before);
-    let profile = CertProfile::for_authority(&org, Usage::Identity);
+    let profile = CertProfile::for_ca(&org, Usage::Identity);
     let certificate = root_ca(&profile, &key, now() + Duration::days(1)).unwrap();
     let later = Issuer::open(&certificate, &key).unwrap();
     let made = leaf(&org, &later, Usage::Tls);

@@ -46,8 +46,8 @@ const HOST_NAME_TAGS: [u8; 2] = [0x82, 0x87];
 /// What a reissued certificate does with the DNS names and IP addresses that only the old one has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SanRetention {
-    Kept,
-    Dropped,
+    KeepOldHosts,
+    DropOldHosts,
 }
 
 impl Issuer {
@@ -316,8 +316,8 @@ fn merge_san_extensions(
     let new_names = general_names(new_extension)?;
     let is_host = |name: &[u8]| name.first().is_some_and(|tag| HOST_NAME_TAGS.contains(tag));
     let kept_names = old_names.iter().filter(|name| match san_retention {
-        SanRetention::Kept => true,
-        SanRetention::Dropped => !is_host(name) || new_names.contains(name),
+        SanRetention::KeepOldHosts => true,
+        SanRetention::DropOldHosts => !is_host(name) || new_names.contains(name),
     });
     let added_names = new_names.iter().filter(|name| !old_names.contains(name));
     let names: Vec<&[u8]> = kept_names.chain(added_names).copied().collect();

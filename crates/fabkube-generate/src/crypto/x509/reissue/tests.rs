@@ -14,7 +14,7 @@ fn org() -> Org {
 
 fn authority(org: &Org, authority: Usage) -> (Certificate, PrivateKey) {
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let profile = CertProfile::for_authority(org, authority);
+    let profile = CertProfile::for_ca(org, authority);
     (issue::root_ca(&profile, &key, issue::now()).unwrap(), key)
 }
 
@@ -32,7 +32,13 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     org.ca.subject.country = "NL".into();
     let profile = CertProfile::for_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
     let made = issuer
-        .reissue(&old, &profile, None, SanRetention::Dropped, issue::now())
+        .reissue(
+            &old,
+            &profile,
+            None,
+            SanRetention::DropOldHosts,
+            issue::now(),
+        )
         .unwrap();
     assert_eq!(made.sans(), ["peer.example.net", "10.0.0.1"]);
     let made = issuer
@@ -43,7 +49,7 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
                 ..profile
             },
             None,
-            SanRetention::Kept,
+            SanRetention::KeepOldHosts,
             issue::now(),
         )
         .unwrap();
@@ -93,7 +99,7 @@ fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
             &old,
             &profile,
             Some("client"),
-            SanRetention::Kept,
+            SanRetention::KeepOldHosts,
             issue::now(),
         )
         .unwrap();
@@ -117,7 +123,7 @@ fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
 fn ca_is_reissued_only_with_its_own_key() {
     let org = org();
     let (ca, ca_key) = authority(&org, Usage::Identity);
-    let profile = CertProfile::for_authority(&org, Usage::Identity);
+    let profile = CertProfile::for_ca(&org, Usage::Identity);
     let later = issue::now() + time::Duration::days(400);
     let made = super::renew_root_ca(&ca, &ca_key, &profile, later).unwrap();
     assert_eq!(

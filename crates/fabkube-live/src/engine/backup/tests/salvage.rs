@@ -59,7 +59,7 @@ async fn outcome(
         .collect();
     let salvage = match fixture
         .store
-        .find_restorable_part(index, &targets, copies, &())
+        .find_restorable_subset(index, &targets, copies, &())
         .await
     {
         Ok(salvage) => salvage,
@@ -126,7 +126,7 @@ async fn the_copy_of_an_orderer_that_did_not_come_back_needs_consent() {
     let mut index = save(&fixture, 1, "state").await;
     index.flaws.push(Flaw {
         node: "orderer0".to_owned(),
-        kind: FlawKind::NotBack,
+        kind: FlawKind::FailedToRecover,
     });
     assert!(
         outcome(&fixture, &index, ALL_NODES, Refuse)

@@ -130,6 +130,6 @@ async fn parts_that_cannot_be_compressed_have_possible_sizes() {
         let file = parts::pack(content, KeyedHash::default(), &key)
             .await
             .unwrap();
-        assert!(parts::is_possible_file_size(file.len() as u64), "{size}");
+        assert!(parts::is_plausible_file_size(file.len() as u64), "{size}");
     }
 }

@@ -261,7 +261,7 @@ fn delivery(
     case.plan()
         .ready_steps()
         .find_map(|step| match step.action {
-            Action::Update { delivery, .. } => Some(delivery),
+            Action::UpdateConfig { delivery, .. } => Some(delivery),
             _ => None,
         })
 }

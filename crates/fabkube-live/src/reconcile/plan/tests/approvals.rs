@@ -89,7 +89,7 @@ fn an_unreadable_approval_is_foreign_only_without_a_record() {
     let replacements = |mut case: Case| {
         let approvals = case.chaincode().approvals_by_org.get_mut("a").unwrap();
         approvals.current = None;
-        approvals.is_lost = true;
+        approvals.is_package_id_lost = true;
         case.replacements()
     };
     assert_eq!(replacements(Case::running()), [""; 0]);

@@ -315,7 +315,7 @@ fn a_dropped_ca_never_comes_back() {
     case.observed.ca_fingerprints = [(key("msp"), ["ca".into()].into())].into();
     assert!(
         case.observed
-            .has_older_secret(&case.input.desired, &case.input.desired.orgs[0])
+            .has_outdated_secret(&case.input.desired, &case.input.desired.orgs[0])
     );
     assert_eq!(case.refusals(), []);
     case.input.desired.orgs[0] = old_files;

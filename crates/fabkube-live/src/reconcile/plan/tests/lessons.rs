@@ -89,7 +89,7 @@ fn an_update_comes_from_the_highest_ledger() {
     case.ledger("o0").height = 1;
     let action = case.first().action;
     assert!(
-        matches!(&action, Action::Update { source, .. } if source.name != "o0"),
+        matches!(&action, Action::UpdateConfig { source, .. } if source.name != "o0"),
         "{action:?}"
     );
 }
@@ -147,7 +147,7 @@ fn the_commit_waits_for_all_servers() {
 fn a_peer_that_lacks_the_approval_does_not_endorse() {
     let mut case = Case::new(|world| approve(world, &["a", "b"]));
     case.ledger("a0").height -= 1;
-    let Action::Chaincode { endorsers, .. } = case.first().action else {
+    let Action::CallLifecycle { endorsers, .. } = case.first().action else {
         panic!();
     };
     assert_eq!(endorsers, [key("a1"), key("b0")]);
@@ -203,7 +203,7 @@ fn only_a_chaincode_without_data_gets_its_init_arguments() {
             .sequence = 3;
         change(case.chaincode());
         match case.first().action {
-            Action::Chaincode { call, .. } => call,
+            Action::CallLifecycle { call, .. } => call,
             other => panic!("{other:?}"),
         }
     };
@@ -249,7 +249,7 @@ fn fabric_1_4_instantiates_first_and_upgrades_later() {
         case.input.desired.channels[0].chaincodes[0].lifecycle = Lifecycle::Instantiation;
         change(case.chaincode());
         match case.first().action {
-            Action::Chaincode { call, .. } => call,
+            Action::CallLifecycle { call, .. } => call,
             other => panic!("{other:?}"),
         }
     };

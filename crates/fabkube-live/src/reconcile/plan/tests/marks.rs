@@ -128,7 +128,7 @@ fn a_ledger_corrects_the_blocks_of_its_mark_but_not_the_cas() {
     let correction = Action::MarkVolume {
         claim: key("o0").claim_for_template("data"),
         mark: desired.volume_mark(&desired.nodes[0]).unwrap(),
-        wrong_blocks: ["one".into()].into(),
+        wrong_genesis_hashes: ["one".into()].into(),
     };
     assert_eq!(case.ready(), ["mark volume: o0"]);
     assert!(

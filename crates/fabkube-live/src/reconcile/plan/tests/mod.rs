@@ -388,7 +388,7 @@ fn a_lost_approval_leads_to_the_next_sequence() {
         .approvals_by_org
         .get_mut("a")
         .unwrap()
-        .is_lost = true;
+        .is_package_id_lost = true;
     assert!(case.ready()[0].ends_with("as sequence 2: a"));
 }
 
@@ -492,7 +492,9 @@ fn a_migration_restarts_all_orderers_in_maintenance_mode() {
     let record = case.observed.inventory.records.get_mut("one").unwrap();
     record.migration = Some(Migration::Restarting(BTreeSet::new()));
     let end = Edit::State(ConsensusState::Normal);
-    assert!(matches!(&case.plan().steps[0].action, Action::Update { edit, .. } if *edit == end));
+    assert!(
+        matches!(&case.plan().steps[0].action, Action::UpdateConfig { edit, .. } if *edit == end)
+    );
 }
 
 #[test]

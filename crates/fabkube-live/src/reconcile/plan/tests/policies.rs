@@ -28,7 +28,7 @@ fn a_channel_that_cannot_work_is_refused_only_if_it_is_new() {
 fn a_commit_waits_for_all_peers_that_its_policy_needs() {
     let mut case = Case::new(|world| approve(world, &["a", "b"]));
     case.comparison().commit_policy = two_of("a");
-    let Action::Chaincode { endorsers, .. } = case.first().action else {
+    let Action::CallLifecycle { endorsers, .. } = case.first().action else {
         panic!();
     };
     assert!(endorsers.starts_with(&[key("a0"), key("a1")]));
@@ -68,7 +68,7 @@ fn a_commit_leaves_out_an_endorser_who_would_make_it_invalid() {
     let both = gate(2, ["a", "b"].map(Rule::member_of));
     let first = gate(1, [both, Rule::member_of("a")]);
     case.comparison().commit_policy = gate(2, [first, Rule::member_of("a")]);
-    let Action::Chaincode { endorsers, .. } = case.first().action else {
+    let Action::CallLifecycle { endorsers, .. } = case.first().action else {
         panic!();
     };
     assert_eq!(endorsers, [key("a0"), key("a1")]);

@@ -93,7 +93,7 @@ impl<P> Rule<P> {
 impl Rule {
     /// The principals whose signatures are still missing after `signers` have signed; `None` if
     /// they satisfy the rule. `signers` has the MSP ID of each signer, and all have `role`.
-    pub fn principals_missing_after(
+    pub fn unsatisfied_principals(
         &self,
         role: PrincipalRole,
         signers: &[&str],
@@ -106,7 +106,7 @@ impl Rule {
     /// Whether the endorsements of these peers satisfy the rule. `peers` has the MSP ID of each
     /// peer.
     pub fn is_endorsed_by(&self, peers: &[&str]) -> bool {
-        self.principals_missing_after(PrincipalRole::Peer, peers)
+        self.unsatisfied_principals(PrincipalRole::Peer, peers)
             .is_none()
     }
 
@@ -169,7 +169,7 @@ impl Rule {
     ) -> Option<BTreeSet<&'a str>> {
         let missing_per_rule: Vec<_> = rules
             .into_iter()
-            .filter_map(|rule| rule.principals_missing_after(PrincipalRole::Admin, admins))
+            .filter_map(|rule| rule.unsatisfied_principals(PrincipalRole::Admin, admins))
             .collect();
         let are_all_rules_satisfied = missing_per_rule.is_empty();
         if are_all_rules_satisfied {

@@ -144,7 +144,7 @@ fn check_channel_policy_exists(cx: &Context<'_>, path: &Spanned<String>, channel
             .iter()
             .find(|org| org.name == *org_name)
             .is_some_and(|org| {
-                let has_unknown_policies = org.is_foreign();
+                let has_unknown_policies = org.is_defined_elsewhere();
                 has_unknown_policies || has_policy(&org.policies, name)
             }),
         // The orderer's policies are not checked.

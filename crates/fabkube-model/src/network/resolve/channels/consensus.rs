@@ -66,7 +66,7 @@ impl ProfileReader<'_> {
             .as_ref()
             .and_then(|kafka| self.list_if_set(kafka.brokers.as_deref()));
         match listed_brokers {
-            Some(brokers) => match self.service_replacing_brokers(brokers) {
+            Some(brokers) => match self.managed_kafka_address(brokers) {
                 Some(service_address) => vec![service_address],
                 None => brokers.to_vec(),
             },
@@ -81,7 +81,7 @@ impl ProfileReader<'_> {
 
     /// The Service of a Kafka that fabkube runs, if all listed brokers are in the Domains of our
     /// orgs, as is usual in a docker-compose network.
-    fn service_replacing_brokers(&self, brokers: &[Spanned<String>]) -> Option<Spanned<String>> {
+    fn managed_kafka_address(&self, brokers: &[Spanned<String>]) -> Option<Spanned<String>> {
         let keeps_brokers =
             self.cx.mimics_configtxgen() || !self.cx.inputs.values.settings.kafka.create;
         if keeps_brokers {

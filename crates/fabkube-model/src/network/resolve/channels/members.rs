@@ -39,7 +39,8 @@ impl ProfileReader<'_> {
             };
 
             let duplicate = members.iter().find(|earlier| {
-                let are_both_defined_here = !earlier.is_foreign() && !member.is_foreign();
+                let are_both_defined_here =
+                    !earlier.is_defined_elsewhere() && !member.is_defined_elsewhere();
                 earlier.name == member.name
                     || (are_both_defined_here && earlier.msp_id == member.msp_id)
             });
@@ -350,7 +351,7 @@ pub(super) fn check_unique_msp_ids(cx: &Context<'_>, config: &ChannelConfig) {
     let orgs: Vec<&MemberOrg> = config
         .orgs()
         .map(|(_, org)| org)
-        .filter(|org| !org.is_foreign())
+        .filter(|org| !org.is_defined_elsewhere())
         .collect();
 
     for (index, member) in orgs.iter().enumerate() {

@@ -264,23 +264,27 @@ impl ProfileReader<'_> {
     /// Resolves an address in configtx.yaml to the node that it means, and reports unknown,
     /// ambiguous and doubtful hosts.
     fn resolve_address(&self, written_address: HostPort, role: Role, place: &Place) -> Address {
-        let node = match self.hosts.resolve(&written_address, role) {
+        let resolved_host = self.hosts.resolve(&written_address, role);
+        if matches!(resolved_host, ResolvedHost::External)
+            && !self.cx.mimics_configtxgen()
+            && let Some(declared_address) = self
+                .cx
+                .partner_nodes
+                .declared_address(&written_address, role)
+        {
+            return Address {
+                in_cluster: declared_address.clone(),
+                external: None,
+                written: written_address,
+                node: None,
+            };
+        }
+
+        let node = match resolved_host {
             ResolvedHost::Node(node) => Some(node),
             // Like configtxgen, keep the host as it is written.
             _ if self.cx.mimics_configtxgen() => None,
             ResolvedHost::External => {
-                if let Some(declared_address) = self
-                    .cx
-                    .partner_nodes
-                    .declared_address(&written_address, role)
-                {
-                    return Address {
-                        in_cluster: declared_address.clone(),
-                        external: None,
-                        written: written_address,
-                        node: None,
-                    };
-                }
                 self.warn_of_unknown_host_in_domain(&written_address.host, role, place);
                 self.warn_of_missing_address(&written_address, role, place);
                 None

@@ -173,7 +173,7 @@ impl ProfileReader<'_> {
         }
 
         for org in &config.orgs {
-            if org.is_foreign() || !org.orderer_endpoints.is_empty() {
+            if org.is_defined_elsewhere() || !org.orderer_endpoints.is_empty() {
                 continue;
             }
             let first_orderer = org

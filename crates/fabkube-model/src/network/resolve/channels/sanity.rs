@@ -234,7 +234,7 @@ fn parent_groups<'a>(
 
     // Skip the Application section if an org has `SkipAsForeign`: that org's policies are unknown.
     if let (Some(application), Some(section)) = (&config.application, &profile.application)
-        && !application.orgs.iter().any(MemberOrg::is_foreign)
+        && !application.orgs.iter().any(MemberOrg::is_defined_elsewhere)
     {
         parents.push(ParentGroup {
             description: "the Application section",

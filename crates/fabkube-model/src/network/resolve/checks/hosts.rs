@@ -15,7 +15,7 @@ pub(super) fn check_one_node_per_host(cx: &Context<'_>, orgs: &[Org]) {
 
     let mut nodes_by_host: BTreeMap<&str, &Node> = BTreeMap::new();
     for node in orgs.iter().flat_map(|org| &org.nodes) {
-        // Nodes may share an external host, because the cluster's DNS does not resolve it.
+        // Nodes may share an external host, because DNS servers outside the cluster resolve it.
         let internal_hosts = node
             .dialled_hosts
             .iter()

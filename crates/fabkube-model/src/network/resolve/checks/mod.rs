@@ -54,7 +54,7 @@ pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> R
         counterparts::check(cx, network);
         collections::check(cx, network);
         consortium::check(cx, network);
-        namespaces::warn_of_unlabelled(cx, namespaces);
+        namespaces::warn_of_missing_pod_security_labels(cx, namespaces);
     }
     cx.stop_on_errors()
 }

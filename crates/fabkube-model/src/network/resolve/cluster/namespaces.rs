@@ -229,7 +229,7 @@ fn should_create(cx: &Context<'_>, name: &str) -> bool {
 
 /// Warns of namespaces whose pods need more than the Pod Security level `restricted`, but which
 /// fabkube neither creates nor labels: their owner must allow that level.
-pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
+pub(crate) fn warn_of_missing_pod_security_labels(cx: &Context<'_>, namespaces: &[Namespace]) {
     for namespace in namespaces {
         if namespace.create || namespace.pod_security == PodSecurity::Restricted {
             continue;

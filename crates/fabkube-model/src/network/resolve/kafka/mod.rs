@@ -211,7 +211,7 @@ fn server_properties(
     let max_message_bytes = message_limit_for_block(max_block_bytes);
 
     let properties = [
-        // Orderers rely on the brokers to create a channel's topic, with the default replication
+        // With the default `Kafka.Version`, brokers create a channel's topic with their replication
         // factor (fabric `orderer/consensus/kafka/chain.go`, `setupTopicForChannel`).
         ("auto.create.topics.enable", "true".to_owned()),
         ("default.replication.factor", replication_factor.to_string()),

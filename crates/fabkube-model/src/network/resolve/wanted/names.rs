@@ -1,7 +1,7 @@
 //! Names for channels that network.yaml does not name, derived from the names of their profiles.
 
 use super::WantedChannel;
-use crate::diag::{Code, Problem, help_start_again_or};
+use crate::diag::{Code, Problem, help_with_new_network_hint};
 use crate::lock::Lock;
 use crate::network::channel::is_channel_name_char;
 use crate::yaml::Spanned;
@@ -73,7 +73,8 @@ impl DerivedNames<'_> {
                 "choose the profile in network.yaml, for example `{}`",
                 self.network_yaml_snippet(&suggested_names)
             );
-            Problem::new(Code::AmbiguousChannelNames, message).help(help_start_again_or(help))
+            Problem::new(Code::AmbiguousChannelNames, message)
+                .help(help_with_new_network_hint(help))
         } else {
             let help = format!(
                 "to use another name, add this to network.yaml and change `name`: `{}`",

@@ -98,7 +98,7 @@ impl NodeBuilder<'_> {
             exposure: self.layout.exposures.node(draft.id).cloned(),
             env: merged_settings.env,
             config: merged_settings.config,
-            has_own_config: values.has_own_config(&self.org.domain, &draft.hostname),
+            has_own_config: values.has_node_specific_config(&self.org.domain, &draft.hostname),
             overrides: merged_settings.overrides,
             build_images: merged_settings.build_images,
             claims: volumes::claims(
@@ -327,7 +327,7 @@ impl NodeBuilder<'_> {
                 .iter()
                 .any(|install| install.org == self.org.id);
             // Peers install nothing for channels that only run chaincodes of Fabric 1.4.
-            is_for_org && chaincode.is_installed(channels)
+            is_for_org && chaincode.needs_install(channels)
         });
 
         let mut folders = vec!["ledgersData/chains/chains"];

@@ -2,7 +2,7 @@
 //! never changes later.
 
 use crate::advice;
-use crate::diag::{Code, Place, Problem, Severity, help_start_again_or};
+use crate::diag::{Code, Place, Problem, Severity, help_with_new_network_hint};
 use crate::lock::NodePorts;
 use crate::network::resolve::context::Context;
 use crate::network::{Listener, PortAllocation};
@@ -117,7 +117,7 @@ fn claim_port<'a>(
         Some(_) => {
             advice!("change the `nodePort` of one of them, or remove it to let fabkube choose")
         }
-        None => help_start_again_or(format!(
+        None => help_with_new_network_hint(format!(
             "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",
             earlier_request.service_name, request.service_name
         )),
