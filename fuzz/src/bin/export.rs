@@ -16,10 +16,10 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     };
     SAMPLE.with(|sample| {
         let local = LocalState {
-            own_configtx_orgs: &[],
+            local_configtx_orgs: &[],
             network: &sample.generated.network,
             lock: &Lock::default(),
-            key_store: &Store::open(&project().crypto_store()).expect("a folder without links"),
+            key_store: &Store::open(&project().crypto_dir()).expect("a folder without links"),
             block_store: &Store::open(&project().artifacts_store())
                 .expect("a folder without links"),
             trusted_fingerprints: &[],
