@@ -111,7 +111,7 @@ fn select_installs<'c>(
         return Ok(selected_installs);
     }
 
-    // Drop the warning that nobody installs the chaincode, because the error below replaces it.
+    // Drop the warning about an unused chaincode, because the error below replaces it.
     problems.retain(|problem| {
         let is_unused_warning =
             problem.code == Code::UnusedChaincode && problem.places.contains(&chaincode.place);

@@ -345,7 +345,7 @@ fn signer_msp_ids(
     signers
 }
 
-/// The named administrators of these orgs whose keys are here, and whose certificates are valid.
+/// The named administrators of these orgs that have a local key and a valid certificate.
 fn valid_additional_admins(
     network: &Network,
     wallet_per_org: &[Wallet],

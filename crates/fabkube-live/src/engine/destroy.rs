@@ -182,7 +182,7 @@ impl Live {
                     let kind = "PersistentVolumeClaim".to_owned();
                     teardown.claims.push(ObjectKey { kind, key });
                 } else if is_named_after_workload && recorded_nodes.contains(&claim.workload_name) {
-                    // A record is no proof of ownership, because others may be able to edit it.
+                    // A record does not prove ownership, because others may be able to edit it.
                     teardown.unproven_claims.push(key);
                 }
             }

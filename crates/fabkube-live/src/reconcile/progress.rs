@@ -419,7 +419,7 @@ fn only_prepares_node(step: &Step) -> bool {
     step.hazards.is_empty() && (creates_object || fills_node)
 }
 
-/// How long a pod's fault may last before it is reported. `None` if the finding is no such fault.
+/// How long a pod's fault may last before it is reported. `None` for other kinds of findings.
 fn grace_period_for(finding: &Finding) -> Option<Duration> {
     let has_known_reason = !finding.details.is_empty();
     match finding.cause {

@@ -98,7 +98,7 @@ impl BackupIndex {
             return Ok(());
         };
 
-        // Consenters that only the backup has are no mismatch: a channel that lists none in the
+        // Accept consenters that only the backup has, because a channel that lists none in the
         // files can inherit them.
         let had_consenters = saved_membership.quorum().is_some();
         let has_gained_consenters = !had_consenters && !channel.consenters.is_empty();

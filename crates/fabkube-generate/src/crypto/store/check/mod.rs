@@ -163,7 +163,7 @@ impl<'a> OrgCheck<'a> {
 
     fn check_node_ous(&self, problems: &mut Problems) {
         let msp_has_node_ous = self.ou_config.has_node_ous();
-        // An MSP with neither NodeOUs nor `admincerts` is merely incomplete, which is no conflict.
+        // An MSP with neither NodeOUs nor `admincerts` is incomplete, but does not conflict.
         let msp_lists_admins = !self.stored_org.msp.admincerts.is_empty();
         let (setting, msp_state, help) = match self.org.node_ous {
             NodeOus::On if !msp_has_node_ous && msp_lists_admins => (

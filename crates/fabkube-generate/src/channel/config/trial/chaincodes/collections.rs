@@ -92,7 +92,7 @@ impl ChaincodeTrial<'_> {
         }
 
         let member_peers = self.member_peers(collection, &channel_settings.orgs);
-        // There is no problem if the members can endorse without other orgs.
+        // Report nothing if the members can endorse without other orgs.
         let policy = self.unsatisfied_policy(&member_peers, endorsement)?;
 
         let message = format!(
