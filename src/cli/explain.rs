@@ -33,7 +33,7 @@ impl Args {
         } else {
             let suggestion = closest_match(topic, &guide_names().collect::<Vec<_>>())
                 .map(|name| format!("; did you mean `{name}`?"));
-            report::error(format!(
+            report::print_error_or_warning(format!(
                 "error: no problem code or guide `{topic}`{}\n  help: `fabkube explain` lists them",
                 suggestion.unwrap_or_default()
             ));

@@ -34,8 +34,8 @@ pub(super) enum Command {
 #[derive(Debug, clap::Args)]
 pub(super) struct Options {
     /// A suffix for the names of Workflows (default: the current time)
-    #[arg(long, value_name = "NAME", value_parser = parse_name_suffix)]
-    run: Option<String>,
+    #[arg(id = "run", long = "run", value_name = "NAME", value_parser = parse_name_suffix)]
+    name_suffix: Option<String>,
     /// Give up after this time; the next run continues
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::parse_timeout)]
     timeout: Duration,
@@ -47,7 +47,7 @@ impl Command {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (Self::Channels(options) | Self::Chaincodes { options, .. }) = self;
         let name_suffix = options
-            .run
+            .name_suffix
             .clone()
             .unwrap_or_else(fabkube_model::words::timestamp);
         let flow = Flow {
@@ -56,7 +56,7 @@ impl Command {
             timeout_seconds: options.timeout.as_secs(),
         };
 
-        let (network, objects) = project_args.run_and_report(|problems| {
+        let (network, manifests) = project_args.run_and_report(|problems| {
             let project = project_args.project();
             let templates = options.templates.load(&project, problems)?;
             commands::render_flow(&project, &flow, &templates, problems)
@@ -64,9 +64,9 @@ impl Command {
 
         project_args
             .reporter
-            .set_context(network.kube_context.as_deref());
-        output::stream(&objects, &mut super::terminal::raw_stdout())?;
-        let log_commands: Vec<_> = objects.iter().filter_map(log_command).collect();
+            .set_kube_context(network.kube_context.as_deref());
+        output::stream(&manifests, &mut super::terminal::raw_stdout())?;
+        let log_commands: Vec<_> = manifests.iter().filter_map(log_command).collect();
         project_args.reporter.print_next_steps(&[advice!(
             "after `kubectl apply`, follow the log: {}",
             log_commands.join(", ")

@@ -11,18 +11,18 @@ pub(super) struct GivenFile {
     pub place: Place,
 }
 
-/// Reads a whole file, or at most `stdin_limit` bytes of stdin if the name is `-`. A missing file
+/// Reads a whole file, or at most `max_stdin_bytes` of stdin if the name is `-`. A missing file
 /// is reported, and the help names `creating_command` as the command that creates it.
 pub(super) fn read(
     file: &UserPath,
-    stdin_limit: u64,
+    max_stdin_bytes: u64,
     creating_command: &str,
     problems: &mut Problems,
 ) -> Result<GivenFile, Stop> {
     if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
         std::io::stdin()
-            .take(stdin_limit)
+            .take(max_stdin_bytes)
             .read_to_end(&mut bytes)
             .map_err(|error| Stop::Internal(format!("cannot read stdin: {error}")))?;
         return Ok(GivenFile {

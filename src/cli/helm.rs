@@ -40,7 +40,7 @@ fn fabkube_equivalent(helm_word: &str) -> Option<Advice> {
 /// The tip for an unknown word on the command line, if a user of Helm would write it.
 fn helm_tip(unknown_word: &str) -> Option<String> {
     if let Some(equivalent) = fabkube_equivalent(unknown_word) {
-        let equivalent = equivalent.without_options();
+        let equivalent = equivalent.text_without_options();
         return Some(format!(
             "instead of Helm's `{unknown_word}`, use {equivalent}"
         ));
@@ -68,8 +68,8 @@ pub(super) fn with_tip(mut error: Error, root_command: &Command) -> Error {
     let follows_subcommand = |unknown_word: &str| {
         std::env::args_os()
             .skip(1)
-            .take_while(|word| word != unknown_word)
-            .any(|word| root_command.find_subcommand(word).is_some())
+            .take_while(|argument| argument != unknown_word)
+            .any(|argument| root_command.find_subcommand(argument).is_some())
     };
     let unknown_word = match error.get(ContextKind::InvalidSubcommand) {
         Some(command) if !follows_subcommand(&command.to_string()) => Some(command),

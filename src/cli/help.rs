@@ -30,6 +30,7 @@ pub(super) fn with_grouped_commands(command: Command) -> Command {
     let header_style = styles.get_header();
     let literal_style = styles.get_literal();
 
+    // A style is switched on by `{style}`, and off by `{style:#}`.
     let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
     for (heading, names) in COMMAND_GROUPS {
         let _ = writeln!(template, "\n{header_style}{heading}:{header_style:#}");

@@ -30,7 +30,7 @@ impl Args {
             import,
             written_paths,
             configtx_entries,
-            has_exposed_nodes: is_exposed,
+            has_exposed_nodes,
             network_yaml_hint,
         } = project_args.run_and_report(|problems| {
             let files = self.read_files(project_args, problems)?;
@@ -46,8 +46,8 @@ impl Args {
         report::list_generated(&written_paths);
 
         let mut next_steps = Vec::new();
-        if let Some(hint) = network_yaml_hint {
-            if !is_exposed {
+        if let Some(edit_instruction) = network_yaml_hint {
+            if !has_exposed_nodes {
                 next_steps.push(advice!(
                     "if companies outside your cluster need your endorsements, expose your peers \
                      in values.yaml (`fabkube explain exposure`)"
@@ -55,7 +55,7 @@ impl Args {
             }
             let channel_names: Vec<_> = import.unlisted_channels().map(String::as_str).collect();
             next_steps.push(advice!(
-                "to follow `{}` with your peers, {hint} in network.yaml, and run {}",
+                "to follow `{}` with your peers, {edit_instruction} in network.yaml, and run {}",
                 channel_names.join("` and `"),
                 command::apply()
             ));
@@ -66,7 +66,7 @@ impl Args {
                  configtx.yaml (`fabkube explain parties`)"
             ));
         }
-        if import.has_redirections() {
+        if import.has_redirected_hosts() {
             next_steps.push(advice!(
                 "before a channel uses these nodes, run {}, so that their names resolve",
                 command::apply()
@@ -94,10 +94,10 @@ impl Args {
 
             // Read one byte beyond the limit, so that oversized input is detected later.
             let stdin_limit = party::MAX_FILE_SIZE as u64 + 1;
-            let creating_command = "`fabkube export`";
-            match given_file::read(&path, stdin_limit, creating_command, problems) {
+            let command_for_help = "`fabkube export`";
+            match given_file::read(&path, stdin_limit, command_for_help, problems) {
                 Ok(file) => party_files.push(PartyFile {
-                    file: file.place.source_name().into(),
+                    path: file.place.source_name().into(),
                     bytes: file.bytes,
                     domain: self.domain.clone(),
                 }),

@@ -1,6 +1,6 @@
 //! `fabkube init`: the files of a new network.
 
-use super::project_args::{ProjectArgs, selection_for_dir};
+use super::project_args::{ProjectArgs, project_selection_for_dir};
 use super::report::{self, Reporter};
 use clap::ValueEnum;
 use fabkube_generate::pipeline;
@@ -170,7 +170,7 @@ fn reject_unsavable_options(project_args: &ProjectArgs) -> anyhow::Result<()> {
 
     let file_options = project_args
         .with_file_options(ProjectSelection::default())
-        .project_options();
+        .shell_options();
     anyhow::ensure!(
         file_options.is_empty(),
         "`init` cannot save `{}`: remove this, and then edit the files that `init` writes; \
@@ -198,7 +198,7 @@ impl Args {
         }
 
         // Suggested commands need only `-C`, because the new files hold the other options.
-        let reporter = Reporter::new(selection_for_dir(&dir));
+        let reporter = Reporter::new(project_selection_for_dir(&dir));
         if self.join {
             reporter.print_next_steps(&steps_to_join(&choices));
         } else {
@@ -239,12 +239,16 @@ impl Args {
     }
 
     fn scaffold_choices(&self, project_args: &ProjectArgs, dir: &Path) -> anyhow::Result<Choices> {
+        const DEFAULT_RAFT_ORDERERS: u32 = 3;
+        const DEFAULT_BFT_ORDERERS: u32 = 4;
+        const DEFAULT_PEERS_PER_ORG: u32 = 2;
+
         let project_dir = Dir::from_user_path(&UserPath::without_project(dir))?;
         let dir_name = project_dir.real_path().file_name().unwrap_or_default();
         let network_name = scaffold::network_name_for_folder(&dir_name.to_string_lossy());
         let (consensus, default_orderers) = match self.consensus {
-            ConsensusArg::Raft => (ConsensusChoice::Raft, 3),
-            ConsensusArg::Bft => (ConsensusChoice::Bft, 4),
+            ConsensusArg::Raft => (ConsensusChoice::Raft, DEFAULT_RAFT_ORDERERS),
+            ConsensusArg::Bft => (ConsensusChoice::Bft, DEFAULT_BFT_ORDERERS),
         };
         let orgs = self.orgs_or_default(&network_name);
 
@@ -252,8 +256,9 @@ impl Args {
             name: network_name,
             consensus,
             orgs,
-            peers_per_org: self.peers.unwrap_or(2),
+            peers_per_org: self.peers.unwrap_or(DEFAULT_PEERS_PER_ORG),
             orderer_count: if self.join {
+                // A project that only joins channels uses the orderers of other companies.
                 0
             } else {
                 self.orderers.unwrap_or(default_orderers)
@@ -274,7 +279,7 @@ impl Args {
             fabric_version: project_args.fabric_version.clone(),
             registry: self.registry.clone(),
             // Only `init` may read this: manifests must not depend on how fabkube was built.
-            image: option_env!("FABKUBE_RELEASE_IMAGE"),
+            fabkube_image: option_env!("FABKUBE_RELEASE_IMAGE"),
         })
     }
 
@@ -367,15 +372,16 @@ fn missing_files(
         return Err(Stop::Reported);
     }
 
+    let default_database = DatabaseKind::CouchDb;
     let has_custom_values = choices.namespace.is_some()
         || choices.fabric_version.is_some()
         || choices.registry.is_some()
-        || choices.database != DatabaseKind::CouchDb;
+        || choices.database != default_database;
 
     // A locked network keeps its name and namespace, because keys and volumes may depend on them.
     let mut choices = choices.clone();
     if fs::named::exists(&project.lock_file())? {
-        let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
+        let lock = Lock::load(&project.lock_file(), LockPolicy::RejectConflicts, problems)?;
         choices.name.clone_from(&network.name);
         if choices.namespace.is_none() {
             choices.namespace = lock.namespaces().next().map(str::to_owned);

@@ -15,7 +15,7 @@ pub(super) fn start(level: LevelFilter) {
     {
         match text.parse() {
             Ok(targets) => requested_targets = targets,
-            Err(_) => report::error(
+            Err(_) => report::print_error_or_warning(
                 "warning: invalid `FABKUBE_LOG`\n  \
                  help: set it to `debug`, or for example to `fabkube_live::engine=debug`",
             ),
@@ -30,6 +30,7 @@ pub(super) fn start(level: LevelFilter) {
     let layer = tracing_subscriber::fmt::layer()
         .with_writer(|| LineWriter)
         .with_filter(fabkube_targets.and(requested_targets));
+    // This fails only if a subscriber is already set.
     let _ = tracing::subscriber::set_global_default(tracing_subscriber::registry().with(layer));
 }
 
@@ -39,7 +40,7 @@ struct LineWriter;
 impl io::Write for LineWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let event = String::from_utf8_lossy(bytes);
-        report::error(one_line(event.trim_end()));
+        report::print_error_or_warning(one_line(event.trim_end()));
         Ok(bytes.len())
     }
 

@@ -43,7 +43,7 @@ use anyhow::Context;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::input::schema;
-use fabkube_model::input::values::DEFAULTS;
+use fabkube_model::input::values::DEFAULT_VALUES_YAML;
 use fabkube_model::{advice, clock, fs};
 use project_args::ProjectArgs;
 use report::{ErrorWithAdvice, Reporter};
@@ -373,7 +373,7 @@ fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<(
         Command::Agent(args) => args.run(project_args),
         Command::Flow(args) => args.run(project_args),
         Command::Templates(args) => args.run(project_args),
-        Command::Values => print(DEFAULTS),
+        Command::Values => print(DEFAULT_VALUES_YAML),
         Command::Schema => schema::values_file_schema()
             .map_err(anyhow::Error::msg)
             .and_then(|schema| print(format!("{schema:#}\n"))),
@@ -407,7 +407,7 @@ fn override_clock_for_tests() -> anyhow::Result<()> {
 fn report_error(error: anyhow::Error, reporter: &Reporter) -> Exit {
     // Convert a file error to a `Stop`, so that the branches below print its problem or help.
     let error = match error.downcast::<fs::Error>() {
-        Ok(error) => Stop::from(error).into(),
+        Ok(file_error) => anyhow::Error::from(Stop::from(file_error)),
         Err(error) => error,
     };
 
@@ -423,14 +423,14 @@ fn report_error(error: anyhow::Error, reporter: &Reporter) -> Exit {
     } else if let Some(Exit(code)) = error.downcast_ref() {
         Exit(*code)
     } else if let Some(ErrorWithAdvice(advice)) = error.downcast_ref() {
-        reporter.print_error(advice!("error: {}", *advice));
+        reporter.print_diagnostic(advice!("error: {}", *advice));
         Exit::FAILURE
     } else {
-        report::error(format!("error: {error:#}"));
+        report::print_error_or_warning(format!("error: {error:#}"));
         if let Some(Stop::Failed(cause)) = error.downcast_ref()
             && cause.is_read_only()
         {
-            report::error(
+            report::print_error_or_warning(
                 "  help: make this folder writable, or work in a copy; for a read-only project, \
                  commit what `render` saves, and add `--frozen`",
             );
@@ -456,7 +456,7 @@ pub fn values_reference() -> String {
     format!(
         "# Settings\n\n\
          Generated from `fabkube values`; `just bless` updates it. Your own values.yaml needs \
-         only the settings that you change.\n\n```yaml\n{DEFAULTS}```\n"
+         only the settings that you change.\n\n```yaml\n{DEFAULT_VALUES_YAML}```\n"
     )
 }
 
@@ -474,10 +474,10 @@ pub fn reference() -> String {
 }
 
 /// Appends the help of a command, followed by that of its visible subcommands.
-fn append_help_sections(text: &mut String, name: &str, command: clap::Command) {
+fn append_help_sections(text: &mut String, command_path: &str, command: clap::Command) {
     let mut command = command.term_width(100);
     text.push_str(&format!(
-        "\n## `{name}`\n\n```text\n{}\n```\n",
+        "\n## `{command_path}`\n\n```text\n{}\n```\n",
         command.render_long_help().to_string().trim_end()
     ));
 
@@ -485,11 +485,14 @@ fn append_help_sections(text: &mut String, name: &str, command: clap::Command) {
         if subcommand.get_name() == "help" || subcommand.is_hide_set() {
             continue;
         }
-        let full_name = format!("{name} {}", subcommand.get_name());
-        let without_global_args = subcommand.clone().bin_name(&full_name).mut_args(|arg| {
-            let is_global = arg.is_global_set();
-            arg.hide(is_global)
-        });
-        append_help_sections(text, &full_name, without_global_args);
+        let subcommand_path = format!("{command_path} {}", subcommand.get_name());
+        let without_global_args = subcommand
+            .clone()
+            .bin_name(&subcommand_path)
+            .mut_args(|arg| {
+                let is_global = arg.is_global_set();
+                arg.hide(is_global)
+            });
+        append_help_sections(text, &subcommand_path, without_global_args);
     }
 }

@@ -47,13 +47,11 @@ pub(super) fn check_files_are_new(
     let mut result = Ok(());
     for file in files {
         if fs::named::exists(file)? {
-            let problem = Problem::new(
-                Code::FileExists,
-                format!("`{}` already exists", file.display()),
-            );
-            problems.push(problem.help(format!(
+            let message = format!("`{}` already exists", file.display());
+            let help = format!(
                 "use another name, or move the file away: fabkube never overwrites {file_kind}"
-            )));
+            );
+            problems.push(Problem::new(Code::FileExists, message).help(help));
             result = Err(Stop::Reported);
         }
     }

@@ -68,7 +68,7 @@ pub(super) struct ProjectArgs {
 
 /// The options with which suggested commands select the project in `dir`: `-C DIR`, or none for the
 /// current folder.
-pub(super) fn selection_for_dir(dir: &Path) -> ProjectSelection {
+pub(super) fn project_selection_for_dir(dir: &Path) -> ProjectSelection {
     if dir == Path::new(".") {
         ProjectSelection::default()
     } else {
@@ -147,7 +147,7 @@ impl ProjectArgs {
     /// Makes suggested commands select the same project, and this context of the kubeconfig.
     pub(super) fn init_reporter(&mut self, context: Option<&str>) {
         self.reporter = Reporter::new(self.command_options(self.environment.as_deref()));
-        self.reporter.set_context(context);
+        self.reporter.set_kube_context(context);
     }
 
     /// Selects the project that contains the current folder, unless the options name one.
@@ -203,7 +203,7 @@ impl ProjectArgs {
 
     /// The options with which another command works on the same project, in this environment.
     pub(super) fn command_options(&self, environment: Option<&str>) -> ProjectSelection {
-        let selection = selection_for_dir(self.dir())
+        let selection = project_selection_for_dir(self.dir())
             .with_option("-e", environment.as_slice())
             .with_option("-n", self.namespace.as_slice())
             .with_option("--fabric-version", self.fabric_version.as_slice());

@@ -97,7 +97,8 @@ impl Args {
         })?;
 
         if self.secrets == SecretsArg::Store {
-            return Ok(terminal::raw_stdout().write_all(rendering.secret_store_entries.as_bytes())?);
+            terminal::raw_stdout().write_all(rendering.secret_store_entries.as_bytes())?;
+            return Ok(());
         }
         let (Some(display_path), Some(opened_dir)) = (&self.output_dir, &opened_dir) else {
             return print_manifests(&rendering, project_args);
@@ -122,14 +123,14 @@ impl Args {
     /// Prints how `dir` differs from the objects, and fails if it does.
     fn check_output_dir(
         &self,
-        objects: &[Manifest],
+        manifests: &[Manifest],
         display_path: &Path,
         dir: &Dir,
     ) -> anyhow::Result<()> {
         let differences = if self.show_only.is_empty() {
-            output::compare_whole_dir(objects, dir, self.secrets.into())?
+            output::compare_whole_dir(manifests, dir, self.secrets.into())?
         } else {
-            output::compare_manifests(objects, dir, self.secrets.into())?
+            output::compare_manifests(manifests, dir, self.secrets.into())?
         };
         print(&differences.diff)?;
 
@@ -167,7 +168,9 @@ impl Args {
                     "{}, and apply the Secrets, which `--secrets only` prints",
                     command::kubectl(format!("apply -k {path}"))
                 ),
-                _ => command::kubectl(format!("apply -k {path}")).into(),
+                SecretsArg::Include | SecretsArg::External | SecretsArg::Store => {
+                    command::kubectl(format!("apply -k {path}")).into()
+                }
             });
         }
         Ok(next_steps)
@@ -219,14 +222,14 @@ impl Args {
         } else if self.new_network {
             BuildMode::Generate(LockPolicy::Replace)
         } else if self.is_preview() {
-            BuildMode::Generate(LockPolicy::Use)
+            BuildMode::Generate(LockPolicy::RejectConflicts)
         } else {
-            BuildMode::Generate(LockPolicy::Merge)
+            BuildMode::Generate(LockPolicy::ResolveConflicts)
         };
         // Frozen renders may run on unreviewed files, so they open no keys that they do not need.
         let private_keys = match SecretsMode::from(self.secrets).private_keys() {
-            KeyRequirement::Optional if mode == BuildMode::Frozen => KeyRequirement::Unopened,
-            keys => keys,
+            KeyRequirement::Optional if mode == BuildMode::Frozen => KeyRequirement::NeverRead,
+            requirement => requirement,
         };
         BuildOptions {
             private_keys,
@@ -242,10 +245,11 @@ impl Args {
         objects: &[Manifest],
         problems: &mut Problems,
     ) -> Result<Saved, Stop> {
-        let has_real_secrets =
+        let outputs_real_secrets =
             self.secrets != SecretsArg::Redact && objects.iter().any(Manifest::is_secret);
         let has_temporary_keys = stores.key_lifetime == KeyLifetime::LostWithCiJob;
-        if has_temporary_keys && !has_real_secrets {
+        if has_temporary_keys && !outputs_real_secrets {
+            // A later step of the CI job would mistake saved keys for committed ones.
             stores.discard(problems);
             return Ok(Saved::default());
         }
@@ -267,10 +271,10 @@ impl Args {
         let templates = self.templates.load(project, problems)?;
         let progress = TerminalProgress::new();
         let options = self.build_options(project, &progress);
-        let network = options.network(problems)?;
+        let network = options.load_network(problems)?;
         project_args
             .reporter
-            .set_context(network.kube_context.as_deref());
+            .set_kube_context(network.kube_context.as_deref());
         let build = pipeline::build(options, network, &templates, problems)?;
 
         let edit_notes = build.notes_on_new_edits();
@@ -292,7 +296,7 @@ impl Args {
             && secrets_mode != SecretsMode::Redact
             && !has_temporary_keys
         {
-            output::git::ignore_secrets(&objects, dir)?;
+            output::git::gitignore_secrets(&objects, dir)?;
         }
 
         let mut next_steps = Vec::new();
@@ -305,7 +309,7 @@ impl Args {
         // Defer messages only from here on, because earlier ones say what fabkube is waiting for.
         let deferred_messages = match output_dir {
             Some(_) => None,
-            None => DeferredMessages::start(),
+            None => DeferredMessages::start_if_terminal(),
         };
         report::list_additions(project, &saved.additions);
         report_if_network_replaced(project, &saved, project_args);
@@ -319,7 +323,7 @@ impl Args {
             next_steps.extend(pipeline::commit_advice(project, &saved, problems)?);
         }
 
-        // Guesses and advice are printed only by a render that changes the project.
+        // A render that changes nothing does not repeat the notes and advice of earlier ones.
         let has_changed_project = saved.has_changed_lock || !saved.additions.is_empty();
         if has_changed_project {
             pipeline::warn_of_gitignored_files(project, &network, &templates, problems)?;
@@ -330,8 +334,9 @@ impl Args {
         }
         problems.stop_on_errors()?;
 
-        let has_agents = || network.agents.has_jobs || !network.operator_agents().is_empty();
-        if self.prints_full_deployment() && !has_agents() {
+        let has_jobs_or_operator =
+            || network.agents.has_jobs || !network.operator_agents().is_empty();
+        if self.prints_full_deployment() && !has_jobs_or_operator() {
             next_steps.push(advice!(
                 "the manifests have no Jobs, so channels, chaincodes and restarts need {}",
                 command::apply()
@@ -432,13 +437,13 @@ fn operator_wait_advice(network: &Network) -> Option<Advice> {
     let Workload {
         namespace, name, ..
     } = &first_operator.workload;
-    let suffix = if other_operators.is_empty() {
+    let other_namespaces_hint = if other_operators.is_empty() {
         ""
     } else {
         ", also in the other namespaces"
     };
     Some(advice!(
-        "after `kubectl apply`, wait for the network: {}{suffix}",
+        "after `kubectl apply`, wait for the network: {}{other_namespaces_hint}",
         command::kubectl(format!("-n {namespace} rollout status deployment/{name}"))
     ))
 }
@@ -448,7 +453,7 @@ fn print_manifests(rendering: &Rendering, project_args: &ProjectArgs) -> anyhow:
     // Messages are deferred only if the manifests would push them off the screen.
     let prints_to_terminal = rendering.deferred_messages.is_some();
     if prints_to_terminal {
-        report::line(summarize(&rendering.objects));
+        report::line(render_summary(&rendering.objects));
     }
     project_args
         .reporter
@@ -468,12 +473,12 @@ struct Rendering {
 }
 
 /// A line that counts the objects, and those of the main kinds.
-fn summarize(objects: &[Manifest]) -> String {
+fn render_summary(objects: &[Manifest]) -> String {
     let kind_counts: Vec<String> = ["StatefulSet", "Deployment", "Service", "Secret", "Job"]
         .into_iter()
         .filter_map(|kind| {
-            let number = objects.iter().filter(|object| object.kind == kind).count();
-            (number > 0).then(|| count(number, kind))
+            let object_count = objects.iter().filter(|object| object.kind == kind).count();
+            (object_count > 0).then(|| count(object_count, kind))
         })
         .collect();
 

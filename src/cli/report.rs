@@ -35,7 +35,7 @@ impl Reporter {
     }
 
     /// Sets the kubeconfig context of suggested commands; `None` means the current one.
-    pub(super) fn set_context(&self, context: Option<&str>) {
+    pub(super) fn set_kube_context(&self, context: Option<&str>) {
         self.selection.borrow_mut().context = context.map(str::to_owned);
     }
 
@@ -50,8 +50,8 @@ impl Reporter {
     }
 
     /// Prints an error or a warning to stderr, even with `--quiet`.
-    pub(super) fn print_error(&self, advice: impl Into<Advice>) {
-        error(self.format_advice(&advice.into()));
+    pub(super) fn print_diagnostic(&self, advice: impl Into<Advice>) {
+        print_error_or_warning(self.format_advice(&advice.into()));
     }
 
     /// Prints all problems of a stage, and returns its result.
@@ -69,7 +69,7 @@ impl Reporter {
     pub(super) fn print_problems(&self, problems: &Problems) {
         let text = format_problems(problems, self);
         if !text.is_empty() {
-            error(text.trimmed());
+            print_error_or_warning(text.trimmed());
         }
     }
 
@@ -83,7 +83,7 @@ impl Reporter {
 
 /// An error that suggests a command. The program prints it with a [`Reporter`], and exits with 2.
 #[derive(Debug, thiserror::Error)]
-#[error("{}", .0.without_options())]
+#[error("{}", .0.text_without_options())]
 #[cfg_attr(not(feature = "live"), allow(dead_code))]
 pub(super) struct ErrorWithAdvice(pub Advice);
 
@@ -100,13 +100,13 @@ pub(super) fn is_quiet() -> bool {
 /// command, use a [`Reporter`].
 pub(super) fn line(text: impl Into<Text>) {
     if !is_quiet() {
-        error(text);
+        print_error_or_warning(text);
     }
 }
 
 /// Prints an error or a warning to stderr, even with `--quiet`. If it may suggest a command, use a
 /// [`Reporter`].
-pub(super) fn error(text: impl Into<Text>) {
+pub(super) fn print_error_or_warning(text: impl Into<Text>) {
     let mut text = text.into().wrapped(terminal::stderr_width());
     text.push("\n");
     terminal::eprint(text);
@@ -143,8 +143,8 @@ pub(super) fn format_problem(problem: &Problem, reporter: &Reporter) -> Text {
     if let Some(help) = &problem.help {
         text.push("\n  ")
             .paint(AnsiColor::Green.on_default(), "help:");
-        text.push(" ")
-            .push(reporter.format_advice(help).replace('\n', "\n        "));
+        let indented_help = reporter.format_advice(help).replace('\n', "\n        ");
+        text.push(" ").push(indented_help);
     }
     text
 }
@@ -159,8 +159,8 @@ pub(super) fn format_problems(problems: &Problems, reporter: &Reporter) -> Text 
         .collect();
     // Ignored YAML documents come before the errors that they cause.
     visible_problems.sort_by_key(|problem| {
-        let comes_first = problem.code == Code::SeveralDocuments;
-        (!comes_first, problem.severity)
+        let is_other_problem = problem.code != Code::SeveralDocuments;
+        (is_other_problem, problem.severity)
     });
 
     let mut counts_by_severity = BTreeMap::<Severity, usize>::new();

@@ -5,7 +5,7 @@ use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::pipeline::{self, BuildOptions};
-use fabkube_generate::render::{Masking, Templates};
+use fabkube_generate::render::{Masking, ScopeBuilder, Templates};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::{
     Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
@@ -62,6 +62,7 @@ impl Args {
 /// All scopes with their variables, by template folder and name.
 fn template_variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> {
     let options = BuildOptions {
+        // Nothing is saved, so the user need not consent to founding shared channels (`--found`).
         may_create_shared_channels: true,
         ..BuildOptions::for_review(project)
     };
@@ -75,13 +76,14 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
         ));
     }
 
-    let builder = fabkube_generate::render::ScopeBuilder::new(
+    let builder = ScopeBuilder::new(
         &generated.network,
         &generated.material,
         &Templates::built_in(),
         Masking::ForDisplay,
     );
-    let scopes = builder.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
+    let scopes =
+        builder.par_map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
 
     let mut variables = json!({});
     for scope in &scopes {
@@ -154,6 +156,8 @@ fn write_org(text: &mut String, org: &Org, network: &Network) {
 }
 
 fn channel_line(channel: &Channel, network: &Network) -> String {
+    const MAX_LISTED_ORGS: usize = 5;
+
     let member_names: Vec<&str> = channel
         .members
         .iter()
@@ -167,7 +171,7 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
 
     let belongs_to_other_companies = channel.followed.is_some();
     if belongs_to_other_companies {
-        let external_orgs = list_at_most(5, channel.external_msp_ids().iter());
+        let external_orgs = list_at_most(MAX_LISTED_ORGS, channel.external_msp_ids().iter());
         return format!(
             "channel {} (follows {external_orgs}): peers of {members}",
             channel.name
@@ -201,10 +205,9 @@ fn namespace_line(namespace: &Namespace, network: &Network) -> String {
         .filter(|org| org.namespace == namespace.name)
         .map(|org| org.name.as_str())
         .collect();
-    let is_for_chaincode_jobs = namespace.limits.is_some();
     let occupants = match orgs.as_slice() {
         [] if !namespace.external_services.is_empty() => "external nodes".to_owned(),
-        [] if is_for_chaincode_jobs => "chaincodes".to_owned(),
+        [] if namespace.has_only_chaincode_jobs() => "chaincodes".to_owned(),
         // The only other namespace without an org is Kafka's.
         [] => "Kafka".to_owned(),
         orgs => orgs.join(", "),
@@ -236,8 +239,8 @@ fn namespace_line(namespace: &Namespace, network: &Network) -> String {
 /// The line of the overview for Kafka. It shows the brokers by the names that the channels use.
 fn kafka_line(kafka: &Kafka) -> String {
     let Kafka {
-        pods,
-        service,
+        pods: brokers,
+        shared_service: service,
         port,
         domain,
         replication_factor,
@@ -246,14 +249,17 @@ fn kafka_line(kafka: &Kafka) -> String {
     } = kafka;
     let address = match service {
         Some(service) => format!("{service}:{port}"),
-        None => format!("{}-0.{domain}:{port}", pods.name),
+        None => {
+            let first_pod = format!("{}-0", brokers.name);
+            format!("{first_pod}.{domain}:{port}")
+        }
     };
-    let broker_count = pods.replicas;
+    let broker_count = brokers.replicas;
     let zookeeper_count = zookeeper.pods.replicas;
     format!(
         "kafka {} in {}: {broker_count} brokers at {address}, {replication_factor} replicas, \
          {zookeeper_count} ZooKeeper servers",
-        pods.name, pods.namespace
+        brokers.name, brokers.namespace
     )
 }
 
@@ -314,8 +320,7 @@ fn exposure_text(exposure: Option<&Exposure>, network: &Network) -> String {
         let listener = exposed_port.listener.as_str();
         let address = exposure.address(exposed_port.listener);
         // Hide a node port that `render` has not saved yet, because it may choose another number.
-        let is_provisional = network.has_unsaved_node_port(exposure, exposed_port);
-        if is_provisional {
+        if network.has_unsaved_node_port(exposure, exposed_port) {
             let address_has_node_port = exposed_port.node_port == Some(exposed_port.port);
             match address {
                 Some(HostPort { host, .. }) if address_has_node_port => {

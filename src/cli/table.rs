@@ -40,9 +40,9 @@ impl Table {
     /// The heading and the rows as aligned lines, none of which ends in spaces.
     pub(super) fn text(&self) -> String {
         let column_count = self.rows[0].len();
-        let mut widths = vec![0; column_count];
+        let mut column_widths = vec![0; column_count];
         for row in &self.rows {
-            for (width, cell) in widths.iter_mut().zip(row) {
+            for (width, cell) in column_widths.iter_mut().zip(row) {
                 let cell_width = cell.chars().count().min(MAX_COLUMN_WIDTH);
                 *width = cell_width.max(*width);
             }
@@ -51,7 +51,7 @@ impl Table {
         let mut text = String::new();
         for row in &self.rows {
             let mut line = String::new();
-            for (cell, width) in row.iter().zip(&widths) {
+            for (cell, width) in row.iter().zip(&column_widths) {
                 line += &format!("{cell:width$}  ");
             }
             text.push_str(line.trim_end());

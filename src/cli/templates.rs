@@ -41,11 +41,17 @@ impl Command {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = Project::in_dir(project_args.dir());
         let mut problems = Problems::new();
-        let result = match self {
-            Self::List(args) => list_templates(args, &project, &mut problems),
-            Self::Eject(args) => args.run(&project, &project_args.reporter, &mut problems),
-        };
-        print(&project_args.reporter.report_result(&mut problems, result)?)
+        let reporter = &project_args.reporter;
+        match self {
+            Self::List(args) => {
+                let result = list_templates(args, &project, &mut problems);
+                print(&reporter.report_result(&mut problems, result)?)
+            }
+            Self::Eject(args) => {
+                let result = args.run(&project, reporter, &mut problems);
+                reporter.report_result(&mut problems, result)
+            }
+        }
     }
 }
 
@@ -90,7 +96,7 @@ impl Eject {
         project: &Project,
         reporter: &Reporter,
         problems: &mut Problems,
-    ) -> Result<String, Stop> {
+    ) -> Result<(), Stop> {
         let dir = project.user_path(
             self.output_dir
                 .as_deref()
@@ -137,8 +143,6 @@ impl Eject {
             "next: change them, then run {}",
             check_command(project, &dir)
         ));
-
-        // Unlike the other subcommands, this one has nothing for stdout.
-        Ok(String::new())
+        Ok(())
     }
 }

@@ -65,12 +65,12 @@ impl Text {
         let marked_text = marked_text.replace('\t', "    ");
         let max_mark_length = width.saturating_sub(EXCERPT_MARGIN);
         let mark_length = ceil_char_boundary(&marked_text, max_mark_length);
-        let mark_bytes = before_mark.len()..before_mark.len() + mark_length;
+        let mark_byte_range = before_mark.len()..before_mark.len() + mark_length;
 
         let snippet = Snippet::source([before_mark, marked_text, after_mark].concat())
             .path(one_line(place.source_name()))
             .line_start(place.line().unwrap_or(1) as usize)
-            .annotation(AnnotationKind::Primary.span(mark_bytes));
+            .annotation(AnnotationKind::Primary.span(mark_byte_range));
         let renderer = Renderer::styled()
             .term_width(width.max(EXCERPT_MARGIN))
             .line_num(AnsiColor::Blue.on_default())
@@ -122,7 +122,8 @@ fn wrap_line(line: &str, width: usize) -> String {
     let mut column = 0;
     for word in split_outside_backticks(line) {
         let overflows = column + visible_width(word.trim_end()) > width;
-        let can_break = word != " " && column > indent;
+        let is_extra_space = word == " ";
+        let can_break = !is_extra_space && column > indent;
         if overflows && can_break {
             text.truncate(text.trim_end().len());
             text.push('\n');
@@ -140,13 +141,13 @@ fn continuation_indent(line: &str) -> usize {
     let line_indent = line.len() - content.len();
     let first_word = strip_str(content.split(' ').next().unwrap_or_default()).to_string();
     let is_label = first_word.ends_with(':');
-    let is_number = first_word.starts_with(char::is_numeric);
+    let is_list_number = first_word.starts_with(char::is_numeric);
     let is_bullet = !first_word.contains(char::is_alphabetic);
 
     // Continuation lines begin after a label or a bullet, and the space that follows it.
-    if is_label || is_number || is_bullet {
+    if is_label || is_list_number || is_bullet {
         let max_label_width = "help:".len();
-        line_indent + visible_width(&first_word).min(max_label_width) + 1
+        line_indent + visible_width(&first_word).min(max_label_width) + " ".len()
     } else {
         line_indent
     }
@@ -232,7 +233,7 @@ pub(super) struct DeferredMessages(());
 
 impl DeferredMessages {
     /// Starts to delay messages. `None` if stdout is not a terminal.
-    pub(super) fn start() -> Option<Self> {
+    pub(super) fn start_if_terminal() -> Option<Self> {
         if !io::stdout().is_terminal() {
             return None;
         }

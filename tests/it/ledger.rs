@@ -245,7 +245,7 @@ async fn conflicts_name_the_key_and_the_winner_without_an_index() {
             assert!(explanation.message.contains(words), "{explanation:?}");
             assert_eq!(explanation.key.unwrap().key, key);
             let winner = ledger
-                .find_transaction(&explanation.winner.unwrap().id, &NoProgress)
+                .find_transaction(&explanation.invalidated_by.unwrap().id, &NoProgress)
                 .await;
             assert_eq!(winner.unwrap().arguments[1].text, "first");
         }

@@ -3,7 +3,7 @@
 use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root, set_clock};
-use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
+use fabkube_generate::graph::{ChannelLane, Graph, NodeBox, OrgBox};
 use fabkube_live::reconcile::history::HistoryEntry;
 use fabkube_live::reconcile::observed::ObservedDefinition;
 use fabkube_live::reconcile::status::{
@@ -83,7 +83,7 @@ impl Invented {
             graph: Graph {
                 title: String::new(),
                 orgs: orgs.collect(),
-                channels: vec![Lane {
+                channels: vec![ChannelLane {
                     name: "mychannel".into(),
                     caption: String::new(),
                     orderer_orgs: vec![0],

@@ -5,7 +5,7 @@ use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Problems};
 use fabkube_model::input::choices::*;
 use fabkube_model::input::schema::{schema, values_file_schema};
-use fabkube_model::input::values::DEFAULTS;
+use fabkube_model::input::values::DEFAULT_VALUES_YAML;
 use fabkube_model::sweep;
 use fabkube_model::yaml::Variants;
 use indoc::indoc;
@@ -103,7 +103,10 @@ fn schema_is_valid_draft_7() {
 
 #[test]
 fn defaults_and_sample_values_are_valid() {
-    assert_eq!(objections(&value(DEFAULTS)), Vec::<String>::new());
+    assert_eq!(
+        objections(&value(DEFAULT_VALUES_YAML)),
+        Vec::<String>::new()
+    );
     let samples = root().join("samples");
     let all = files(&samples)
         .into_keys()

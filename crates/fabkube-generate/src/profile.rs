@@ -70,6 +70,8 @@ impl ConnectionProfile {
     }
 
     fn from_view(view: &ClientView<'_>) -> Self {
+        const TIMEOUT_SECONDS: &str = "300";
+
         let ClientView { network, org, .. } = *view;
         let orderers = view.orderers();
         let mut peers = Map::new();
@@ -88,7 +90,12 @@ impl ConnectionProfile {
             "version": "1.0.0",
             "client": {
                 "organization": org.short_name,
-                "connection": { "timeout": { "peer": { "endorser": "300" }, "orderer": "300" } },
+                "connection": {
+                    "timeout": {
+                        "peer": { "endorser": TIMEOUT_SECONDS },
+                        "orderer": TIMEOUT_SECONDS,
+                    },
+                },
             },
             "organizations": { &org.short_name: { "mspid": org.msp_id, "peers": peer_names } },
             "channels": channels,
@@ -111,9 +118,9 @@ impl ConnectionProfile {
             });
         }
 
-        if let Some((name, ca_entry)) = view.fabric_ca_entry() {
-            profile["organizations"][&org.short_name]["certificateAuthorities"] = json!([name]);
-            profile["certificateAuthorities"] = json!({ name: ca_entry });
+        if let Some((ca_name, ca_entry)) = view.fabric_ca_entry() {
+            profile["organizations"][&org.short_name]["certificateAuthorities"] = json!([ca_name]);
+            profile["certificateAuthorities"] = json!({ ca_name: ca_entry });
         }
         Self { value: profile }
     }
@@ -201,10 +208,13 @@ fn report_unreachable(nodes: &[&Node], reason: &str, problems: &mut Problems) {
             .map_or(&node.place, |exposure| &exposure.place)
             .clone()
     });
-    problems.push(Problem::new(Code::ProfileNotExposed, message).at_places(places).help(
-        "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a `host` or \
-         `domain` (`fabkube explain exposure`)",
-    ));
+    let help = "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a \
+                `host` or `domain` (`fabkube explain exposure`)";
+    problems.push(
+        Problem::new(Code::ProfileNotExposed, message)
+            .at_places(places)
+            .help(help),
+    );
 }
 
 fn channel_entries(view: &ClientView<'_>, orderers: &[&Node]) -> Map<String, Value> {
@@ -318,7 +328,7 @@ impl<'a> ClientView<'a> {
                 let port = service
                     .ports
                     .iter()
-                    .find(|port| port.target == Listener::Grpc)
+                    .find(|service_port| service_port.target == Listener::Grpc)
                     .map_or(port::PEER_GRPC, |service_port| service_port.port);
                 HostPort::new(shared_host.clone(), port)
             }
@@ -340,16 +350,17 @@ impl<'a> ClientView<'a> {
     fn gateway_entry(&self) -> Option<(String, Value)> {
         let address = self.gateway_address()?;
         let service = self.org.service.as_ref()?;
-        let mut roots: Vec<&[u8]> = Vec::new();
+        // Any of the org's peers can answer at this address, so all their TLS CAs are needed.
+        let mut tls_cas: Vec<&[u8]> = Vec::new();
         for node in &self.org.nodes {
-            let root = self.material.node(node.id).tls.ca.as_slice();
-            if !roots.contains(&root) {
-                roots.push(root);
+            let tls_ca = self.material.node(node.id).tls.ca.as_slice();
+            if !tls_cas.contains(&tls_ca) {
+                tls_cas.push(tls_ca);
             }
         }
         Some((
             service.name.clone(),
-            endpoint_entry(self.network.tls, &address.to_string(), &roots.concat()),
+            endpoint_entry(self.network.tls, &address.to_string(), &tls_cas.concat()),
         ))
     }
 
@@ -377,20 +388,19 @@ impl<'a> ClientView<'a> {
                 ca.exposure.as_ref()?.address(Listener::Https)?.to_string()
             }
             ClientLocation::Local(forwards) => {
-                let is_for_ca = |forward: &PortForward| forward.role.is_none();
                 let forward = forwards
                     .iter()
-                    .find(|forward| forward.org == self.org.id && is_for_ca(forward))?;
+                    .find(|forward| forward.org == self.org.id && forward.is_for_fabric_ca())?;
                 format!("{LOCALHOST}:{}", forward.port)
             }
         };
 
         let server_tls = self.material.org(self.org.id).fabric_ca.as_ref()?;
-        let roots = String::from_utf8_lossy(&server_tls.ca).into_owned();
+        let tls_roots_pem = String::from_utf8_lossy(&server_tls.ca).into_owned();
         let entry = json!({
             "url": format!("https://{address}"),
             "caName": "ca",
-            "tlsCACerts": { "pem": [roots] },
+            "tlsCACerts": { "pem": [tls_roots_pem] },
             "httpOptions": { "verify": true },
         });
         let name = match self.client_location {

@@ -49,7 +49,7 @@ impl Advice {
 
     /// The advice as text, for a reader whose options are unknown, such as the reader of a pod's
     /// log.
-    pub fn without_options(&self) -> String {
+    pub fn text_without_options(&self) -> String {
         self.text(&ProjectSelection::default())
     }
 }
@@ -86,10 +86,10 @@ impl<T: Into<Advice>> AddAssign<T> for Advice {
     }
 }
 
-/// Serializes [`Advice::without_options`].
+/// Serializes [`Advice::text_without_options`].
 impl Serialize for Advice {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.without_options())
+        serializer.serialize_str(&self.text_without_options())
     }
 }
 

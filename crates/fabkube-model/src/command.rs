@@ -75,7 +75,7 @@ impl SuggestedCommand {
     }
 
     /// Leaves out one of the user's options, such as `-n` if the arguments name another namespace.
-    pub fn without_option(mut self, option: &'static str) -> Self {
+    pub fn without_user_option(mut self, option: &'static str) -> Self {
         self.omitted_option = Some(option);
         self
     }
@@ -138,7 +138,7 @@ impl ProjectSelection {
     }
 
     /// The options that select the project, quoted for a shell, each with a leading space.
-    pub fn project_options(&self) -> String {
+    pub fn shell_options(&self) -> String {
         self.options.iter().map(ToString::to_string).collect()
     }
 }
@@ -209,7 +209,7 @@ mod tests {
                 "fabkube render -C 'a b' -n c --set e=f | kubectl --context d apply -f -",
             ),
             (
-                fabkube("show -n e").without_option("-n"),
+                fabkube("show -n e").without_user_option("-n"),
                 "fabkube show -n e -C 'a b'",
             ),
         ] {

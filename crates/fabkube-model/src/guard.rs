@@ -78,18 +78,19 @@ pub fn redact(text: &str) -> Cow<'_, str> {
     let bytes = text.as_bytes();
     let mut redacted = String::new();
     let mut last_key_end = 0;
-    let key_ranges = base64_runs(bytes).filter(|run| is_key(bytes, run, MAX_BASE64_LAYERS));
+    let key_ranges =
+        base64_runs(bytes).filter(|run| is_private_key_run(bytes, run, MAX_BASE64_LAYERS));
     for key_range in key_ranges {
         redacted.push_str(&text[last_key_end..key_range.start]);
         redacted.push_str("<private key>");
         last_key_end = key_range.end;
     }
 
-    let contains_key = !redacted.is_empty();
-    if !contains_key {
-        return text.into();
+    if redacted.is_empty() {
+        return Cow::Borrowed(text);
     }
-    (redacted + &text[last_key_end..]).into()
+    redacted.push_str(&text[last_key_end..]);
+    Cow::Owned(redacted)
 }
 
 /// Makes untrusted text safe to show: removes private keys, and escapes invisible characters.
@@ -149,11 +150,11 @@ fn decode_embedded_base64(text: &[u8]) -> Vec<Zeroizing<Vec<u8>>> {
 
 fn contains_key_within_layers(bytes: &[u8], layers: usize) -> bool {
     find_der_keys(bytes).next().is_some()
-        || layers > 0 && base64_runs(bytes).any(|run| is_key(bytes, &run, layers))
+        || layers > 0 && base64_runs(bytes).any(|run| is_private_key_run(bytes, &run, layers))
 }
 
 /// Whether a run of base64 follows the label of a key, or decodes to something with a key.
-fn is_key(bytes: &[u8], run: &Range<usize>, layers: usize) -> bool {
+fn is_private_key_run(bytes: &[u8], run: &Range<usize>, layers: usize) -> bool {
     let preceding_text = &bytes[run.start.saturating_sub(MAX_LABEL_DISTANCE)..run.start];
     ends_with_pem_header(preceding_text)
         || preceding_text.ends_with(AGE_LABEL)
@@ -181,8 +182,8 @@ fn ends_with_pem_header(text: &[u8]) -> bool {
 /// where `bytes` ends.
 fn find_der_keys(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     const SEQUENCE: u8 = 0x30;
-    const ONE_LENGTH_BYTE: u8 = 0x81;
-    const TWO_LENGTH_BYTES: u8 = 0x82;
+    const ONE_BYTE_LENGTH_MARKER: u8 = 0x81;
+    const TWO_BYTE_LENGTH_MARKER: u8 = 0x82;
     const MIN_KEY_LENGTH: u8 = 0x25;
     const MAX_SHORT_LENGTH: u8 = 0x7f;
 
@@ -194,8 +195,8 @@ fn find_der_keys(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     content_starts.filter_map(|start| {
         // The header of the enclosing sequence precedes the content, and holds its length.
         let length = match bytes[..start] {
-            [.., SEQUENCE, TWO_LENGTH_BYTES, high, low] => u16::from_be_bytes([high, low]),
-            [.., SEQUENCE, ONE_LENGTH_BYTE, length]
+            [.., SEQUENCE, TWO_BYTE_LENGTH_MARKER, high, low] => u16::from_be_bytes([high, low]),
+            [.., SEQUENCE, ONE_BYTE_LENGTH_MARKER, length]
             | [.., SEQUENCE, length @ MIN_KEY_LENGTH..=MAX_SHORT_LENGTH] => length.into(),
             _ => return None,
         };
@@ -282,11 +283,11 @@ fn base64_prefix_length(bytes: &[u8]) -> usize {
 fn decode_at_each_offset(
     wrapped_base64: &[u8],
 ) -> impl Iterator<Item = Zeroizing<Vec<u8>>> + use<> {
-    let mut unwrapped = Zeroizing::new(Vec::with_capacity(wrapped_base64.len()));
+    let mut joined_base64 = Zeroizing::new(Vec::with_capacity(wrapped_base64.len()));
     let mut rest = wrapped_base64;
     while !rest.is_empty() {
         let (word, after_word) = rest.split_at(base64_prefix_length(rest));
-        unwrapped.extend_from_slice(word);
+        joined_base64.extend_from_slice(word);
         // Always advance, even past a byte that is neither base64 nor a separator.
         let gap_length = separator_length(after_word).max(1);
         rest = after_word.get(gap_length..).unwrap_or_default();
@@ -294,7 +295,7 @@ fn decode_at_each_offset(
 
     // The text may begin inside a four-character base64 group, so try every alignment.
     (0..4).filter_map(move |offset| {
-        let mut candidate = unwrapped.get(offset..)?;
+        let mut candidate = joined_base64.get(offset..)?;
         // Drop a lone trailing character, whose six bits cannot be decoded to a byte.
         if candidate.len() % 4 == 1 {
             candidate = &candidate[..candidate.len() - 1];

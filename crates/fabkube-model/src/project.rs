@@ -72,7 +72,7 @@ pub struct SetOption {
 /// The channel that the user has selected with `--channel`, and the profile from `--profile`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChannelChoice {
-    pub channel: String,
+    pub name: String,
     /// The profile in configtx.yaml; `None` for the one that the files give the channel.
     pub profile: Option<String>,
 }
@@ -145,7 +145,7 @@ impl Project {
     }
 
     /// The folder of genesis blocks.
-    pub fn artifacts_store(&self) -> UserPath {
+    pub fn blocks_dir(&self) -> UserPath {
         let default_dir = self.environment_path("channel-artifacts");
         self.user_path(self.artifacts_dir.as_ref().unwrap_or(&default_dir))
     }
@@ -185,6 +185,11 @@ impl Project {
             Some(environment) => self.shared_path(ENVIRONMENTS).join(environment).join(name),
             None => self.shared_path(name),
         }
+    }
+
+    /// The folder of the environment; without one, that of the project.
+    pub fn environment_dir(&self) -> PathBuf {
+        self.environment_path("")
     }
 
     /// The environment's file with this name if it exists, or else the project's. A broken link

@@ -29,6 +29,11 @@ pub fn list_at_most<T: AsRef<str>>(
     texts.join(", ") + &suffix
 }
 
+/// Lists all names: `a, b, c`.
+pub fn list_all<T: AsRef<str>>(names: impl ExactSizeIterator<Item = T>) -> String {
+    list_at_most(names.len(), names)
+}
+
 /// A help line: `intro` followed by the names in backticks, or the text `fallback` if there are no
 /// names.
 pub fn list_names_or_fallback(intro: &str, names: &[&str], fallback: &str) -> String {

@@ -108,7 +108,7 @@ impl BlockStream {
         transaction_id: &str,
         first_block: u64,
     ) -> Result<Commit> {
-        let call = async {
+        let find_commit = async {
             let mut responses = self.seek_from(first_block).await?;
             loop {
                 let response = next_deliver_response(&mut responses).await?;
@@ -125,7 +125,7 @@ impl BlockStream {
                 }
             }
         };
-        self.grpc.run_with_timeout(call).await
+        self.grpc.run_with_timeout(find_commit).await
     }
 
     /// Whether the node serves the channel. Orderers stop when they have lost their Raft leader or

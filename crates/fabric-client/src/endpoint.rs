@@ -62,19 +62,20 @@ impl ClientTls {
             Error::Credentials(error.to_string())
         }
 
-        let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(parse_certificates(roots));
-        if store.is_empty() {
+        let mut root_store = RootCertStore::empty();
+        root_store.add_parsable_certificates(parse_certificates(roots));
+        if root_store.is_empty() {
             return Err(credentials_error("no TLS root certificate"));
         }
 
-        // Use ring although it lacks post-quantum key exchange, to avoid a second, large C library.
+        // rustls deprecates ring for its lack of post-quantum key exchange, but the alternative
+        // would add a second, large C library.
         #[allow(deprecated)]
         let provider = crypto::ring::default_provider();
         let builder = ClientConfig::builder_with_provider(provider.into())
             .with_safe_default_protocol_versions()
             .map_err(credentials_error)?
-            .with_root_certificates(store);
+            .with_root_certificates(root_store);
 
         let Some(identity) = identity else {
             return Ok(Self {

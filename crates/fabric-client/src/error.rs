@@ -282,7 +282,7 @@ impl Error {
         let details = gateway_status
             .details
             .into_iter()
-            .filter_map(|wrapper| wrapper.value);
+            .filter_map(|protobuf_any| protobuf_any.value);
         for detail in details {
             // The format is from `responseStatus` in Fabric's `internal/pkg/gateway/apiutils.go`.
             if let Some(response) = detail.message.strip_prefix("chaincode response ")

@@ -88,10 +88,10 @@ impl NodeMetrics {
                 let (label_list, value) = line.strip_prefix(metric)?.rsplit_once(' ')?;
                 // `metric` can also be a prefix of a longer name.
                 let is_same_metric = label_list.is_empty() || label_list.starts_with('{');
-                let has_label = |label: &String| {
+                let has_label = |required_label: &String| {
                     label_list
                         .split(['{', ',', '}'])
-                        .any(|series_label| series_label == label)
+                        .any(|label| label == required_label)
                 };
                 if is_same_metric && required_labels.iter().all(has_label) {
                     value.parse::<f64>().ok()

@@ -65,7 +65,7 @@ impl Participation {
         #[serde(rename_all = "camelCase")]
         struct List {
             system_channel: Option<Entry>,
-            // The key must be present, but its value can be null.
+            // With `deserialize_with`, serde requires the key, although its value can be null.
             #[serde(deserialize_with = "Option::deserialize")]
             channels: Option<Vec<Entry>>,
         }

@@ -21,6 +21,8 @@ use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The chaincodes that are built into a peer, and that clients can call.
+const SYSTEM_CHAINCODES: [&str; 4] = ["_lifecycle", "cscc", "lscc", "qscc"];
 /// A call of a chaincode. It cannot be printed, because transient data is secret.
 #[derive(Clone, Default)]
 pub struct Invocation {
@@ -57,13 +59,13 @@ impl Invocation {
             name: self.chaincode.clone(),
             ..ChaincodeId::default()
         };
-        let extension = ChaincodeHeaderExtension {
+        let header_extension = ChaincodeHeaderExtension {
             chaincode_id: Some(chaincode_id.clone()),
             ..Default::default()
         };
         let channel_header = ChannelHeader {
             tx_id: transaction_id.clone(),
-            extension: extension.encode_to_vec(),
+            extension: header_extension.encode_to_vec(),
             ..channel_header(HEADER_TYPE_ENDORSER_TRANSACTION, &self.channel)
         };
         let header = Header {
@@ -86,8 +88,7 @@ impl Invocation {
         Ok(Proposal {
             id: transaction_id,
             channel: self.channel.clone(),
-            is_system_chaincode: ["_lifecycle", "cscc", "lscc", "qscc"]
-                .contains(&self.chaincode.as_str()),
+            is_system_chaincode: SYSTEM_CHAINCODES.contains(&self.chaincode.as_str()),
             envelope: signed_envelope(signer, &proposal)?,
             header,
             public_payload,
@@ -130,7 +131,7 @@ pub struct EndorserResponse {
     /// What the chaincode returned.
     pub result: Vec<u8>,
     /// The encoded `ProposalResponsePayload`, which the peer has signed.
-    pub(crate) payload: Vec<u8>,
+    pub(crate) signed_payload: Vec<u8>,
     pub(crate) endorsement: Option<Endorsement>,
 }
 
@@ -147,11 +148,11 @@ impl EndorserResponse {
 
     /// Whether both answers can be part of one transaction.
     pub fn agrees_with(&self, other: &Self) -> bool {
-        self.payload == other.payload
+        self.signed_payload == other.signed_payload
     }
 
     fn action(&self) -> Result<peer::ChaincodeAction> {
-        Ok(decode_chaincode_action(&self.payload)?)
+        Ok(decode_chaincode_action(&self.signed_payload)?)
     }
 }
 
@@ -170,7 +171,7 @@ pub struct EndorsedTransaction {
 impl EndorsedTransaction {
     /// An MSP ID for each peer that has endorsed the transaction. A peer that has signed twice
     /// counts once.
-    pub fn endorsers(&self) -> Result<Vec<String>> {
+    pub fn endorser_msp_ids(&self) -> Result<Vec<String>> {
         let action = decode_action_payload(&Payload::decode(&*self.envelope.payload)?)?;
         let endorsements = required(action.action, "endorsement")?.endorsements;
         let peers: BTreeSet<_> = endorsements
@@ -207,7 +208,7 @@ impl Proposal {
         let action_payload = ChaincodeActionPayload {
             chaincode_proposal_payload: self.public_payload.clone(),
             action: Some(ChaincodeEndorsedAction {
-                proposal_response_payload: first_response.payload.clone(),
+                proposal_response_payload: first_response.signed_payload.clone(),
                 endorsements: responses
                     .iter()
                     .filter_map(|response| response.endorsement.clone())
@@ -249,7 +250,7 @@ impl Proposal {
             .into_iter()
             .map(|endorsement| EndorserResponse {
                 result: result.clone(),
-                payload: endorsed_action.proposal_response_payload.clone(),
+                signed_payload: endorsed_action.proposal_response_payload.clone(),
                 endorsement: Some(endorsement),
             })
             .collect();

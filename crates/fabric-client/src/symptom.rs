@@ -128,9 +128,9 @@ impl FailedDial {
     /// Reads Go's error of a lookup, a peer's error (fabric `blocksprovider.go`), or an orderer's
     /// (fabric `orderer/common/cluster/comm.go`).
     fn from_line(line: &str) -> Option<Self> {
-        let text_between = |start, end| {
-            let (_, rest) = line.split_once(start)?;
-            let (text, _) = rest.split_once(end)?;
+        let text_between = |prefix, suffix| {
+            let (_, rest) = line.split_once(prefix)?;
+            let (text, _) = rest.split_once(suffix)?;
             Some(text)
         };
 

@@ -51,13 +51,34 @@ impl Default for ValidationCode {
 
 impl fmt::Display for ValidationCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const NAMES_BY_CODE: &str = "VALID NIL_ENVELOPE BAD_PAYLOAD BAD_COMMON_HEADER \
-            BAD_CREATOR_SIGNATURE INVALID_ENDORSER_TRANSACTION INVALID_CONFIG_TRANSACTION \
-            UNSUPPORTED_TX_PAYLOAD BAD_PROPOSAL_TXID DUPLICATE_TXID ENDORSEMENT_POLICY_FAILURE \
-            MVCC_READ_CONFLICT PHANTOM_READ_CONFLICT UNKNOWN_TX_TYPE TARGET_CHAIN_NOT_FOUND \
-            MARSHAL_TX_ERROR NIL_TXACTION EXPIRED_CHAINCODE CHAINCODE_VERSION_CONFLICT \
-            BAD_HEADER_EXTENSION BAD_CHANNEL_HEADER BAD_RESPONSE_PAYLOAD BAD_RWSET \
-            ILLEGAL_WRITESET INVALID_WRITESET INVALID_CHAINCODE";
+        const NAMES_BY_CODE: &[&str] = &[
+            "VALID",
+            "NIL_ENVELOPE",
+            "BAD_PAYLOAD",
+            "BAD_COMMON_HEADER",
+            "BAD_CREATOR_SIGNATURE",
+            "INVALID_ENDORSER_TRANSACTION",
+            "INVALID_CONFIG_TRANSACTION",
+            "UNSUPPORTED_TX_PAYLOAD",
+            "BAD_PROPOSAL_TXID",
+            "DUPLICATE_TXID",
+            "ENDORSEMENT_POLICY_FAILURE",
+            "MVCC_READ_CONFLICT",
+            "PHANTOM_READ_CONFLICT",
+            "UNKNOWN_TX_TYPE",
+            "TARGET_CHAIN_NOT_FOUND",
+            "MARSHAL_TX_ERROR",
+            "NIL_TXACTION",
+            "EXPIRED_CHAINCODE",
+            "CHAINCODE_VERSION_CONFLICT",
+            "BAD_HEADER_EXTENSION",
+            "BAD_CHANNEL_HEADER",
+            "BAD_RESPONSE_PAYLOAD",
+            "BAD_RWSET",
+            "ILLEGAL_WRITESET",
+            "INVALID_WRITESET",
+            "INVALID_CHAINCODE",
+        ];
 
         let Self(code) = *self;
         let name = if *self == Self::NOT_VALIDATED {
@@ -65,7 +86,7 @@ impl fmt::Display for ValidationCode {
         } else {
             usize::try_from(code)
                 .ok()
-                .and_then(|index| NAMES_BY_CODE.split(' ').nth(index))
+                .and_then(|index| NAMES_BY_CODE.get(index).copied())
                 .unwrap_or("INVALID_OTHER_REASON")
         };
         f.pad(name)
@@ -94,10 +115,10 @@ pub fn last_stored_block(mut file_bytes: &[u8]) -> Option<(u64, Vec<u8>)> {
     }
 
     let mut blocks = std::iter::from_fn(|| {
-        let block = &mut take_length_prefixed(&mut file_bytes)?;
-        let number = decode_varint(block).ok()?;
-        let data_hash = take_length_prefixed(block)?;
-        let previous_hash = take_length_prefixed(block)?;
+        let mut block = take_length_prefixed(&mut file_bytes)?;
+        let number = decode_varint(&mut block).ok()?;
+        let data_hash = take_length_prefixed(&mut block)?;
+        let previous_hash = take_length_prefixed(&mut block)?;
         Some((number, [data_hash, previous_hash].concat()))
     });
 
@@ -278,7 +299,7 @@ impl Block {
 
         // The header is hashed as DER.
         #[expect(clippy::cast_possible_truncation, reason = "real headers are short")]
-        let der = |tag: u8, content: &[u8]| [&[tag, content.len() as u8], content].concat();
+        let encode_der = |tag: u8, content: &[u8]| [&[tag, content.len() as u8], content].concat();
         let header = self.header.clone().unwrap_or_default();
 
         // A DER integer is signed, so a large `u64` needs a ninth byte.
@@ -289,11 +310,11 @@ impl Block {
         let number_bytes = &padded_bytes[padded_bytes.len() - length_with_sign_bit..];
 
         let fields = [
-            der(INTEGER, number_bytes),
-            der(OCTET_STRING, &header.previous_hash),
-            der(OCTET_STRING, &header.data_hash),
+            encode_der(INTEGER, number_bytes),
+            encode_der(OCTET_STRING, &header.previous_hash),
+            encode_der(OCTET_STRING, &header.data_hash),
         ];
-        Sha256::digest(der(SEQUENCE, &fields.concat())).to_vec()
+        Sha256::digest(encode_der(SEQUENCE, &fields.concat())).to_vec()
     }
 
     /// The header hash of the previous block, as this block's header states it.

@@ -81,7 +81,7 @@ impl ConfigGroup {
     }
 
     /// The subgroups of the group at a path. Empty if there is no such group.
-    pub fn groups_at(&self, path: &[impl AsRef<str>]) -> &BTreeMap<String, Self> {
+    pub fn subgroups_at(&self, path: &[impl AsRef<str>]) -> &BTreeMap<String, Self> {
         static EMPTY: BTreeMap<String, ConfigGroup> = BTreeMap::new();
         self.group_at(path).map_or(&EMPTY, |group| &group.groups)
     }

@@ -18,15 +18,15 @@ pub struct StoredDefinition {
 }
 
 impl StoredDefinition {
-    /// Reads a chaincode's definition from a channel's state. `get` returns the value of a key, and
-    /// only its errors are returned. `_lifecycle` (fabric `core/chaincode/lifecycle/serializer.go`)
-    /// takes precedence over `lscc` of Fabric 1.4.
+    /// Reads a chaincode's definition from a channel's state. `get_state` returns the value of a
+    /// key, and only its errors are returned. `_lifecycle` (fabric
+    /// `core/chaincode/lifecycle/serializer.go`) takes precedence over `lscc` of Fabric 1.4.
     pub fn read<E>(
         chaincode: &str,
-        get: impl Fn(&StateKey) -> Result<Option<Vec<u8>>, E>,
+        get_state: impl Fn(&StateKey) -> Result<Option<Vec<u8>>, E>,
     ) -> Result<Self, E> {
         let get_public_state = |system_chaincode: &str, key: String| {
-            get(&StateKey {
+            get_state(&StateKey {
                 chaincode: system_chaincode.to_owned(),
                 collection: String::new(),
                 key: key.into(),

@@ -146,7 +146,8 @@ impl Effects {
                 .iter()
                 .zip(&other.ranges)
                 .any(|(range, other_range)| {
-                    range.start == other_range.start && range.digest != other_range.digest
+                    let is_same_query = range.start == other_range.start;
+                    is_same_query && range.digest != other_range.digest
                 });
         key_versions_differ || range_results_differ
     }
@@ -227,10 +228,11 @@ impl Effects {
 
         for write in hashed_set.hashed_writes {
             let value_hash = write.value_hash;
-            let is_empty_value = value_hash.is_empty() || *value_hash == *Sha256::digest(b"");
+            let is_empty_value = value_hash.is_empty() || value_hash[..] == Sha256::digest(b"")[..];
             let operations = operations_by_key
                 .entry(state_key(write.key_hash))
                 .or_default();
+            // Fabric treats an empty value as a deletion.
             if write.is_delete || is_empty_value {
                 operations.delete();
             } else {
@@ -297,18 +299,20 @@ impl Operations {
 
     fn into_write(self, key: StateKey) -> Write {
         // Fabric adds the flags instead of ORing them, so a repeated operation carries into another
-        // flag's bit. `flags` reproduces that.
-        let has_any = |flags| self.flags & flags != 0;
+        // flag's bit. `self.flags` reproduces that.
+        let has_any_flag = |flags| self.flags & flags != 0;
         let keeps_metadata = self.flags == 0 || self.flags == Self::PUT;
+        let changes_value_and_metadata =
+            has_any_flag(Self::PUT) && has_any_flag(Self::PUT_METADATA | Self::DELETE_METADATA);
         let value_update = self
             .value
             .map_or(ValueUpdate::MetadataOnly, ValueUpdate::Put);
 
-        let (update, policy) = if has_any(Self::DELETE) {
+        let (update, policy) = if has_any_flag(Self::DELETE) {
             (ValueUpdate::Delete, None)
         } else if keeps_metadata {
             (value_update, None)
-        } else if has_any(Self::PUT) && has_any(Self::PUT_METADATA | Self::DELETE_METADATA) {
+        } else if changes_value_and_metadata {
             (value_update, Some(self.policy))
         } else {
             (ValueUpdate::MetadataOnly, Some(self.policy))

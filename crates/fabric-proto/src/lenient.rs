@@ -92,8 +92,12 @@ fn field_kind(schema: &Schema, number: u64, wire_type: WireType) -> Option<Field
         .fields
         .iter()
         .find(|field| u64::from(field.number) == number)?;
-    let was_removed = !field.exists_in(MajorVersion::V3);
-    if was_removed || field.label == Label::Map {
+    // A field that Fabric has removed can contain anything.
+    if !field.exists_in(MajorVersion::V3) {
+        return None;
+    }
+    // Maps are skipped, because readers of a transaction are shown nothing from them.
+    if field.label == Label::Map {
         return None;
     }
 

@@ -138,6 +138,20 @@ impl FabricMspConfig {
     }
 
     /// All organizational units, including those of roles.
+    pub fn ou_identifiers(&self) -> impl Iterator<Item = &FabricOuIdentifier> {
+        let role_ous = self.fabric_node_ous.iter().flat_map(|node_ous| {
+            [
+                &node_ous.client_ou_identifier,
+                &node_ous.peer_ou_identifier,
+                &node_ous.admin_ou_identifier,
+                &node_ous.orderer_ou_identifier,
+            ]
+        });
+        self.organizational_unit_identifiers
+            .iter()
+            .chain(role_ous.flatten())
+    }
+    /// All organizational units, including those of roles.
     pub fn ou_identifiers_mut(&mut self) -> impl Iterator<Item = &mut FabricOuIdentifier> {
         let role_ous = self.fabric_node_ous.iter_mut().flat_map(|node_ous| {
             [

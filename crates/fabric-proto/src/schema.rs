@@ -216,6 +216,7 @@ impl FieldSchema {
                 | FieldKind::Uint64
                 | FieldKind::Enum(_)
         );
+        // A map's entries are encoded as messages, even if its values are numbers.
         let expects_varint = is_number && self.label != Label::Map;
         match value {
             WireValue::Varint(_) => expects_varint,

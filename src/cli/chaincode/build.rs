@@ -25,12 +25,14 @@ impl Args {
         let selected_context = self.cluster_args.kube_context(&network);
         project_args
             .reporter
-            .set_context(selected_context.as_deref());
+            .set_kube_context(selected_context.as_deref());
 
         let mut problems = project_args.new_problems();
         problems.extend(network.source_warnings());
-        let result = problems.stop_on_errors();
-        project_args.reporter.report_result(&mut problems, result)?;
+        let source_check = problems.stop_on_errors();
+        project_args
+            .reporter
+            .report_result(&mut problems, source_check)?;
 
         let pushes_all_images = network.image_builds().all(|build| build.pushes_to_registry);
         let kube_context = match kubeconfig::resolve_context(selected_context.as_deref()) {
@@ -82,7 +84,7 @@ pub(crate) fn build_images<'a>(
         if let Some(lock_file) = build_context.ignored_lock_file {
             let lock_path = build_context.dir.display_path(lock_file.as_ref());
             // Printed as an error, so that `--quiet` does not hide it.
-            report::error(format!(
+            report::print_error_or_warning(format!(
                 "note: `{}` is ignored, so the build must choose the versions of dependencies \
                  without it\n  help: to get the same versions everywhere, remove `{lock_file}` \
                  from your ignore files, and commit it",
@@ -101,6 +103,6 @@ pub(crate) fn build_images<'a>(
 /// Prints the output of a failed image build, then its error and the remedy.
 fn report_failure(BuildFailure { error, output }: BuildFailure) -> Stop {
     terminal::eprint(anstream::adapter::strip_str(&output).to_string());
-    report::error(format!("error: {error}\n  help: {}", error.help()));
+    report::print_error_or_warning(format!("error: {error}\n  help: {}", error.help()));
     Stop::Reported
 }

@@ -44,14 +44,11 @@ impl PackageArgs {
         let orgs_share_package = org_packages
             .windows(2)
             .all(|pair| pair[0].package == pair[1].package);
-        if orgs_share_package && let Some(first_org) = org_packages.first() {
+        if orgs_share_package && let Some(org_package) = org_packages.first() {
+            let package = &org_package.package;
             // Skip the check for private keys, because a chaincode's sources may contain test keys.
-            fs::named::write_new(
-                &output,
-                &first_org.package.bytes,
-                FileMode::PublicWithoutKeyCheck,
-            )?;
-            return Ok(first_org.package.id.clone());
+            fs::named::write_new(&output, &package.bytes, FileMode::PublicWithoutKeyCheck)?;
+            return Ok(package.id.clone());
         }
 
         let msp_ids: Vec<&str> = org_packages.iter().map(|org| org.msp_id.as_str()).collect();

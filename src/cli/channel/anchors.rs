@@ -40,8 +40,10 @@ impl Anchors {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<Vec<String>, Stop> {
-        let Output { output } = &self.output;
-        let explicit_output = output.as_ref().map(|path| project.user_path(path));
+        let Output {
+            output: output_path,
+        } = &self.output;
+        let explicit_output = output_path.as_ref().map(|path| project.user_path(path));
         if let Some(output) = &explicit_output {
             check_output_is_new(output, "a transaction", problems)?;
         }
@@ -51,7 +53,7 @@ impl Anchors {
             return super::write_new_file(output, &transaction.bytes);
         }
 
-        let default_output = project.artifacts_store().join(&transaction.file_name);
+        let default_output = project.blocks_dir().join(&transaction.file_name);
         check_output_is_new(&default_output, "a transaction", problems)?;
         commands::store_artifacts(project, &[transaction])
     }

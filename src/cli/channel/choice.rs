@@ -16,7 +16,7 @@ impl ChannelArgs {
     /// The channel and profile that the options select. `None` without `--channel`.
     pub(super) fn selected_channel(&self) -> Option<ChannelChoice> {
         self.channel.clone().map(|channel| ChannelChoice {
-            channel,
+            name: channel,
             profile: self.profile.clone(),
         })
     }

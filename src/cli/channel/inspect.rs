@@ -26,7 +26,7 @@ impl Inspect {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let inspection = project_args.run_and_report(|problems| {
             let version = requested_version(project_args, problems)?;
-            // A version hides the fields that its release lacks, but a summary uses all fields.
+            // Decoding for a Fabric version omits newer fields, but a summary needs all of them.
             let version = if self.summary { None } else { version };
             let file = UserPath::without_project(&self.file);
             let message_type = self.message.as_deref();

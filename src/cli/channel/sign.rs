@@ -52,14 +52,14 @@ impl Sign {
         let mut update = update?;
         let Signers {
             mut identities,
-            msp_ids,
+            msp_ids: known_msp_ids,
         } = signers?;
 
-        let summary = update.summary(&msp_ids, problems)?;
+        let summary = update.summary(&known_msp_ids, problems)?;
         check_against_files(&update, project_args, problems);
         problems.stop_on_errors()?;
         if self.envelope {
-            update.check_roles(&identities, problems)?;
+            update.check_admins_have_roles(&identities, problems)?;
         }
 
         // Skip those who have already signed. A single explicit signer is kept, so that the
@@ -68,7 +68,7 @@ impl Sign {
         if !has_single_explicit_signer {
             identities.retain(|identity| !update.is_signed_by(identity));
         }
-        let Some(last_signer) = identities.last() else {
+        let Some(envelope_sender) = identities.last() else {
             let message = "found no administrator who can sign: their keys are missing, or they \
                            have already signed";
             let help = "sign with another identity: `--msp-dir DIR --msp-id ID`";
@@ -89,7 +89,7 @@ impl Sign {
         } else {
             Wrapping::Signatures
         };
-        let bytes = update.into_bytes(wrapping, last_signer)?;
+        let bytes = update.into_bytes(wrapping, envelope_sender)?;
         match &self.output {
             Some(output) => {
                 fs::named::write_new(&project_args.user_path(output), &bytes, FileMode::Public)?;
@@ -142,7 +142,7 @@ fn check_against_files(
     problems: &mut Problems,
 ) {
     let choice = ChannelChoice {
-        channel: update.channel.clone(),
+        name: update.channel.clone(),
         profile: None,
     };
     let project = project_args.project_for_channel(Some(choice));

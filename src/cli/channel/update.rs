@@ -5,7 +5,9 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::channel::{ConsensusState, RunningConfig, TargetConfig, UpdateFormat};
+use fabkube_generate::channel::{
+    ChannelUpdate, ConsensusState, RunningConfig, TargetConfig, UpdateFormat,
+};
 use fabkube_generate::commands::{self, ChannelUpdates};
 use fabkube_generate::pipeline::BuildOptions;
 use fabkube_model::diag::{Problems, Stop};
@@ -58,7 +60,7 @@ impl From<State> for ConsensusState {
 /// A channel's current configuration, and the config updates in the order in which to send them.
 struct Changes {
     running_config: RunningConfig,
-    updates: Vec<fabkube_generate::channel::ChannelUpdate>,
+    updates: Vec<ChannelUpdate>,
 }
 
 impl Update {
@@ -106,7 +108,7 @@ impl Update {
         let running_config = RunningConfig::read(&project_args.user_path(&self.from), problems)?;
         // Fail early, and check again once the number of updates is known.
         let min_update_count = 1;
-        self.check_outputs_are_new(project_args.dir(), problems, min_update_count)?;
+        self.check_outputs_are_new(project_args.dir(), min_update_count, problems)?;
 
         let format = if self.envelope {
             UpdateFormat::Envelope
@@ -115,13 +117,14 @@ impl Update {
         };
         let updates = match self.explicit_target(project_args, &running_config, problems)? {
             Some(explicit_target) => {
-                let choice = self.channel_choice(&running_config);
-                let wanted_config = commands::try_load_channel_config(
-                    &project_args.project_for_channel(Some(choice)),
+                // The project is optional here, because it is only used to try the update.
+                let channel = self.channel_choice(&running_config);
+                let config_from_files = commands::try_load_channel_config(
+                    &project_args.project_for_channel(Some(channel)),
                     problems,
                 );
                 running_config.updates_to(
-                    explicit_target.with_identities_and_chaincodes_of(wanted_config.as_ref()),
+                    explicit_target.with_identities_and_chaincodes_of(config_from_files.as_ref()),
                     format,
                     problems,
                 )?
@@ -129,7 +132,7 @@ impl Update {
             None => self.updates_to_match_files(project_args, &running_config, format, problems)?,
         };
 
-        self.check_outputs_are_new(project_args.dir(), problems, updates.len())?;
+        self.check_outputs_are_new(project_args.dir(), updates.len(), problems)?;
         Ok(Changes {
             running_config,
             updates,
@@ -157,7 +160,7 @@ impl Update {
 
     fn channel_choice(&self, running_config: &RunningConfig) -> ChannelChoice {
         ChannelChoice {
-            channel: running_config.channel.clone(),
+            name: running_config.channel.clone(),
             profile: self.profile.clone(),
         }
     }
@@ -170,7 +173,7 @@ impl Update {
         running_config: &RunningConfig,
         format: UpdateFormat,
         problems: &mut Problems,
-    ) -> Result<Vec<fabkube_generate::channel::ChannelUpdate>, Stop> {
+    ) -> Result<Vec<ChannelUpdate>, Stop> {
         let mut project =
             project_args.project_for_channel(Some(self.channel_choice(running_config)));
         project.address_form = super::address_form(self.as_written);
@@ -181,7 +184,7 @@ impl Update {
 
         if !stores.additions.is_empty() {
             // Save no new keys if the updates cannot be written.
-            self.check_outputs_are_new(&project.dir, problems, updates.len())?;
+            self.check_outputs_are_new(&project.dir, updates.len(), problems)?;
             let saved = stores.save(problems)?;
             report::list_additions(&project, &saved.additions);
         }
@@ -193,8 +196,8 @@ impl Update {
     fn check_outputs_are_new(
         &self,
         project_dir: &Path,
-        problems: &mut Problems,
         update_count: usize,
+        problems: &mut Problems,
     ) -> Result<(), Stop> {
         let Some(output) = &self.output else {
             return Ok(());
@@ -210,10 +213,7 @@ impl Update {
 }
 
 /// Writes each update to a new file.
-fn write_updates(
-    output: &UserPath,
-    updates: &[fabkube_generate::channel::ChannelUpdate],
-) -> anyhow::Result<()> {
+fn write_updates(output: &UserPath, updates: &[ChannelUpdate]) -> anyhow::Result<()> {
     let mut new_files = Vec::new();
     for (file, update) in update_file_names(output, updates.len()).iter().zip(updates) {
         fs::named::write_new(file, &update.bytes, FileMode::Public)?;
@@ -245,7 +245,7 @@ fn update_file_names(output: &UserPath, count: usize) -> Vec<UserPath> {
     (1..=count)
         .map(|number| {
             let numbered_path = output.with_file_name(format!("{stem}.{number}{extension}"));
-            output.with_path(numbered_path)
+            output.in_same_project(numbered_path)
         })
         .collect()
 }

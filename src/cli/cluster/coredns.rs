@@ -25,13 +25,14 @@ impl Coredns {
         } else {
             ExposedHostDns::External
         };
-        let hosts = DnsNames::new(&network, exposed_host_dns);
-        let rewrite_rules = fabkube_generate::cluster_config::coredns_rewrites(&network, &hosts);
+        let dns_names = DnsNames::new(&network, exposed_host_dns);
+        let rewrite_rules =
+            fabkube_generate::cluster_config::coredns_rewrites(&network, &dns_names);
 
         if !rewrite_rules.is_empty() {
             print(format!("{}\n", rewrite_rules.join("\n")))?;
         }
-        report_hosts_without_rules(&hosts);
+        report_hosts_without_rules(&dns_names);
         if !rewrite_rules.is_empty() {
             project_args.reporter.print_next_steps(&[advice!(
                 "add these lines to the `.:53` block of the CoreDNS Corefile (`fabkube explain \
@@ -60,7 +61,7 @@ fn report_hosts_without_rules(hosts: &DnsNames) {
             "note: no rules for hosts that several nodes share: {names}"
         ));
     }
-    if let Some(names) = host_list(&hosts.external_hosts) {
+    if let Some(names) = host_list(&hosts.outside_cluster) {
         report::line(format!(
             "note: no rules for hosts outside the cluster: {names}"
         ));

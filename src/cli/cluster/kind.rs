@@ -14,15 +14,15 @@ pub(crate) struct Kind {
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     workers: u8,
     /// How kube-proxy forwards connections to pods
-    #[arg(long, value_enum, value_name = "MODE", default_value_t = Mode::Ipvs)]
-    proxy_mode: Mode,
+    #[arg(long, value_enum, value_name = "MODE", default_value_t = ProxyMode::Ipvs)]
+    proxy_mode: ProxyMode,
     /// For `ipvs`: how to choose the pod for a connection (default: rr)
     #[arg(long, value_enum)]
     scheduler: Option<Scheduler>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Mode {
+enum ProxyMode {
     /// Pods chosen by `--scheduler`; deprecated since Kubernetes 1.35
     Ipvs,
     /// Random pods; the successor of ipvs
@@ -64,7 +64,7 @@ impl Kind {
             project_args.run_and_report(|problems| self.kind_config(project_args, problems))?;
         print(&config)?;
 
-        if self.proxy_mode == Mode::Ipvs {
+        if self.proxy_mode == ProxyMode::Ipvs {
             report::line(
                 "note: ipvs is deprecated since Kubernetes 1.35 and off by default from 1.40 on; \
                  its successor `--proxy-mode nftables` chooses random pods",
@@ -90,12 +90,12 @@ impl Kind {
             .and_then(|scheduler| scheduler.to_possible_value());
         let scheduler_name = scheduler_value.as_ref().map(PossibleValue::get_name);
         let proxy = match self.proxy_mode {
-            Mode::Ipvs => Proxy::Ipvs(scheduler_name.unwrap_or(ROUND_ROBIN)),
-            Mode::Nftables => Proxy::NfTables,
-            Mode::Iptables => Proxy::IpTables,
+            ProxyMode::Ipvs => Proxy::Ipvs(scheduler_name.unwrap_or(ROUND_ROBIN)),
+            ProxyMode::Nftables => Proxy::NfTables,
+            ProxyMode::Iptables => Proxy::IpTables,
         };
         if let Some(scheduler_name) = scheduler_name
-            && self.proxy_mode != Mode::Ipvs
+            && self.proxy_mode != ProxyMode::Ipvs
         {
             let option = format!("--scheduler {scheduler_name}");
             let message = format!("`{option}` works only with `--proxy-mode ipvs`");

@@ -153,7 +153,7 @@ fn certificate_table(rows: &[CertificateRow<'_>], format: Format) -> String {
         days_left,
     } in rows
     {
-        // An external CA may have issued another common name, so show the project's name as well.
+        // An external CA may have issued another common name, so show the configured one as well.
         let mut name = certificate.common_name.clone();
         if name != entry.name && entry.role != EntryRole::Ca {
             name += &format!(" ({})", entry.name);

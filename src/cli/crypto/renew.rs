@@ -85,7 +85,7 @@ impl Args {
                 ca_names,
                 san_retention,
             };
-            return replace_authorities(project_args, selection);
+            return replace_cas(project_args, selection);
         }
 
         let selection = RenewalSelection {
@@ -115,7 +115,8 @@ fn report_renewed(
     project_args: &ProjectArgs,
 ) {
     let Some(first_renewal) = renewals.first() else {
-        return report::line("nothing to renew");
+        report::line("nothing to renew");
+        return;
     };
 
     let mut unlisted_count = 0;
@@ -149,7 +150,7 @@ fn reject_members_with_ca(project_args: &ProjectArgs) -> anyhow::Result<()> {
 fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advice {
     let changes_msp = |renewal: &Renewed| {
         let is_in_admincerts = renewal.admincerts_count > 0;
-        let is_ca = matches!(renewal.holder, CertificateHolder::Authority(_));
+        let is_ca = matches!(renewal.holder, CertificateHolder::Ca(_));
         is_in_admincerts || is_ca
     };
     // Only `apply` updates the MSPs and orderer addresses in channels; the Job does not.
@@ -165,7 +166,7 @@ fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advi
     let restarts_nodes = renewals.iter().any(|renewal| {
         matches!(
             renewal.holder,
-            CertificateHolder::Node(_) | CertificateHolder::Authority(_)
+            CertificateHolder::Node(_) | CertificateHolder::Ca(_)
         )
     });
     if restarts_nodes {
@@ -195,7 +196,7 @@ fn replace_keys(
             "generated"
         };
         report::line(format!("{verb} new keys for `{}`", revocation.holder));
-        if let Some(message) = revoke::revocation_message(revocation) {
+        if let Some(message) = revoke::newly_revoked_message(revocation) {
             report::line(message);
         }
     }
@@ -209,12 +210,12 @@ fn replace_keys(
 }
 
 /// Replaces CAs and all keys that they have certified, and prints the result.
-fn replace_authorities(
+fn replace_cas(
     project_args: &ProjectArgs,
     selection: CaReplacementSelection<'_>,
 ) -> anyhow::Result<()> {
     let replaced_cas = project_args.run_and_report(|problems| {
-        commands::replace_authorities(
+        commands::replace_cas(
             &project_args.project(),
             selection,
             problems,
@@ -223,9 +224,9 @@ fn replace_authorities(
     })?;
 
     for ReplacedCa { name, member_count } in &replaced_cas {
-        let keys = count(*member_count, "key");
+        let key_count_text = count(*member_count, "key");
         report::line(format!(
-            "replaced `{name}`, and {keys} that it had certified"
+            "replaced `{name}`, and {key_count_text} that it had certified"
         ));
     }
     project_args.reporter.print_next_steps(&[advice!(

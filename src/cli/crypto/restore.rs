@@ -19,7 +19,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
-        let archive_dir = project_args.run_and_report(|_| {
+        let archive_dir = project_args.run_and_report(|_problems| {
             commands::restore(&project, &self.folder, &TerminalProgress::new())
         })?;
 
@@ -51,16 +51,18 @@ pub(in crate::cli) fn report_if_network_replaced(
     saved: &Saved,
     project_args: &ProjectArgs,
 ) {
+    const MAX_LISTED_ORGS: usize = 5;
+
     let Some(archive_dir) = &saved.replaced_network_dir else {
         return;
     };
 
     let orgs_with_new_cas = &saved.additions.replaced_cas;
     if !orgs_with_new_cas.is_empty() {
-        let org_list = list_at_most(5, orgs_with_new_cas.iter());
+        let org_list = list_at_most(MAX_LISTED_ORGS, orgs_with_new_cas.iter());
         report::line(format!("generated new self-signed CAs for {org_list}"));
     }
-    for channel in &saved.additions.kept_blocks {
+    for channel in &saved.additions.channels_with_kept_block {
         project_args.reporter.print_line(advice!(
             "note: the genesis block of `{channel}` stays, because other companies share it; to \
              give it up, run {}",

@@ -28,14 +28,10 @@ impl Args {
         })?;
 
         for revocation in &revocations {
-            if let Some(message) = revocation_message(revocation) {
-                report::line(message);
-            } else {
+            report::line(newly_revoked_message(revocation).unwrap_or_else(|| {
                 let holder = one_line(&revocation.holder);
-                report::line(format!(
-                    "the certificates of `{holder}` are already revoked"
-                ));
-            }
+                format!("the certificates of `{holder}` are already revoked")
+            }));
         }
         report_next_steps(project_args, &revocations);
         Ok(())
@@ -44,7 +40,7 @@ impl Args {
 
 /// The message that says how many certificates of a holder were revoked, and in which revocation
 /// list. `None` if nothing new was revoked.
-pub(super) fn revocation_message(revocation: &Revoked) -> Option<String> {
+pub(super) fn newly_revoked_message(revocation: &Revoked) -> Option<String> {
     let certificates = count(revocation.certificate_count, "certificate");
     let crl_path = revocation.crl_path.as_ref()?;
     Some(format!(
@@ -62,16 +58,17 @@ pub(super) fn report_next_steps<'a>(
     let awaits_ca = revocations
         .into_iter()
         .any(|revocation| revocation.needs_revocation_at_ca);
-    let ca_clause = if awaits_ca {
-        "their CA has revoked them, and "
+    let apply_command = command::apply();
+    let apply_advice = if awaits_ca {
+        advice!(
+            "the old keys work until their CA has revoked them, and you run {}",
+            apply_command
+        )
     } else {
-        ""
+        advice!("the old keys work until you run {}", apply_command)
     };
     project_args.reporter.print_next_steps(&[
-        advice!(
-            "the old keys work until {ca_clause}you run {}",
-            command::apply()
-        ),
+        apply_advice,
         advice!(
             "then run {}, because older backups still accept them",
             command::on_cluster("backup create")

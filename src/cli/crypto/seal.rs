@@ -38,7 +38,7 @@ impl SealArgs {
             added_keys,
             resealed_keys,
             unchanged_keys,
-            absent_keys,
+            sealed_only_keys: absent_keys,
         } = project_args.run_and_report(|problems| {
             let audience = Audience {
                 owners: &parse_recipients(project_args, "--to", &self.to)?,
@@ -117,7 +117,7 @@ fn parse_recipients_file(
     path: &fs::UserPath,
     content: &SecretBytes,
 ) -> Result<Vec<Recipient>, Stop> {
-    if fs::named::is_in_shared_tree(path)? {
+    if fs::named::is_reached_through_repository(path)? {
         return Err(option_error(
             option,
             "a pull request could add recipients to a file in your repository",
@@ -125,6 +125,7 @@ fn parse_recipients_file(
         ));
     }
 
+    // A file that is not UTF-8 is reported as one without public keys.
     let text = str::from_utf8(content.expose()).unwrap_or_default();
     Recipient::parse_all(text).map_err(|reason| invalid_recipient(option, reason))
 }
@@ -174,9 +175,9 @@ impl UnsealArgs {
 
     fn load_identities(&self, project_args: &ProjectArgs) -> Result<Identities, Stop> {
         let mut sources = Vec::new();
-        for path in &self.identity {
-            let content = fs::named::read(&project_args.user_path(path))?.map(SecretBytes::new);
-            sources.push((path.display().to_string(), content));
+        for key_file in &self.identity {
+            let content = fs::named::read(&project_args.user_path(key_file))?.map(SecretBytes::new);
+            sources.push((key_file.display().to_string(), content));
         }
         if sources.is_empty() {
             let content = std::env::var(IDENTITY_VARIABLE)

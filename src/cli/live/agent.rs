@@ -8,9 +8,9 @@ use crate::cli::report;
 use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
-use fabkube_live::cluster::{self, Backoff, Cluster, EventKind};
+use fabkube_live::cluster::{self, Backoff, Cluster, EventKind, JobStanding};
 use fabkube_live::deploy;
-use fabkube_live::engine::{AgentLoop, LoadedAgent};
+use fabkube_live::engine::{AgentLoop, LoadedAgent, load_agent};
 use fabkube_live::reconcile::older;
 use fabkube_live::reconcile::progress::Ending;
 use fabkube_live::reconcile::{AgentTask, history};
@@ -78,7 +78,7 @@ impl Args {
             let loaded_agent = self.load_agent_with_retries(&cluster).await?;
             let configured_domain = &loaded_agent.live.desired.cluster_domain;
             if let Some(actual_domain) = mismatched_cluster_domain(configured_domain) {
-                report::error(format!(
+                report::print_error_or_warning(format!(
                     "stopped: the cluster has another DNS domain: set `clusterDomain: \
                      {actual_domain}` in values.yaml. If the network has never run, delete all its \
                      ledgers with `fabkube destroy --delete-volumes`, and deploy \
@@ -111,24 +111,21 @@ impl Args {
 
     fn agent_task(&self) -> AgentTask {
         match &self.task {
-            Task::Job | Task::Operator => {
-                let all_chaincodes = None;
-                AgentTask::Converge {
-                    chaincodes: all_chaincodes,
-                }
-            }
+            Task::Job | Task::Operator => AgentTask::Converge {
+                only_chaincodes: None,
+            },
             Task::Flow {
                 chaincode: chaincode_names,
                 no_chaincodes,
                 ..
             } => {
                 let wants_all_chaincodes = chaincode_names.is_empty() && !*no_chaincodes;
-                let chaincodes = if wants_all_chaincodes {
+                let only_chaincodes = if wants_all_chaincodes {
                     None
                 } else {
                     Some(chaincode_names.iter().cloned().collect())
                 };
-                AgentTask::Converge { chaincodes }
+                AgentTask::Converge { only_chaincodes }
             }
             Task::Backup { .. } => AgentTask::Backup,
         }
@@ -138,22 +135,21 @@ impl Args {
         let task = self.agent_task();
         let backoff = Backoff::new(STARTUP_TIMEOUT);
         loop {
-            match fabkube_live::engine::load_agent(cluster, &self.bundle, &self.checksum, &task)
-                .await
-            {
+            let message = match load_agent(cluster, &self.bundle, &self.checksum, &task).await {
                 Ok(loaded_agent) => return Ok(loaded_agent),
-                Err(message) => {
-                    let should_retry = backoff.wait_for_retry().await;
-                    if should_retry {
-                        continue;
-                    }
+                Err(message) => message,
+            };
 
-                    tracing::warn!("Blocked: {message}");
-                    let _ = cluster
-                        .create_event(&self.bundle, EventKind::Warning, "Blocked", &message)
-                        .await;
-                    return Err(Exit::FAILURE.into());
-                }
+            let should_retry = backoff.wait_for_retry().await;
+            if !should_retry {
+                tracing::warn!("Blocked: {message}");
+                // The operator's Deployment has the same name as its bundle.
+                let deployment = &self.bundle;
+                // A lost Event does not matter, because the log has the same line.
+                let _ = cluster
+                    .create_event(deployment, EventKind::Warning, "Blocked", &message)
+                    .await;
+                return Err(Exit::FAILURE.into());
             }
         }
     }
@@ -170,6 +166,7 @@ fn mismatched_cluster_domain(configured_domain: &str) -> Option<String> {
         .find_map(|word| word.strip_prefix("svc."))?
         .trim_end_matches('.');
     let resolves = |domain: &str| {
+        // The dot after the domain keeps the resolver from appending the search domains.
         format!("kubernetes.default.svc.{domain}.:443")
             .to_socket_addrs()
             .is_ok()
@@ -196,8 +193,9 @@ async fn become_only_agent(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()
     let backoff = Backoff::new(STARTUP_TIMEOUT);
     loop {
         match cluster.try_become_only_agent(network_name, &job).await {
-            Ok(is_latest_job) if is_latest_job => return Ok(()),
-            Ok(_) => return Err(Exit(RETRY_EXIT_CODE).into()),
+            Ok(JobStanding::Current) => return Ok(()),
+            // An outdated Job has deleted itself.
+            Ok(JobStanding::Outdated) => return Err(Exit(RETRY_EXIT_CODE).into()),
             Err(error @ cluster::Error::Forbidden(_)) => {
                 // kubectl may not have applied the Role yet.
                 let should_retry = backoff.wait_for_retry().await;
@@ -239,7 +237,10 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
     let (_, reason) = fabkube_live::engine::outcome_and_reason(&ending);
     let reason = one_line(&reason.unwrap_or_default());
     let remedy = match &ending {
-        Ending::Refused(plan) => format!(": {}", refusal_remedy(&plan.refusals).without_options()),
+        Ending::Refused(plan) => format!(
+            ": {}",
+            refusal_remedy(&plan.refusals).text_without_options()
+        ),
         Ending::WaitsForOtherOrgs(_) => ": run `fabkube apply`".to_owned(),
         _ => format!(
             ". Correct your files and apply them, or retry with the same files after \
@@ -248,8 +249,9 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
     };
 
     let error = deploy::Error::NotConverged(ending.into(), timeout);
+    // Only the printed details are needed, because the Job has its own remedy and exit code.
     super::ending::explain_deploy_error(error, project_args);
-    report::error(format!("stopped: {reason}{remedy}"));
+    report::print_error_or_warning(format!("stopped: {reason}{remedy}"));
     Err(Exit::REFUSED.into())
 }
 

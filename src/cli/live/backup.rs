@@ -7,7 +7,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
-use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Error, Message, UserInterface};
+use fabkube_live::deploy::{self, AppliedBy, BackupAccess, BackupSession, Message, UserInterface};
 use fabkube_live::engine::backup;
 use fabkube_live::reconcile::PlanInput;
 use fabkube_live::reconcile::backup::{BackupIndex, SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
@@ -223,24 +223,24 @@ struct Row {
 }
 
 impl Row {
-    fn new(index: BackupIndex, input: &PlanInput) -> Self {
-        let mut content = match index.check_network(input) {
-            Ok(()) => describe_backup(&index),
-            Err(problem) => describe_problem(&index.name, &problem),
+    fn new(backup: BackupIndex, input: &PlanInput) -> Self {
+        let mut content = match backup.check_network(input) {
+            Ok(()) => describe_backup(&backup),
+            Err(problem) => describe_problem(&backup.name, &problem),
         };
-        for flaw in &index.flaws {
+        for flaw in &backup.flaws {
             content += &format!("; warning: {flaw}");
         }
         Self {
-            created: Some(index.created),
-            created_text: index.formatted_time(),
-            heights: index
+            created: Some(backup.created),
+            created_text: backup.formatted_time(),
+            heights: backup
                 .channel_heights()
                 .iter()
                 .map(|(channel, height)| format!("{channel}={height}"))
                 .collect(),
-            name: index.name,
-            volume_ids: index.volume_ids,
+            name: backup.name,
+            volume_ids: backup.volume_ids,
             series_age: None,
             content,
         }
@@ -259,7 +259,13 @@ fn describe_problem(name: &str, problem: &Problem) -> String {
 
 async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyhow::Result<()> {
     let mut rows = Vec::new();
-    for name in session.store.backup_names().await.map_err(Error::from)? {
+    // Errors are converted to `deploy::Error`, because error reporting downcasts to that type.
+    for name in session
+        .store
+        .backup_names()
+        .await
+        .map_err(deploy::Error::from)?
+    {
         rows.push(match session.store.open_index(&name).await {
             Ok(index) => Row::new(index, &session.input),
             Err(backup::Error::Refused(problem)) => Row {
@@ -267,7 +273,7 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
                 name,
                 ..Row::default()
             },
-            Err(error) => return Err(Error::from(error).into()),
+            Err(error) => return Err(deploy::Error::from(error).into()),
         });
     }
     if rows.is_empty() {

@@ -93,7 +93,7 @@ impl Args {
                     }
                     TextOrJson::Json => print(serde_json::to_string_pretty(&report)? + "\n")?,
                 }
-                if report.valid == 0 {
+                if report.valid_calls == 0 {
                     bail!("no calls succeeded");
                 }
                 Ok(())
@@ -173,9 +173,10 @@ fn report_text(report: &BenchReport, kind: CallKind, reporter: &Reporter) -> Str
         CallKind::Transaction => "valid transaction",
         CallKind::Query => "answer",
     };
+    let valid_count = usize::try_from(report.valid_calls).unwrap_or(usize::MAX);
     let mut text = format!(
         "{} in {:.1} s: {:.1} per second, {} failed\n",
-        count(report.valid.try_into().unwrap_or(usize::MAX), noun),
+        count(valid_count, noun),
         report.seconds,
         report.rate,
         report.failed
@@ -205,14 +206,14 @@ fn report_text(report: &BenchReport, kind: CallKind, reporter: &Reporter) -> Str
 }
 
 fn bottleneck_text(report: &BenchReport, reporter: &Reporter) -> String {
-    let has_total_latency = report.total.is_some();
+    let has_completed_calls = report.total.is_some();
     match &report.limit {
         Some(bottleneck) => format!(
             "limit: {}\n  help: {}\n",
             bottleneck.message,
             one_line(&reporter.format_advice(&bottleneck.help))
         ),
-        None if has_total_latency => {
+        None if has_completed_calls => {
             "limit: unknown, because a peer has restarted or its metrics cannot be read\n"
                 .to_owned()
         }

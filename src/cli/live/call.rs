@@ -59,7 +59,7 @@ impl fmt::Debug for Transient {
 impl Transient {
     fn read(&self, project_args: &ProjectArgs) -> Result<(String, Vec<u8>), Stop> {
         let report_invalid = |reason: &str| {
-            report::error(format!(
+            report::print_error_or_warning(format!(
                 "error: invalid `--transient`: {reason}\n  \
                  help: write `KEY=VALUE` without base64, or `KEY=@FILE`"
             ));
@@ -95,7 +95,7 @@ impl Call {
                 write_count,
             } = caller.query(invocation, self.timeout).await?;
             if write_count > 0 {
-                report::error(format!(
+                report::print_error_or_warning(format!(
                     "warning: `{}` has tried to write {}, but a query stores nothing\n  \
                      help: use `invoke` instead of `query`",
                     self.function,
@@ -113,12 +113,12 @@ impl Call {
             let print_note = |text: &str| report::line(one_line(text));
             let TransactionOutcome {
                 transaction,
-                commit,
+                commit: commit_result,
             } = caller.invoke(invocation, self.timeout, print_note).await?;
             let tx_id = &transaction.id;
             let lookup_command =
                 command::on_cluster(format!("ledger tx {tx_id} --channel {}", caller.channel));
-            let Commit { block, code } = commit.map_err(|failure| {
+            let Commit { block, code } = commit_result.map_err(|failure| {
                 ErrorWithAdvice(advice!(
                     "transaction {tx_id} was sent, but its commit was not seen: {}\n  \
                      help: it may still be committed, so run {} before you repeat the call; {} \
@@ -159,7 +159,7 @@ impl Call {
         let transient = self
             .transient
             .iter()
-            .map(|transient| transient.read(project_args))
+            .map(|entry| entry.read(project_args))
             .collect::<Result<_, _>>()?;
         let arguments: Vec<_> = std::iter::once(&self.function)
             .chain(&self.arguments)
@@ -191,7 +191,7 @@ impl Call {
         caller: &Caller,
         invocation: &Invocation,
     ) -> anyhow::Result<()> {
-        let Some(failure) = error.downcast_ref::<NodeFailure>() else {
+        let Some(node_failure) = error.downcast_ref::<NodeFailure>() else {
             return Err(error);
         };
 
@@ -201,7 +201,7 @@ impl Call {
             .desired
             .chaincodes()
             .any(|chaincode| chaincode.name == self.name);
-        match &failure.error {
+        match &node_failure.error {
             Error::Disagreement(_) => {
                 Err(
                     failure::report_disagreement(caller, invocation, self.timeout, project_args)
@@ -209,14 +209,14 @@ impl Call {
                 )
             }
             Error::Crashed(_) => Err(failure::report_crash(caller, &self.name, project_args).await),
-            Error::Chaincode(_) if failure.error.is_unknown_function() => {
+            Error::Chaincode(_) if node_failure.error.is_unknown_function() => {
                 let functions = caller.chaincode_functions(&self.name, self.timeout).await;
                 failure::check_function_exists(&self.name, &self.function, &functions)?;
                 Err(error)
             }
             // Java's chaincode shim returns this text for an exception, which only the logs show.
             Error::Chaincode(message) if message == "Unexpected error" => {
-                project_args.reporter.print_error(advice!(
+                project_args.reporter.print_diagnostic(advice!(
                     "error: the chaincode failed: {message}\n  \
                      help: {} shows the cause",
                     logs_command
@@ -228,12 +228,12 @@ impl Call {
                     .run_and_report(|problems| self.check_chaincode_name(caller, problems))?;
                 Err(error)
             }
-            _ if failure.error.is_too_large() => {
+            _ if node_failure.error.is_too_large() => {
                 bail!(ErrorWithAdvice(advice!(
                     "{}\n  \
                      help: write less data in one transaction; or raise \
                      `BatchSize.AbsoluteMaxBytes` in configtx.yaml, and run {}",
-                    one_line(&failure.to_string()),
+                    one_line(&node_failure.to_string()),
                     command::apply()
                 )))
             }
@@ -245,7 +245,7 @@ impl Call {
                 bail!(ErrorWithAdvice(advice!(
                     "{}\n  \
                      help: run {} to find the cause; if the network is healthy, run {}",
-                    one_line(&failure.to_string()),
+                    one_line(&node_failure.to_string()),
                     command::status(),
                     logs_command
                 )))

@@ -79,6 +79,8 @@ fn report_waiting_for_others(
     waiting_proposals: &[WaitingProposal],
     project_args: &ProjectArgs,
 ) -> anyhow::Error {
+    const MAX_LISTED_ORGS: usize = 10;
+
     if !plan.foreign_rights_problems.is_empty() {
         report_refusals(project_args, &plan.foreign_rights_problems);
     }
@@ -118,7 +120,7 @@ fn report_waiting_for_others(
             .iter()
             .flat_map(|proposal| &proposal.missing_signers),
     );
-    let org_list = one_line(&list_at_most(10, awaited_orgs.iter()));
+    let org_list = one_line(&list_at_most(MAX_LISTED_ORGS, awaited_orgs.iter()));
     let mut text = Text::from(format!("waiting for {org_list}:\n"));
     text.push(text::format_steps(&waiting_steps));
     for line in &help_lines {
@@ -127,7 +129,7 @@ fn report_waiting_for_others(
             project_args.reporter.format_advice(line)
         ));
     }
-    report::error(text.trimmed());
+    report::print_error_or_warning(text.trimmed());
     Exit::WAITING_FOR_OTHERS.into()
 }
 
@@ -144,7 +146,7 @@ fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration)
         Ending::Broken(findings) => {
             for finding in &findings {
                 // Without `--quiet`, the progress has already shown the details and the remedy.
-                report::error(if report::is_quiet() {
+                report::print_error_or_warning(if report::is_quiet() {
                     status::format_finding(finding, &project_args.reporter)
                 } else {
                     format!("error: giving up: {}", status::headline(finding)).into()
@@ -196,7 +198,7 @@ fn explain_timeout(
     const MAX_PENDING_LINES: usize = 10;
 
     for finding in findings {
-        report::error(status::format_finding(finding, &project_args.reporter));
+        report::print_error_or_warning(status::format_finding(finding, &project_args.reporter));
     }
 
     let pending_lines: BTreeSet<_> = plan

@@ -4,7 +4,7 @@ use crate::cli::live::live_args::CallerArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::prelude::BASE64_STANDARD;
 use fabric_proto::block::ValidationCode;
 use fabric_proto::common::Block;
 use serde_json::json;
@@ -48,10 +48,11 @@ impl Events {
 
     /// The chaincode's events in the valid transactions of a block, as one JSON object per line.
     fn event_lines(&self, block: &Block) -> String {
+        let chaincode_name = self.name.as_str();
         let mut lines = String::new();
         for transaction in block.transactions() {
             if transaction.is_unreadable {
-                report::error(format!(
+                report::print_error_or_warning(format!(
                     "warning: cannot read the valid transaction {}.{}, which may have an event",
                     block.number(),
                     transaction.height.index
@@ -59,12 +60,12 @@ impl Events {
             }
 
             if transaction.code == ValidationCode::VALID
-                && transaction.chaincode == self.name
+                && transaction.chaincode == chaincode_name
                 && let Some(event) = transaction.event
             {
                 let (payload_field, payload) = match String::from_utf8(event.payload) {
                     Ok(text) => ("payload", text),
-                    Err(error) => ("payloadBase64", STANDARD.encode(error.as_bytes())),
+                    Err(error) => ("payloadBase64", BASE64_STANDARD.encode(error.as_bytes())),
                 };
                 let line = json!({
                     "block": block.number(),

@@ -52,18 +52,19 @@ pub(super) async fn report_disagreement(
     timeout: Duration,
     project_args: &ProjectArgs,
 ) -> anyhow::Error {
+    const MAX_LISTED_PEERS: usize = 4;
     let comparison = caller.compare_peer_answers(invocation, timeout).await;
     let mut text =
         "error: the endorsers computed different results, so nothing was sent\n".to_owned();
     for difference in comparison.differences.iter().take(MAX_DIFFERENCES) {
         text += &format!("  {}:\n", one_line(&difference.subject));
         for side in &difference.sides {
-            let peers = list_at_most(4, side.peers.iter());
+            let peers = list_at_most(MAX_LISTED_PEERS, side.peers.iter());
             text += &format!("    {peers}: {}\n", one_line(&side.value));
         }
     }
 
-    project_args.reporter.print_error(advice!(
+    project_args.reporter.print_diagnostic(advice!(
         "{text}  likely cause: {}\n  \
          help: {}",
         comparison.cause,
@@ -88,7 +89,7 @@ pub(super) async fn report_crash(
     for line in trace.iter().take(MAX_TRACE_LINES) {
         quoted_trace += &format!("  | {:.MAX_LINE_CHARS$}\n", line.replace('\t', "    "));
     }
-    project_args.reporter.print_error(advice!(
+    project_args.reporter.print_diagnostic(advice!(
         "error: the chaincode `{chaincode}` stopped during the call, so nothing was sent\n\
          {quoted_trace}  help: {} shows its whole log",
         command::logs(chaincode)
@@ -104,10 +105,10 @@ async fn wait_for_stack_trace(
     const MAX_ATTEMPTS: usize = 3;
 
     let (network, _) = live_args::load_network(project_args).ok()?;
-    let pods = logs::select_pods(&network, chaincode).ok()?;
+    let pod_selectors = logs::select_pods(&network, chaincode).ok()?;
     for _ in 0..MAX_ATTEMPTS {
         tokio::time::sleep(CRASH_DETECTION_DELAY).await;
-        let trace = caller.live.cluster.last_stack_trace(&pods).await;
+        let trace = caller.live.cluster.last_stack_trace(&pod_selectors).await;
         if !trace.is_empty() {
             return Some(trace);
         }
@@ -122,9 +123,11 @@ pub(super) fn check_function_exists(
     function: &str,
     function_names: &[String],
 ) -> Result<(), Stop> {
+    const MAX_LISTED_FUNCTIONS: usize = 50;
+
     let function_names: Vec<_> = function_names.iter().map(String::as_str).collect();
-    let are_functions_unknown = function_names.is_empty();
-    if are_functions_unknown || function_names.contains(&function) {
+    let has_function_list = !function_names.is_empty();
+    if !has_function_list || function_names.contains(&function) {
         return Ok(());
     }
 
@@ -133,7 +136,7 @@ pub(super) fn check_function_exists(
     let help = format!(
         "{}its functions are {}",
         suggestion.unwrap_or_default(),
-        list_at_most(50, function_names.iter())
+        list_at_most(MAX_LISTED_FUNCTIONS, function_names.iter())
     );
     let message = format!("the chaincode `{chaincode}` has no function `{function}`");
     let problem = Problem::new(Code::UnknownName, message).help(one_line(&help));

@@ -54,13 +54,14 @@ impl Fetch {
                     return Ok(());
                 }
 
-                let version = Some(caller.live.desired.version);
+                let fabric_version = Some(caller.live.desired.version);
+                let message_type = Some("common.Block");
                 let inspection = project_args.run_and_report(|problems| {
                     Inspection::from_bytes(
                         &block.to_bytes(),
                         &Place::cli_option(&block_label),
-                        Some("common.Block"),
-                        version,
+                        message_type,
+                        fabric_version,
                         problems,
                     )
                 })?;
@@ -73,7 +74,7 @@ fn choose_file_mode(bytes: &[u8], block_label: &str) -> FileMode {
     // `FileMode::Public` refuses private keys. Without this fallback, any member could
     // prevent config updates by putting a key into the ledger.
     if guard::contains_private_key(bytes) {
-        report::error(format!(
+        report::print_error_or_warning(format!(
             "warning: {block_label} contains a private key, which all members can read"
         ));
         FileMode::Secret

@@ -31,20 +31,21 @@ impl Args {
         self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
-                let entries = fetch_runs(&desired, &cluster).await?;
-                let omitted_count = entries.len().saturating_sub(self.max);
-                let newest_entries = &entries[omitted_count..];
+                let runs = fetch_runs(&desired, &cluster).await?;
+                let max_runs = self.max;
+                let omitted_count = runs.len().saturating_sub(max_runs);
+                let newest_runs = &runs[omitted_count..];
 
                 match self.output {
-                    TextOrJson::Json => print(serde_json::to_string_pretty(newest_entries)? + "\n"),
-                    TextOrJson::Text if newest_entries.is_empty() => {
+                    TextOrJson::Json => print(serde_json::to_string_pretty(newest_runs)? + "\n"),
+                    TextOrJson::Text if newest_runs.is_empty() => {
                         report::line(format!(
                             "no run has changed the network `{}` yet",
                             desired.name
                         ));
                         Ok(())
                     }
-                    TextOrJson::Text => print(history_text(newest_entries)),
+                    TextOrJson::Text => print(history_text(newest_runs)),
                 }
             })
     }

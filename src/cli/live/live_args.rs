@@ -16,6 +16,7 @@ use fabkube_model::diag::{Severity, Stop};
 use fabkube_model::network::Network;
 use fabkube_model::{advice, command};
 use fabric_client::Error;
+use std::rc::Rc;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct CallerArgs {
@@ -79,7 +80,10 @@ impl ClusterAccess {
             cluster.measure_clock_skew().await;
             if let Some(mut problem) = cluster.clock_skew_problem() {
                 problem.severity = Severity::Warning;
-                report::error(report::format_problem(&problem, &project_args.reporter));
+                report::print_error_or_warning(report::format_problem(
+                    &problem,
+                    &project_args.reporter,
+                ));
             }
             command(cluster).await
         })
@@ -120,7 +124,7 @@ impl ClusterAccess {
         command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let context = self.context.as_deref();
-        project_args.reporter.set_context(context);
+        project_args.reporter.set_kube_context(context);
 
         let result = Box::pin(command(Cluster::new(context).await)).await;
         result.map_err(|error| Self::explain_error(error, project_args))
@@ -195,26 +199,26 @@ impl CallerArgs {
                     wallets,
                     cluster,
                 );
-                command(Caller::new(live.into(), selected_caller)).await
+                command(Caller::new(Rc::new(live), selected_caller)).await
             })
     }
 }
 
 /// Adds a remedy to a node's error. Errors that the user's arguments cause end with exit code 1.
 fn explain_node_failure(failure: &NodeFailure, reporter: &Reporter) -> anyhow::Error {
-    let text = one_line(&failure.to_string());
+    let failure_text = one_line(&failure.to_string());
     let status_command = command::status();
-    let message = match &failure.error {
+    let diagnostic = match &failure.error {
         Error::Chaincode(message) => advice!("error: the chaincode failed: {}", one_line(message)),
         Error::NotFound(_) => {
             advice!(
-                "error: {text}\n  \
+                "error: {failure_text}\n  \
                  help: {} lists the chaincodes, channels and heights",
                 status_command
             )
         }
         Error::Denied(_) => advice!(
-            "error: {text}\n  \
+            "error: {failure_text}\n  \
              help: select another user with `--user` or `--org`; {} checks their certificates, \
              and {} shows whether the volumes belong to another network",
             command::fabkube("crypto verify"),
@@ -223,12 +227,12 @@ fn explain_node_failure(failure: &NodeFailure, reporter: &Reporter) -> anyhow::E
         _ => {
             // Unlike the refusals above, this ends with the exit code for failures.
             return ErrorWithAdvice(advice!(
-                "{text}\n  help: run {} to find the cause",
+                "{failure_text}\n  help: run {} to find the cause",
                 status_command
             ))
             .into();
         }
     };
-    reporter.print_error(message);
+    reporter.print_diagnostic(diagnostic);
     Stop::Reported.into()
 }

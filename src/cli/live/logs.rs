@@ -38,12 +38,8 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, _) = live_args::load_network(project_args)?;
-        let pod_selectors = project_args.run_and_report(|problems| {
-            select_pods(&network, &self.name).map_err(|problem| {
-                problems.push(*problem);
-                Stop::Reported
-            })
-        })?;
+        let pod_selectors = project_args
+            .run_and_report(|_| select_pods(&network, &self.name).map_err(Stop::Refused))?;
 
         // One selector of a chaincode can match several pods: replicas, or a Job for each peer.
         let is_chaincode = network
@@ -73,7 +69,7 @@ impl Args {
                 let started_pod_count = cluster.print_logs(&request).await?;
                 if started_pod_count == 0 {
                     let diagnostic_command = diagnostic_command(&network, &pod_selectors);
-                    project_args.reporter.print_error(advice!(
+                    project_args.reporter.print_diagnostic(advice!(
                         "error: no pod of `{}` has started\n  \
                      help: run {} to find the cause",
                         self.name,
@@ -113,18 +109,18 @@ fn workload_selectors<'a>(network: &'a Network, name: &str) -> BTreeSet<PodSelec
     let mut selectors = BTreeSet::new();
     for org in &network.orgs {
         for workload in org.workloads() {
-            let is_named_node = org
+            let has_matching_common_name = org
                 .nodes
                 .iter()
                 .any(|node| node.common_name == name && node.name == workload.name);
-            let serves_named_chaincode = org
+            let serves_matching_chaincode = org
                 .chaincode_servers
                 .iter()
                 .any(|server| server.chaincode == name && server.name == workload.name);
             if org.is_selected_by(name)
                 || workload.name == name
-                || is_named_node
-                || serves_named_chaincode
+                || has_matching_common_name
+                || serves_matching_chaincode
             {
                 selectors.insert(workload_selector(workload));
             }
@@ -158,7 +154,11 @@ fn peer_launched_chaincode_selectors<'a>(
             // Chaincodes that peers build have no pods, but the peers log why they cannot build or
             // start them.
             PackageContent::Source { .. } => {
-                selectors.extend(org.nodes.iter().map(|node| workload_selector(node)));
+                selectors.extend(
+                    org.nodes
+                        .iter()
+                        .map(|peer| workload_selector(&peer.workload)),
+                );
             }
         }
     }
@@ -220,18 +220,15 @@ fn unknown_name_problem(network: &Network, name: &str) -> Problem {
     if !network.operator_agents().is_empty() {
         valid_names.push(names::OPERATOR);
     }
-    valid_names.extend(network.orgs.iter().map(|org| &*org.short_name));
-    valid_names.extend(network.nodes().map(|node| &*node.name));
+    valid_names.extend(network.orgs.iter().map(|org| org.short_name.as_str()));
+    valid_names.extend(network.nodes().map(|node| node.name.as_str()));
 
     let message = format!("no node, organization or installed chaincode is called `{name}`");
-    let no_fallback = "";
+    let help_if_none = "";
+    let help = list_names_or_fallback("use one of", &valid_names, help_if_none);
     Problem::new(Code::UnknownName, message)
         .at(&Place::cli_option(name))
-        .help(list_names_or_fallback(
-            "use one of",
-            &valid_names,
-            no_fallback,
-        ))
+        .help(help)
 }
 
 fn workload_selector(workload: &Workload) -> PodSelector<'_> {

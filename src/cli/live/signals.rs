@@ -32,6 +32,6 @@ pub(super) async fn terminated() {
 
 /// Prints a text, and returns the error for the exit code after Ctrl-C.
 pub(super) fn report_interruption(text: impl Into<Text>) -> anyhow::Error {
-    report::error(text);
+    report::print_error_or_warning(text);
     Exit::INTERRUPTED.into()
 }

@@ -32,7 +32,7 @@ impl CopyProgress for CopyBar {
         self.bar.set_length(bytes);
     }
 
-    fn begin_another(&self, label: &str, bytes: u64) {
+    fn begin_concurrent(&self, label: &str, bytes: u64) {
         self.note(&format!("{label} ({})", HumanBytes(bytes)));
         self.bar
             .set_length(self.bar.length().unwrap_or(0).saturating_add(bytes));

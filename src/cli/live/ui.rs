@@ -74,7 +74,7 @@ impl Args {
                 })?;
                 print(format!("{}\n", server.url()))?;
                 report::line("press Ctrl-C to stop");
-                let launcher_dir = if self.no_open {
+                let launch_page_dir = if self.no_open {
                     None
                 } else {
                     open_web_browser(&server)
@@ -100,7 +100,7 @@ impl Args {
                 }
 
                 // Dropped only now, because this deletes the page that the browser was given.
-                drop(launcher_dir);
+                drop(launch_page_dir);
                 Ok(())
             })
     }
@@ -176,7 +176,8 @@ impl NetworkMonitor for Session<'_> {
                 )));
             }
         };
-        let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;
+        let (plan, _chaincodes_to_build) =
+            target.plan().await.map_err(|error| error.to_string())?;
 
         let diff = apply::text::diff_lines(&plan, &self.project_args.reporter);
         Ok(PlanText {
@@ -224,6 +225,7 @@ impl Session<'_> {
 /// Starts a browser with a private file that leads to the page, because other users can see the
 /// browser's arguments. The file exists until the result is dropped. `None` if that fails.
 fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
+    // The browser gets a private file, not the URL, because other users can see its arguments.
     let dir = tempfile::tempdir().ok()?;
     let file = UserPath::without_project(dir.path()).join("fabkube.html");
     fs::named::write_new(&file, server.launcher_html().as_bytes(), FileMode::Secret).ok()?;
@@ -240,6 +242,7 @@ fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
         .stderr(Stdio::null())
         .spawn()
         .ok()?;
+    // The caller keeps the folder, because dropping it deletes the file.
     Some(dir)
 }
 

@@ -163,9 +163,8 @@ impl UserInterface for Terminal<'_> {
 
     async fn confirm_plan(&self, target: &DeployTarget, plan: &Plan) -> Result<Consent, Stop> {
         self.show(Message::Plan(target, plan));
-        let has_hazards = !plan.hazard_ids().is_empty();
         let has_changes = plan.changes().next().is_some();
-        let needs_consent = has_changes || has_hazards;
+        let needs_consent = has_changes || plan.has_destructive_steps();
         // `--yes` also covers steps that appear later, so it gives consent to an empty plan too.
         if !needs_consent && !self.assume_yes {
             return Ok(Consent::Nothing);
@@ -191,7 +190,7 @@ impl UserInterface for Terminal<'_> {
 
         self.show(Message::Plan(target, plan));
         // With `--yes`, only a new step that is destructive or adds a member leads here.
-        let is_destructive = !plan.hazard_ids().is_empty();
+        let is_destructive = plan.has_destructive_steps();
         let message = if is_destructive {
             "the plan has changed, and has destructive steps"
         } else {
@@ -314,7 +313,7 @@ fn no_terminal_error(action: &str) -> Stop {
 }
 
 fn report_cancelled() -> Stop {
-    report::error("cancelled");
+    report::print_error_or_warning("cancelled");
     Stop::Reported
 }
 

@@ -234,7 +234,7 @@ impl Network {
     fn roots(&self) -> Vec<u8> {
         self.wallets
             .iter()
-            .flat_map(|wallet| wallet.tls_roots.clone())
+            .flat_map(|wallet| wallet.tls_roots_pem.clone())
             .collect()
     }
 }

@@ -3,7 +3,7 @@
 use crate::support::Project;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::crypto::{Certificate, MspFolder, Revocations, stage_in_cluster};
+use fabkube_generate::crypto::{Certificate, MspFolder, Revocations, rotation_in_cluster};
 use fabkube_model::lock::RotationStage;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,7 +57,7 @@ fn nodes_change_only_what_each_stage_allows() {
     let before = secret(&project, "org1-msp");
     project.run(&REPLACE).ok();
     let stage = |secret: &_| {
-        stage_in_cluster(secret, &keys(&project), &former).map(|replacing| replacing.stage)
+        rotation_in_cluster(secret, &keys(&project), &former).map(|replacing| replacing.stage)
     };
     assert_eq!(stage(&before), Some(RotationStage::Trust));
 

@@ -56,7 +56,7 @@ fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
         for pods in [&kafka.pods, &kafka.zookeeper.pods] {
             add(&pods.namespace, &pods.headless_service, &[&pods.name]);
         }
-        if let Some(service) = &kafka.service {
+        if let Some(service) = &kafka.shared_service {
             add(&kafka.pods.namespace, service, &[&kafka.pods.name]);
         }
     }

@@ -6,7 +6,7 @@ use crate::support::{Project, read, root};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problems, Severity};
 use fabkube_model::input::schema::schema;
-use fabkube_model::input::values::DEFAULTS_NAME;
+use fabkube_model::input::values::DEFAULTS_SOURCE_NAME;
 use fabkube_model::sweep;
 use indoc::indoc;
 use insta::assert_snapshot;
@@ -50,7 +50,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
         let is_placed = problem
             .places
             .iter()
-            .any(|place| place.line().is_some() && place.source_name() != DEFAULTS_NAME);
+            .any(|place| place.line().is_some() && place.source_name() != DEFAULTS_SOURCE_NAME);
         assert!(is_placed, "{more}: {problem}");
     }
     let said = problems

@@ -98,7 +98,7 @@ fn hosts(network: &Network) -> BTreeSet<String> {
     }
     addresses
         .iter()
-        .map(|address| address.deployed().host.clone())
+        .map(|address| address.deployed_host_port().host.clone())
         .collect()
 }
 

@@ -31,12 +31,10 @@ impl PackageIds {
     pub fn update_revisions(&self, network: &Network, lock: &mut Lock) -> bool {
         let old_lock = lock.clone();
         for org in &network.orgs {
-            let is_org_deployed = old_lock
-                .deployed
-                .contains_key(&Lock::deployed_key(&org.namespace, &org.name));
+            let is_org_deployed = old_lock.deployed.contains_key(&org.deployed_key());
             for server in &org.chaincode_servers {
                 let mut entry = self.lock_entry(org, server);
-                let old_key_and_entry = old_lock.chaincode_server(
+                let old_key_and_entry = old_lock.chaincode_server_entry(
                     &org.namespace,
                     &entry.org_dir,
                     &entry.chaincode,
@@ -48,6 +46,7 @@ impl PackageIds {
                         (old_key.clone(), has_package_changed)
                     } else {
                         let new_key = Lock::deployed_key(&server.namespace, &server.name);
+                        // The lock file lacks the servers of `render --frozen` and of restores.
                         let may_replace_unlisted_server =
                             is_org_deployed && has_indexes(network, server);
                         (new_key, may_replace_unlisted_server)
@@ -149,7 +148,7 @@ pub(crate) fn check_indexes(network: &Network, problems: &mut Problems) -> Resul
                 problems.report_at(Code::UnbuildableSources, place, message, help);
             }
             // The indexes are read only to report invalid ones.
-            source::read_indexes(dir, problems)?;
+            source::read_metadata_files(dir, problems)?;
         }
     }
     Ok(())

@@ -1,6 +1,6 @@
 //! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
 
-use fabkube_model::fs::{self, FileMode, UserPath};
+use fabkube_model::fs::{self, Dir, FileMode, UserPath};
 use fabkube_model::input::sources;
 use fabkube_model::network::addresses::port;
 use fabkube_model::network::{ChaincodeServer, ImageBuild};
@@ -170,15 +170,14 @@ impl ImageBuilder {
         let build_dir = temp_dir.path().join(&server.chaincode);
         self.build_image(image, build, &build_dir)?;
 
-        let builder = self.program;
         match delivery {
             Delivery::SharedImageStore => Ok(()),
             Delivery::Push => {
                 let push_error = Error::Push {
                     image: image.clone(),
-                    builder,
+                    builder: self.program,
                 };
-                Self::run_or_fail(Command::new(builder).args(["push", image]), push_error)
+                Self::run_or_fail(Command::new(self.program).args(["push", image]), push_error)
             }
             Delivery::Load(cluster_tool, load_args) => {
                 let archive = temp_dir.path().join("image.tar");
@@ -210,8 +209,7 @@ impl ImageBuilder {
         build: &ImageBuild,
         build_dir: &Path,
     ) -> Result<(), BuildFailure> {
-        let context_root = Path::new("");
-        let source_path = build.sources.context.dir.display_path(context_root);
+        let source_path = build.sources.context.dir.display_path(Dir::itself());
         let source_dir = source_path.display().to_string();
         if let Err(error) = build.sources.copy_to(build_dir) {
             return Err(Error::CopySources {
@@ -262,24 +260,22 @@ impl ImageBuilder {
         Ok(build_args)
     }
 
-    /// Runs `command` to its end. If the program fails, returns `exit_error` with its output.
-    fn run_or_fail(command: &mut Command, exit_error: Error) -> Result<(), BuildFailure> {
-        let process = command
+    /// Runs `command` to its end. If the program fails, returns `error_on_failure` with its output.
+    fn run_or_fail(command: &mut Command, error_on_failure: Error) -> Result<(), BuildFailure> {
+        let output = command
             .stdin(Stdio::null())
             .output()
             .map_err(|source| Error::Start {
                 program: command.get_program().to_string_lossy().into_owned(),
                 source,
             })?;
-        if process.status.success() {
+        if output.status.success() {
             return Ok(());
         }
 
-        let output =
-            String::from_utf8_lossy(&[process.stdout, process.stderr].concat()).into_owned();
         Err(BuildFailure {
-            error: exit_error,
-            output,
+            error: error_on_failure,
+            output: String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned(),
         })
     }
 }

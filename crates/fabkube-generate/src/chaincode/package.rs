@@ -68,9 +68,10 @@ pub(crate) fn pack(
             add_indexes(&mut code_archive, chaincode, install, problems)?;
             wrap_with_metadata(code_archive, &install.label, "k8s", NO_IMPORT_PATH).map(Some)
         }
-        PackageContent::Source { language, path } => {
-            pack_sources(chaincode, &install.label, *language, path, problems)
-        }
+        PackageContent::Source {
+            language,
+            path: folder,
+        } => pack_sources(chaincode, &install.label, *language, folder, problems),
     }
 }
 
@@ -123,7 +124,7 @@ fn add_indexes(
     let Some(folder) = install.content.index_folder() else {
         return Ok(());
     };
-    let indexes = source::read_indexes(folder, problems)?;
+    let indexes = source::read_metadata_files(folder, problems)?;
     source::index::check_index_locations(chaincode, folder, &indexes, problems);
     for (path, bytes) in &indexes {
         code_archive.add(path, bytes)?;

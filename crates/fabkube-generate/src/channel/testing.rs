@@ -4,7 +4,7 @@
 use super::config::block;
 use super::config::consensus::{consenters, replace_consenters};
 use super::encode::groups;
-use super::{AddressForm, Encoding};
+use super::{AddressForm, EncodingInput};
 use crate::crypto::{
     Certificate, MemberCerts, MspFolder, OrgCerts, PublicMaterial, Revocations, TlsCerts,
 };
@@ -88,7 +88,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgCerts {
             },
             tls: TlsCerts {
                 certificate: tls,
-                chain: String::new(),
+                cross_certs_pem: String::new(),
                 ca: Vec::new(),
             },
         }
@@ -159,7 +159,7 @@ pub(super) fn group_of(
     hosts: AddressForm,
 ) -> ConfigGroup {
     let mut problems = Problems::new();
-    let encoding = Encoding::new(network, public, hosts);
+    let encoding = EncodingInput::new(network, public, hosts);
     let group = groups::new_channel_group(&network.channels[0], encoding, &mut problems).unwrap();
     assert!(problems.is_empty(), "{problems:?}");
     group

@@ -26,7 +26,7 @@ pub struct DnsNames {
     pub shared_by_services: BTreeSet<String>,
     /// The hosts that channels name for external nodes or Kafka brokers, and that no pod has in
     /// `hostAliases`.
-    pub external_hosts: BTreeSet<String>,
+    pub outside_cluster: BTreeSet<String>,
 }
 
 impl DnsNames {
@@ -39,7 +39,7 @@ impl DnsNames {
             .collect();
         let mut dns_names = Self {
             rewrite_rules,
-            external_hosts: external_hosts(network),
+            outside_cluster: external_hosts(network),
             ..Self::default()
         };
 
@@ -77,7 +77,7 @@ fn services_by_exposed_host(network: &Network) -> BTreeMap<String, Vec<ServiceNa
     let nodes = network
         .nodes()
         .map(|node| (node.exposure.as_ref(), &node.name, &node.namespace));
-    let gateways = network.orgs.iter().filter_map(|org| {
+    let org_services = network.orgs.iter().filter_map(|org| {
         let service = org.service.as_ref()?;
         Some((org.exposure.as_ref(), &service.name, &org.namespace))
     });
@@ -88,7 +88,7 @@ fn services_by_exposed_host(network: &Network) -> BTreeMap<String, Vec<ServiceNa
         .map(|ca| (ca.exposure.as_ref(), &ca.name, &ca.namespace));
 
     let mut services_by_host: BTreeMap<String, Vec<ServiceNames>> = BTreeMap::new();
-    for (exposure, service_name, namespace) in nodes.chain(gateways).chain(fabric_cas) {
+    for (exposure, service_name, namespace) in nodes.chain(org_services).chain(fabric_cas) {
         let Some(host) = exposure
             .and_then(|exposure| exposure.host.as_deref())
             .filter(|host| is_dns_name(host))
@@ -112,7 +112,7 @@ fn external_hosts(network: &Network) -> BTreeSet<String> {
         for address in channel.config.addresses() {
             let is_external = address.node.is_none();
             if is_external {
-                hosts.push(address.deployed().host.clone());
+                hosts.push(address.deployed_host_port().host.clone());
             }
         }
         let deploys_kafka = network.kafka.is_some();
@@ -127,6 +127,7 @@ fn external_hosts(network: &Network) -> BTreeSet<String> {
         }
     }
 
+    // Hosts in the pods' `hostAliases` resolve without DNS.
     let aliased_hosts: BTreeSet<String> = network
         .nodes()
         .flat_map(|node| &node.pod.host_aliases)

@@ -55,7 +55,7 @@ impl CallerOptions<'_> {
         let channel = self.select_channel(network)?;
         let orgs = self.candidate_orgs(network, channel)?;
         let mut candidates = self.matching_users(&orgs, wallets);
-        let Some(&first_match) = candidates.first() else {
+        let Some(&default_user) = candidates.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
             let user_names = orgs
                 .iter()
@@ -64,7 +64,7 @@ impl CallerOptions<'_> {
             return Err(invalid_option_error("--user", message, user_names));
         };
 
-        // Prefer users who are not revoked.
+        // Revoked users sort last, so that they sign only if nobody else can.
         candidates.sort_by_key(|candidate| candidate.is_revoked);
         for candidate in &candidates {
             if let Some(credentials) = candidate.credentials {
@@ -72,7 +72,7 @@ impl CallerOptions<'_> {
                     channel: channel.name.clone(),
                     org: candidate.org,
                     user: Arc::clone(credentials),
-                    revocation_note: revocation_note(first_match, candidate.name),
+                    revocation_note: revocation_note(default_user, candidate.name),
                 });
             }
         }
@@ -118,6 +118,7 @@ impl CallerOptions<'_> {
             .iter()
             .filter(|channel| !is_system_channel(channel))
             .collect();
+        // Prefer the channels on which the chaincode runs.
         if candidates.iter().any(has_chaincode) {
             candidates.retain(has_chaincode);
         }

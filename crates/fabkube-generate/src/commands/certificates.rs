@@ -69,21 +69,21 @@ pub fn verify_keys(
 ) -> Result<usize, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     let lock = lock_file::load(project, problems)?;
-    let block_store = Store::open(&project.artifacts_store())?;
+    let block_store = Store::open(&project.blocks_dir())?;
     let stored_channels = channel::read_stored_channels(&network, &block_store, &lock, problems)?;
 
     let key_store = crypto::open_key_store(&project.crypto_dir())?;
     let request = crypto::KeyRequest {
         consenter_keys_in_blocks: &stored_channels.consenter_keys,
         orgs_in_blocks: &stored_channels.orgs_in_blocks,
-        is_frozen: false,
         private_keys,
         ..crypto::KeyRequest::new(&network, &key_store, &lock)
     };
 
     crypto::warn_of_committable_keys(&key_store, problems);
     crypto::warn_of_unsealed_keys(&key_store, problems)?;
-    crypto::verify(&request, problems)
+    let certificate_count = crypto::verify(&request, problems)?;
+    Ok(certificate_count)
 }
 
 /// Renews certificates with their existing keys. The lock file stays unchanged, because it lists
@@ -98,8 +98,8 @@ pub fn renew(
         crypto::renew(request, selection, problems, progress)
     })?;
 
-    // Finding keys that count twice requires the channels, but an invalid channel must not fail the
-    // renewal. `check` and `render` report channel errors, and also warn of these keys.
+    // With its old and its renewed certificate, one key can sign twice for a channel's policy. The
+    // warning is skipped if a channel is invalid, because that must not fail the renewal.
     let mut ignored_problems = Problems::new();
     if let Ok(network) = load::network_for(project, Stage::Deployment, &mut ignored_problems) {
         let store = Store::open(&project.crypto_dir())?;
@@ -123,7 +123,7 @@ pub fn replace_keys(
 }
 
 /// Replaces CAs and all keys that they have certified, and updates the lock file.
-pub fn replace_authorities(
+pub fn replace_cas(
     project: &Project,
     new_cas: crypto::CaReplacementSelection<'_>,
     problems: &mut Problems,
@@ -238,10 +238,10 @@ fn change_network_keys<T>(
     change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     with_locked_store(project, network, problems, progress, |request, problems| {
-        let crypto::KeyRequest { network, store, .. } = *request;
-        let outcome =
-            crypto::with_backup_proofs_updated(network, store, || change(request, problems))?;
-        crypto::warn_of_unsealed_keys(store, problems)?;
+        let outcome = crypto::with_backup_proofs_updated(request.network, request.store, || {
+            change(request, problems)
+        })?;
+        crypto::warn_of_unsealed_keys(request.store, problems)?;
         Ok(outcome)
     })
 }

@@ -1,6 +1,6 @@
 //! Compares running channels with the files, and prints organizations as channels have them.
 
-use crate::channel::{self, AddressForm, Encoding, LocalParts};
+use crate::channel::{self, AddressForm, EncodingInput, LocalParts};
 use crate::crypto::Material;
 use crate::pipeline::load::{self, resolve};
 use crate::pipeline::save::lock_file::{self, require_recorded_node_ports};
@@ -101,7 +101,7 @@ pub fn try_load_channel_config(
 ) -> Option<channel::WantedConfig> {
     let wanted_config = channel_config_from_files(project);
     let channel_choice = project.channel.as_ref()?;
-    let channel_name = &channel_choice.channel;
+    let channel_name = &channel_choice.name;
     if wanted_config.is_none() && may_be_project_channel(project, channel_name) {
         let message = format!(
             "cannot read `{channel_name}` from your files, so the update is not tried on them"
@@ -140,7 +140,7 @@ fn build_wanted_config(
     local_parts: LocalParts,
     problems: &mut Problems,
 ) -> Result<channel::WantedConfig, Stop> {
-    let encoding = Encoding::new(network, material.public(), project.address_form);
+    let encoding = EncodingInput::new(network, material.public(), project.address_form);
     channel::wanted_configs(encoding, local_parts, problems)?
         .pop()
         .ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))

@@ -23,7 +23,7 @@ pub struct LocalUser {
     pub dir: PathBuf,
     /// A host name in the TLS certificates of the org's peers: `localhost`, or the first peer's
     /// host if they lack it, as those from cryptogen may.
-    pub host: String,
+    pub peer_tls_host: String,
     /// The file with the TLS root certificate of the first orderer; `None` if the project has no
     /// orderer.
     pub orderer_tls_roots: Option<PathBuf>,
@@ -40,7 +40,7 @@ impl UserOptions<'_> {
         let org_certs = material.public().org(org.id);
         let mut users: Vec<_> = org_certs.users_with_certificates(org).collect();
         users.retain(|(user, _)| self.user.is_none_or(|name| user.has_name(name)));
-        // Prefer users who are not revoked.
+        // Revoked users sort last, so that they are selected only if there is no other.
         users.sort_by_key(|(_, identity)| org_certs.revocations.is_revoked(&identity.signing_cert));
         let Some((user, _)) = users.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
@@ -53,14 +53,14 @@ impl UserOptions<'_> {
             ));
         };
 
+        // Certificates from cryptogen may not be valid for `localhost`.
         let certs_allow_localhost = org_certs
             .nodes
             .iter()
             .all(|node| node.tls.certificate.is_valid_for_host(LOCALHOST));
-        let peer_host = if !certs_allow_localhost && let Some(first_peer) = org.nodes.first() {
-            first_peer.host.clone()
-        } else {
-            LOCALHOST.to_owned()
+        let peer_tls_host = match org.nodes.first() {
+            Some(first_peer) if !certs_allow_localhost => first_peer.host.clone(),
+            _ => LOCALHOST.to_owned(),
         };
 
         let store_dir = project.crypto_dir().to_path_buf();
@@ -72,7 +72,7 @@ impl UserOptions<'_> {
         Ok(LocalUser {
             org: org.id,
             dir: store_dir.join(crypto::user_dir(org, user)),
-            host: peer_host,
+            peer_tls_host,
             orderer_tls_roots,
             network,
         })

@@ -3,7 +3,7 @@
 use crate::crypto::KeyRequirement;
 use crate::desired::digest;
 use crate::pipeline::save::lock_file;
-use crate::pipeline::{Build, BuildMode, BuildOptions, build_without_deploy_checks};
+use crate::pipeline::{Build, BuildMode, BuildOptions, build_without_deploy_checks, load_network};
 use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
 use fabkube_model::command;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -21,7 +21,7 @@ pub fn render_flow(
     templates: &Templates,
     problems: &mut Problems,
 ) -> Result<(Network, Vec<Manifest>), Stop> {
-    let network = crate::pipeline::load_network(project, problems)?;
+    let network = load_network(project, problems)?;
     check_chaincode_names(&network, flow, problems);
     let Some(image) = network.agents.image.clone() else {
         problems.push(missing_image_problem("a flow", &command::apply()));
@@ -39,13 +39,13 @@ pub fn render_flow(
     }
     let Build {
         generated,
-        content,
+        content: bundle_content,
         mut objects,
         ..
     } = build_without_deploy_checks(options, network, templates, problems)?;
     lock_file::warn_of_ca_rotation(&generated.stores.old_lock, problems);
 
-    let bundle = content.bundle_text(&generated, &objects, problems)?;
+    let bundle = bundle_content.bundle_text(&generated, &objects, problems)?;
     let bundle_digest = digest(bundle.as_bytes());
     let network = generated.network;
     let renderer = Renderer::new(&network, &generated.material, templates)?;

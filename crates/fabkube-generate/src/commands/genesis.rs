@@ -1,6 +1,6 @@
 //! Creates genesis blocks without manifests, as configtxgen does.
 
-use crate::channel::{self, Encoding};
+use crate::channel::{self, EncodingInput};
 use crate::pipeline::assemble::bundle;
 use crate::pipeline::save::lock_file;
 use crate::pipeline::{BuildOptions, Saved, Stores, generate, load};
@@ -62,7 +62,7 @@ pub fn new_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<N
 
     let (material, stores) =
         generate::provision_keys(options, &network, Stage::Channels, problems)?;
-    let encoding = Encoding::new(&network, material.public(), options.project.address_form);
+    let encoding = EncodingInput::new(&network, material.public(), options.project.address_form);
     let bytes = channel::genesis_block(&channel, encoding, problems)?;
     Ok(NewBlock {
         channel,
@@ -86,11 +86,11 @@ fn require_one_genesis_channel<'a>(
 }
 
 /// The only one of the `candidates` that a command supports. Fails if there are none or several, or
-/// if the channel belongs to other companies. For the messages, `requirement` describes the
+/// if the channel belongs to other companies. For the messages, `requirement_phrase` describes the
 /// supported channels, and `alternative_command` is the command for the rest.
 pub(super) fn require_one_channel<'a>(
     candidates: &[&'a Channel],
-    requirement: &str,
+    requirement_phrase: &str,
     alternative_command: &str,
     network: &'a Network,
     problems: &mut Problems,
@@ -98,7 +98,7 @@ pub(super) fn require_one_channel<'a>(
     let channel = match candidates {
         &[only_candidate] => only_candidate,
         [] => {
-            report_no_candidate(requirement, alternative_command, network, problems);
+            report_no_candidate(requirement_phrase, alternative_command, network, problems);
             return Err(Stop::Reported);
         }
         _ => {
@@ -106,8 +106,7 @@ pub(super) fn require_one_channel<'a>(
             return Err(Stop::Reported);
         }
     };
-    let is_created_by_other_party = channel.followed.is_some();
-    if is_created_by_other_party {
+    if channel.belongs_to_other_party() {
         problems.push(channel::missing_followed_block_problem(channel));
         return Err(Stop::Reported);
     }
@@ -115,26 +114,25 @@ pub(super) fn require_one_channel<'a>(
 }
 
 fn report_no_candidate(
-    requirement: &str,
+    requirement_phrase: &str,
     alternative_command: &str,
     network: &Network,
     problems: &mut Problems,
 ) {
     let [channel] = network.channels.as_slice() else {
-        let message = format!("no channel {requirement}");
+        let message = format!("no channel {requirement_phrase}");
         let help = "select a profile of configtx.yaml, and name the channel: `--profile \
                     PROFILE --channel NAME`";
         problems.push(Problem::new(Code::ChannelNotSelected, message).help(help));
         return;
     };
-    let is_created_by_other_party = channel.followed.is_some();
-    if is_created_by_other_party {
+    if channel.belongs_to_other_party() {
         problems.push(channel::missing_followed_block_problem(channel));
         return;
     }
 
     let message = format!(
-        "`{}` is the wrong type of channel: the command needs one that {requirement}",
+        "`{}` is the wrong type of channel: the command needs one that {requirement_phrase}",
         channel.name
     );
     let help = advice!(
@@ -181,11 +179,11 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
         .push(block_store.path(&block_file).display().to_string());
 
     let lock_entry = ChannelLock {
-        block: channel::sha256(&bytes),
-        unchecked: false,
+        block_hash: channel::sha256(&bytes),
+        has_unchecked_rights: false,
     };
     if let Some(old_entry) = stores.new_lock.channels.insert(channel.name, lock_entry) {
-        stores.new_lock.replaced_blocks.insert(old_entry.block);
+        stores.new_lock.replaced_blocks.insert(old_entry.block_hash);
     }
 
     let saved = stores.save(problems)?;

@@ -9,7 +9,9 @@ use fabkube_model::diag::{NoProgress, Place, Problem, Problems, Progress, Stop};
 use fabkube_model::fs;
 use fabkube_model::input::Inputs;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{CreatedBy, MemberOrg, Network, Stage, StandaloneOrg};
+use fabkube_model::network::{
+    CreatedBy, MemberOrg, Network, Stage, StandaloneOrg, resolve_standalone_org,
+};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use fabkube_model::yaml;
@@ -71,7 +73,7 @@ pub fn import(
 ) -> Result<Imported, Stop> {
     let inputs = fabkube_model::input::load(project, problems)?;
     let key_store = Store::open(&project.crypto_dir())?;
-    let block_store = Store::open(&project.artifacts_store())?;
+    let block_store = Store::open(&project.blocks_dir())?;
     // The store is locked before the lock file is read, because another run may be writing it.
     let _store_guard = key_store.lock_exclusive(progress)?;
     let mut lock = lock_file::load(project, problems)?;
@@ -107,7 +109,13 @@ pub fn import(
     }
     let new_network = resolve_result?;
 
-    load::environments::check_isolation(project, &new_network, &lock, LockPolicy::Use, problems)?;
+    load::environments::check_isolation(
+        project,
+        &new_network,
+        &lock,
+        LockPolicy::RejectConflicts,
+        problems,
+    )?;
     problems.stop_on_errors()?;
 
     fs::named::check_writable(&project.lock_file())?;
@@ -143,7 +151,7 @@ fn attribute_to_imported_files(mut problem: Problem, files: &[PartyFile]) -> Pro
     if is_in_lock_file {
         problem.places = files
             .iter()
-            .map(|party_file| Place::file(&party_file.file))
+            .map(|party_file| Place::file(&party_file.path))
             .collect();
     }
     problem
@@ -207,14 +215,9 @@ fn resolve_local_configtx_orgs(inputs: &Inputs, lock: &Lock, network: &Network) 
         .filter_map(|org| {
             let no_profile = None;
             let ignored_problems = &mut Problems::new();
-            let definition = fabkube_model::network::resolve_standalone_org(
-                inputs,
-                lock,
-                &org.msp_id,
-                no_profile,
-                ignored_problems,
-            )
-            .ok()?;
+            let definition =
+                resolve_standalone_org(inputs, lock, &org.msp_id, no_profile, ignored_problems)
+                    .ok()?;
             match definition {
                 StandaloneOrg::Orderer(member) | StandaloneOrg::Application(member) => Some(member),
                 StandaloneOrg::Foreign => None,

@@ -15,7 +15,7 @@ pub fn restore(
     progress: &dyn Progress,
 ) -> Result<PathBuf, Stop> {
     let mut key_store = Store::open_for_private_keys(&project.crypto_dir())?.begin_staging();
-    let mut block_store = Store::open(&project.artifacts_store())?.begin_staging();
+    let mut block_store = Store::open(&project.blocks_dir())?.begin_staging();
     key_store.dir().check_keys_are_not_linked()?;
     let store_guard = key_store.lock_exclusive(progress)?;
     let lock_file_path = project.lock_file();
@@ -24,6 +24,8 @@ pub fn restore(
 
     let archive_to_restore = NetworkArchive::open(&key_store, archive_dir)?;
     archive_to_restore.stage_public_files(&key_store, &block_store)?;
+    // With a leftover marker, `NetworkArchive::create` could mistake this archive for one that it
+    // has not finished.
     archive_to_restore.remove_unfinished_marker()?;
     let current_network_archive = NetworkArchive::create(
         &key_store,

@@ -1,6 +1,6 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
-use crate::pipeline::{BuildOptions, Generated, build, load_network};
+use crate::pipeline::{BuildOptions, Generated, build, build_without_deploy_checks, load_network};
 use crate::render::{Manifest, SecretsMode, Templates};
 use crate::{crypto, output};
 use fabkube_model::diag::{Problems, Stop};
@@ -18,18 +18,15 @@ pub fn check(
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
     let network = load_network(project, problems)?;
-    let build = build(
-        BuildOptions::for_review(project),
-        network,
-        templates,
-        problems,
-    )?;
-    let (generated, manifests) = build.into_manifests(SecretsMode::Redact, problems)?;
+    let options = BuildOptions::for_review(project);
+    let (generated, manifests) = build(options, network, templates, problems)?
+        .into_manifests(SecretsMode::Redact, problems)?;
     let Generated {
         network, stores, ..
     } = generated;
 
-    // `--frozen` does not copy certificates into MSP folders, so staged copies count as unsaved.
+    // A deployment with `--frozen` does not copy certificates into MSP folders, so the copies that
+    // this build has staged count as unsaved.
     let certificate_copies = stores
         .keys
         .staged_paths()
@@ -60,7 +57,7 @@ pub fn required_images(
     problems: &mut Problems,
 ) -> Result<BTreeSet<String>, Stop> {
     let network = load_network(project, problems)?;
-    let build = crate::pipeline::build_without_deploy_checks(
+    let build = build_without_deploy_checks(
         BuildOptions::for_review(project),
         network,
         templates,

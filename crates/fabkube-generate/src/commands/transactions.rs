@@ -58,7 +58,7 @@ pub fn store_channel_transactions(
         return Ok(Vec::new());
     }
 
-    let store = Store::open(&project.artifacts_store())?;
+    let store = Store::open(&project.blocks_dir())?;
     let mut missing_transactions = Vec::new();
     for channel in channels {
         if !store.exists(Path::new(&channel.transaction_file()))? {
@@ -70,7 +70,7 @@ pub fn store_channel_transactions(
 
 /// Adds files to `channel-artifacts/`, and returns their paths. Fails if one already exists.
 pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<String>, Stop> {
-    let store = Store::open(&project.artifacts_store())?;
+    let store = Store::open(&project.blocks_dir())?;
     let mut written_paths = Vec::new();
     for file in files {
         let path = Path::new(&file.file_name);
@@ -92,7 +92,7 @@ pub fn anchor_peers_transaction(
 ) -> Result<ArtifactFile, Stop> {
     let network = load::network_for(project, Stage::Channels, problems)?;
     require_recorded_node_ports(project, &network, problems)?;
-    let store = Store::open(&project.artifacts_store())?;
+    let store = Store::open(&project.blocks_dir())?;
 
     let application_channels: Vec<_> = network
         .channels
@@ -129,15 +129,16 @@ fn channels_created_by_transaction<'a>(
     network: &'a Network,
     project: &Project,
 ) -> Vec<&'a Channel> {
-    let is_profile_selected = project
+    let has_profile_option = project
         .channel
         .as_ref()
         .is_some_and(|choice| choice.profile.is_some());
     let can_create_by_transaction = |channel: &&Channel| {
         let has_required_sections =
             channel.config.consortium.is_some() && channel.config.application.is_some();
+        // As in configtxgen, a profile from the command line only needs these sections.
         channel.created_by == CreatedBy::Transaction
-            || (is_profile_selected && has_required_sections)
+            || (has_profile_option && has_required_sections)
     };
     network
         .channels

@@ -22,9 +22,9 @@ pub use rotate::{
     ReplacedCa, ReplacedKeys, Revoked,
 };
 pub(crate) use rotate::{
-    archive_and_replace, newer_with_same_key, newer_with_same_subject, renew, revoke,
+    archive_and_replace, newer_of_same_holder, newer_with_same_key, renew, revoke,
 };
-pub use store::ca_rotation::stage_in_cluster;
+pub use store::ca_rotation::rotation_in_cluster;
 pub use store::check::check_external_msp;
 pub(crate) use store::check::counted_twice::warn_of_keys_counted_twice;
 pub use store::check::gitignore::warn_of_committable_keys;
@@ -41,7 +41,7 @@ pub(crate) use store::material::{
 };
 pub(crate) use store::provenance::{find_fabkube_tls_certificate, lacks_service_sans};
 pub(crate) use store::provision::provision;
-pub(crate) use store::public_keys::public_keys;
+pub(crate) use store::public_keys::public_key_fingerprints;
 pub(crate) use store::reader::retired::{RetiredCa, archived_msps};
 pub use store::reader::retired::{RetiredKeys, retired_orderer_keys};
 pub(crate) use store::replaced::{
@@ -59,7 +59,7 @@ pub(crate) use store::sealed::{seal, unseal, warn_if_undeployable};
 pub use store::signing_identity::{
     SigningIdentity, administrators_of_removed_orgs, former_administrators, read_administrators,
 };
-pub(crate) use store::unfit::{hide_unfit, is_for_other_namespace};
+pub(crate) use store::unfit::{hide_unusable_keys, is_for_other_namespace};
 pub(crate) use store::verify::verify;
 pub use store::wallet::{Credentials, Wallet, read_wallets};
 pub(crate) use x509::certificate::KeyKind;

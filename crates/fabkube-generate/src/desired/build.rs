@@ -7,8 +7,8 @@ use super::{
 };
 use crate::crypto::{self, Usage, Wallet};
 use fabkube_model::network::{
-    ChaincodeInChannel, Channel, Consensus, CreatedBy, Lifecycle, Listener, Network, Node, Org,
-    OrgId, OrgKind, PackageContent, Port, ServicePort, StateDatabase, Tls, Workload,
+    ChaincodeInChannel, Channel, Consensus, CreatedBy, Listener, Network, Node, Org, OrgId,
+    OrgKind, PackageContent, Port, ServicePort, StateDatabase, Tls, Workload,
     chaincodes_in_channels, names,
 };
 use std::collections::BTreeSet;
@@ -21,7 +21,7 @@ impl Desired {
         wallets: &[Wallet],
         genesis_fingerprints: BTreeSet<String>,
     ) -> Self {
-        Self::with_tls_keys(network, wallets, genesis_fingerprints, |node| {
+        Self::with_tls_key_fingerprints(network, wallets, genesis_fingerprints, |node| {
             saved_tls_key(node, &wallets[node.id.org().index()])
         })
     }
@@ -29,7 +29,7 @@ impl Desired {
     /// Describes a network whose keys may not be saved yet, as in a build. `tls_key_fingerprint_of`
     /// returns the [`DesiredNode::tls_key_fingerprint`] of a node; the other arguments are as for
     /// [`Self::new`].
-    pub(crate) fn with_tls_keys(
+    pub(crate) fn with_tls_key_fingerprints(
         network: &Network,
         wallets: &[Wallet],
         genesis_fingerprints: BTreeSet<String>,
@@ -95,8 +95,8 @@ fn desired_org(org: &Org, name: &str, wallet: &Wallet) -> DesiredOrg {
         msp_secret: Key::new(&org.namespace, &org.secrets.msp),
         ca_fingerprints: wallet.ca_fingerprints.clone(),
         retired_cas: wallet.retired_cas.iter().map(retired_ca_entry).collect(),
-        users: users_of_retired_cas,
-        current_revocations: wallet.revocations.cert_names().collect(),
+        users_of_retired_cas,
+        current_revocations: wallet.revocations.revoked_cert_names().collect(),
     }
 }
 
@@ -115,7 +115,7 @@ fn desired_workloads(
         for workload in org.workloads() {
             let is_stateful = workloads_with_volumes.contains(&Key::from(workload));
             workloads.push(DesiredWorkload {
-                stateful_pods: usize::from(is_stateful),
+                stateful_replicas: usize::from(is_stateful),
                 ..desired_workload(workload, org_name)
             });
         }
@@ -123,7 +123,7 @@ fn desired_workloads(
     if let Some(kafka) = &network.kafka {
         for pods in [&kafka.pods, &kafka.zookeeper.pods] {
             workloads.push(DesiredWorkload {
-                stateful_pods: pods.replicas,
+                stateful_replicas: pods.replicas,
                 ..desired_workload(&pods.workload, NO_ORG)
             });
         }
@@ -159,7 +159,7 @@ fn desired_workload(workload: &Workload, org: &str) -> DesiredWorkload {
         key: workload.into(),
         image: workload.image.reference.clone(),
         org: org.to_owned(),
-        stateful_pods: 0,
+        stateful_replicas: 0,
         component: workload
             .labels
             .get(names::COMPONENT_LABEL)
@@ -174,14 +174,10 @@ fn desired_channels(network: &Network) -> Vec<DesiredChannel> {
         .channels
         .iter()
         .map(|channel| {
-            let has_supported_lifecycle = |entry: &ChaincodeInChannel<'_>| {
-                let uses_v1_lifecycle = entry.chaincode.lifecycle == Lifecycle::Instantiation;
-                uses_v1_lifecycle || channel.supports_v2_lifecycle()
-            };
             let chaincodes = chaincodes_in_channels(&installed_chaincodes, Some(&channel.name))
                 .into_iter()
-                .filter(has_supported_lifecycle)
-                .map(|entry| desired_chaincode(network, entry))
+                .filter(|definition| channel.supports_lifecycle(definition.chaincode.lifecycle))
+                .map(|definition| desired_chaincode(network, definition))
                 .collect();
             desired_channel(network, channel, chaincodes)
         })
@@ -194,7 +190,7 @@ fn desired_channel(
     chaincodes: Vec<DesiredChaincode>,
 ) -> DesiredChannel {
     let consenters = channel.config.consenters();
-    let has_external_consenter = consenters
+    let profile_has_external_consenter = consenters
         .iter()
         .any(|consenter| consenter.local_node_id().is_none());
     let is_followed = channel.followed.is_some();
@@ -214,7 +210,8 @@ fn desired_channel(
         chaincodes,
         created_by: channel.created_by,
         is_bft: has_bft_profile || follows_bft_channel,
-        has_other_consenters: is_followed || has_external_consenter,
+        // A followed channel belongs to other companies, and has no profile that lists consenters.
+        has_external_consenters: is_followed || profile_has_external_consenter,
         external_msp_ids: channel.external_msp_ids(),
         orgs_without_anchors: channel
             .config
@@ -234,7 +231,7 @@ fn retired_ca_entry(ca: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
             .as_ref()
             .map(|successor| successor.key_fingerprint.clone()),
         is_in_use: ca.is_in_use,
-        revoked: ca.revocations().cert_names().collect(),
+        revoked: ca.revocations().revoked_cert_names().collect(),
     };
     (ca.key_fingerprint().clone(), facts)
 }
@@ -279,7 +276,10 @@ fn unique_org_name(network: &Network, org: &Org) -> String {
 
 /// Describes how to connect to a port of a node; `None` if fabkube never calls this port.
 fn desired_port(network: &Network, node: &Node, port: &Port) -> Option<DesiredPort> {
-    let listener = port.name;
+    let Port {
+        name: listener,
+        port: pod_port,
+    } = *port;
     let security = match listener {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
         // A separate client CA would reject the org's certificates, so connect without one.
@@ -291,8 +291,9 @@ fn desired_port(network: &Network, node: &Node, port: &Port) -> Option<DesiredPo
     };
     Some(DesiredPort {
         listener,
-        pod_port: port.port,
-        service_port: ServicePort::for_listener(listener, &node.service_ports).unwrap_or(port.port),
+        pod_port,
+        service_port: ServicePort::number_for_listener(listener, &node.service_ports)
+            .unwrap_or(pod_port),
         security,
     })
 }

@@ -51,13 +51,16 @@ impl Bundle {
             if channel.created_by == CreatedBy::Transaction {
                 continue;
             }
-            let Some(block) = self.payload.genesis_artifacts.get(name) else {
+            let Some(block_bytes) = self.payload.genesis_artifacts.get(name) else {
                 continue;
             };
 
-            let genesis_config = RunningConfig::from_bytes(block, channel.place.clone(), problems)?;
+            let genesis_config =
+                RunningConfig::from_bytes(block_bytes, channel.place.clone(), problems)?;
             let genesis = GenesisFacts {
-                data_hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
+                data_hash: Block::from_bytes(block_bytes)
+                    .unwrap_or_default()
+                    .data_hash(),
                 settings: genesis_config.settings(),
                 comparison: wanted_config
                     .and_then(|wanted_config| genesis_config.compare(wanted_config).ok()),

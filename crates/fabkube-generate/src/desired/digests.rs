@@ -73,7 +73,7 @@ impl Digests {
         digests.add_members(channel, desired);
         digests.add_retired_key_counts(channel, bundle);
         for chaincode in &channel.chaincodes {
-            let packages = facts.packages_of(&channel.name, &chaincode.name);
+            let packages = facts.package_ids_of(&channel.name, &chaincode.name);
             digests.add_chaincode(chaincode, packages);
             let peers = desired
                 .nodes_of(channel)
@@ -182,8 +182,11 @@ impl Digests {
             &packages_and_sequence.to_string(),
         );
 
-        let value = definition_json(definition, chaincode.lifecycle);
-        self.add(&format!("value of {subject}"), &value.to_string());
+        let definition_for_scripts = definition_json(definition, chaincode.lifecycle);
+        self.add(
+            &script_value_subject(&subject),
+            &definition_for_scripts.to_string(),
+        );
         self.add_unhashed(
             version_subject(name, &definition.version),
             VERSION_HAS_RUN.to_owned(),
@@ -248,12 +251,12 @@ impl Digests {
     }
 
     /// Whether the scripts of a Job may have changed a subject since the loop last finished.
-    pub fn is_editable(&self, subject: &str) -> bool {
+    pub fn is_editable_by_job(&self, subject: &str) -> bool {
         !self.is_unfinished()
             && !self.has_other_format()
             && self
                 .0
-                .contains_key(&sanitize_subject(&format!("value of {subject}")))
+                .contains_key(&sanitize_subject(&script_value_subject(subject)))
     }
 
     /// Whether [`Self::with_unfinished_mark`] has marked these digests: the channel may be between two
@@ -299,7 +302,7 @@ impl Digests {
     }
 
     /// A copy of these digests that also has the chaincode versions recorded in `earlier`.
-    pub fn with_versions_from(&self, earlier: Option<&Self>) -> Self {
+    pub fn with_chaincode_versions_from(&self, earlier: Option<&Self>) -> Self {
         let mut merged = earlier.cloned().unwrap_or_default();
         merged
             .0
@@ -324,6 +327,11 @@ impl fmt::Display for Digests {
         }
         Ok(())
     }
+}
+
+/// The subject for the same value in the form that scripts can read from a channel.
+fn script_value_subject(subject: &str) -> String {
+    format!("value of {subject}")
 }
 
 /// The subject which says that a version of a chaincode has run.

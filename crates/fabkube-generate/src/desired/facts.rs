@@ -58,7 +58,7 @@ impl PlanFacts {
     }
 
     /// The digest of the certificate in each Secret of a node, by the Secret's name.
-    pub fn secrets_of(&self, node: &DesiredNode) -> &BTreeMap<String, String> {
+    pub fn secret_digests_of(&self, node: &DesiredNode) -> &BTreeMap<String, String> {
         static NONE: BTreeMap<String, String> = BTreeMap::new();
         self.certificate_digests.get(&node.key).unwrap_or(&NONE)
     }
@@ -69,7 +69,7 @@ impl PlanFacts {
     }
 
     /// The ID of each org's package of a chaincode in a channel, by MSP ID; empty if there is none.
-    pub fn packages_of(&self, channel: &str, chaincode: &str) -> &OrgPackages {
+    pub fn package_ids_of(&self, channel: &str, chaincode: &str) -> &OrgPackages {
         static NONE: OrgPackages = OrgPackages::new();
         self.packages
             .get(channel)

@@ -61,6 +61,11 @@ impl Key {
     pub fn claim_for_template(&self, template: &str) -> Key {
         Key::new(&self.namespace, &format!("{template}-{self}-0"))
     }
+
+    /// The volume claim from this StatefulSet's claim template `data`.
+    pub fn data_claim(&self) -> Key {
+        self.claim_for_template("data")
+    }
 }
 
 impl From<&fabkube_model::network::Workload> for Key {

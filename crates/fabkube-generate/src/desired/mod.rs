@@ -83,9 +83,10 @@ pub struct DesiredOrg {
     /// The CAs that the org has replaced, by the fingerprints of their keys.
     pub retired_cas: BTreeMap<String, RetiredCaFacts>,
     /// The users who may still hold certificates from a replaced CA. Empty if no CA was replaced.
-    pub users: Vec<String>,
+    #[serde(rename = "users")]
+    pub users_of_retired_cas: Vec<String>,
     /// The certificates that the org's present CAs have revoked, as
-    /// [`crate::crypto::Revocations::cert_names`] names them. [`PlanFacts::revocations`] also has those
+    /// [`crate::crypto::Revocations::revoked_cert_names`] names them. [`PlanFacts::revocations`] also has those
     /// of retired CAs.
     pub current_revocations: BTreeSet<String>,
 }
@@ -134,12 +135,13 @@ pub struct DesiredWorkload {
     /// The value of the workload's label `app.kubernetes.io/component`.
     pub component: String,
     /// The number of pods if the workload is a StatefulSet; otherwise 0.
-    pub stateful_pods: usize,
+    #[serde(rename = "statefulPods")]
+    pub stateful_replicas: usize,
 }
 
 /// The [`DesiredWorkload::backup_owner`] of all orderers. A backup has one volume for them, which
 /// each of them gets in a restore.
-pub const ORDERERS: &str = "orderers";
+pub const ORDERERS_BACKUP_OWNER: &str = "orderers";
 
 impl DesiredWorkload {
     pub fn is_orderer(&self) -> bool {
@@ -153,13 +155,18 @@ impl DesiredWorkload {
     }
 
     /// The name that identifies the volumes of one pod in a backup, independently of the namespace:
-    /// `ORG/NAME-ORDINAL`, or [`ORDERERS`] for an orderer.
+    /// `ORG/NAME-ORDINAL`, or [`ORDERERS_BACKUP_OWNER`] for an orderer.
     pub fn backup_owner(&self, ordinal: usize) -> String {
         if self.is_orderer() {
-            ORDERERS.to_owned()
+            ORDERERS_BACKUP_OWNER.to_owned()
         } else {
             format!("{}/{}-{ordinal}", self.org, self.key)
         }
+    }
+
+    /// Whether the workload is a StatefulSet rather than a Deployment.
+    pub fn is_stateful_set(&self) -> bool {
+        self.stateful_replicas > 0
     }
 
     /// Whether the workload is fabkube's operator.
@@ -249,7 +256,8 @@ pub struct DesiredChannel {
     pub is_bft: bool,
     /// Whether the channel also has consenters of other companies, which are not in
     /// [`Self::consenters`].
-    pub has_other_consenters: bool,
+    #[serde(rename = "hasOtherConsenters")]
+    pub has_external_consenters: bool,
     /// The MSP IDs of the channel's members that other companies run.
     pub external_msp_ids: BTreeSet<String>,
     /// The names of the application orgs that have no anchor peers in the files.

@@ -3,7 +3,7 @@
 use super::{Desired, Key};
 use crate::channel::OwnOrg;
 use crate::crypto::{EntryRole, Wallet};
-use fabkube_model::network::{Channel, Network, Storage, backup, names};
+use fabkube_model::network::{Channel, Network, Storage, Workload, backup, names};
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
@@ -85,18 +85,18 @@ impl ProjectFacts {
                 .collect(),
             partner_namespaces: partner_namespaces(network),
             job_secrets: job_secrets(network),
-            backup_claim: match &network.agents.backups.store {
+            backup_claim: match &network.agents.backups.location {
                 backup::BackupLocation::Claim { name } => Some(name.clone()),
                 _ => None,
             },
             backup_cron_job: network
                 .scheduled_backup_agent()
-                .map(|agent| Key::new(&agent.workload.namespace, &agent.workload.name)),
+                .map(|agent| Key::from(&agent.workload)),
             built_images: network
                 .servers_with_builds()
                 .map(|server| server.image.reference.clone())
                 .collect(),
-            jobs_run_fabkube: network.agents.has_jobs && network.agents.image.is_some(),
+            jobs_run_fabkube: network.agents.jobs_run_fabkube(),
         }
     }
 
@@ -104,8 +104,12 @@ impl ProjectFacts {
     /// label, can belong to this project. Partners propose their namespaces, and these can contain
     /// another network with the same name.
     pub fn can_own(&self, desired: &Desired, namespace: &str, component: &str) -> bool {
-        component == names::EXTERNAL_NODE
-            || !self.partner_namespaces.contains(namespace)
+        component == names::EXTERNAL_NODE || self.can_own_namespace(desired, namespace)
+    }
+
+    /// Whether a namespace is no partner's, or also has workloads of this project.
+    pub fn can_own_namespace(&self, desired: &Desired, namespace: &str) -> bool {
+        !self.partner_namespaces.contains(namespace)
             || desired
                 .workloads
                 .iter()
@@ -152,12 +156,11 @@ fn own_orgs(network: &Network, channel: &Channel, wallets: &[Wallet]) -> Vec<Own
 
 /// The volumes that the StatefulSets of nodes and Fabric CAs claim.
 pub(super) fn desired_volumes(network: &Network) -> Vec<DesiredVolume> {
-    let new_volume =
-        |workload: &fabkube_model::network::Workload, name, storage: &Storage| DesiredVolume {
-            workload: workload.into(),
-            name,
-            storage: storage.clone(),
-        };
+    let new_volume = |workload: &Workload, name, storage: &Storage| DesiredVolume {
+        workload: workload.into(),
+        name,
+        storage: storage.clone(),
+    };
     let node_volumes = network.nodes().flat_map(|node| {
         node.claims
             .iter()

@@ -16,7 +16,7 @@ pub struct Graph {
     /// The network's name with its Fabric version.
     pub title: String,
     pub orgs: Vec<OrgBox>,
-    pub channels: Vec<Lane>,
+    pub channels: Vec<ChannelLane>,
 }
 
 /// The box of an organization in the picture.
@@ -43,7 +43,7 @@ pub struct NodeBox {
 
 /// The line of a channel in the picture, which connects the channel's organizations.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Lane {
+pub struct ChannelLane {
     pub name: String,
     /// The text below the channel's name: its consensus type, and its chaincodes with versions.
     pub caption: String,
@@ -64,7 +64,7 @@ impl Graph {
             let orderer_orgs =
                 graph.find_or_add_orgs(network.ordering_config(channel).orderer_orgs());
             let application_orgs = graph.find_or_add_orgs(channel.config.application_orgs());
-            graph.channels.push(Lane {
+            graph.channels.push(ChannelLane {
                 name: channel.name.clone(),
                 caption: channel_caption(channel, network),
                 orderer_orgs,

@@ -1,7 +1,7 @@
 //! The picture as SVG, for slides and pages. Organizations are side by side; each channel is a line
 //! below them.
 
-use super::{Graph, Lane, NodeBox, OrgBox};
+use super::{ChannelLane, Graph, NodeBox, OrgBox};
 use std::fmt::Write as _;
 
 /// The space around the picture, in pixels like all lengths in this module.
@@ -26,6 +26,8 @@ const STYLE: &str = "text{font-family:system-ui,'Segoe \
                      fill:#61707f}.node{font-size:13px}.outside{font-size:11px;fill:#087f5b}";
 
 const LEGEND: &str = "○ runs orderers   ● has peers   ↗ address outside the cluster";
+/// The estimated width of one character of the legend.
+const LEGEND_CHAR_WIDTH: usize = 7;
 
 /// The sizes from which all positions in the picture are computed.
 struct Layout {
@@ -42,11 +44,8 @@ struct Layout {
 /// Draws the graph as a complete SVG document.
 pub fn svg(graph: &Graph) -> String {
     let layout = Layout::new(graph);
-    let legend_char_width = 7;
-    let legend_width = 2 * MARGIN + text_width(LEGEND, legend_char_width);
-    let next_column_left = layout.column_left(graph.orgs.len());
-    let last_column_right = next_column_left - COLUMN_GAP;
-    let width = (last_column_right + MARGIN).max(legend_width);
+    let legend_width = 2 * MARGIN + text_width(LEGEND, LEGEND_CHAR_WIDTH);
+    let width = (layout.last_column_right() + MARGIN).max(legend_width);
     let height = ORG_TOP + layout.org_height + graph.channels.len() * LANE_HEIGHT + 2 * MARGIN;
 
     let mut text = format!(
@@ -89,6 +88,11 @@ impl Layout {
         MARGIN + self.label_width + before.sum::<usize>()
     }
 
+    /// The right edge of the last organization.
+    fn last_column_right(&self) -> usize {
+        self.column_left(self.column_widths.len()) - COLUMN_GAP
+    }
+
     fn draw_org(&self, index: usize, org: &OrgBox) -> String {
         let x = self.column_left(index);
         let width = self.column_widths[index];
@@ -127,14 +131,14 @@ impl Layout {
         text + &draw_external_address(label_x, footer_y, org.external_address.as_deref())
     }
 
-    fn draw_lane(&self, lane_index: usize, lane: &Lane) -> String {
+    fn draw_lane(&self, lane_index: usize, lane: &ChannelLane) -> String {
         const CAPTION_OFFSET: usize = 16;
         const LABEL_OVERLAP: usize = 8;
 
         let color = COLORS[lane_index % COLORS.len()];
         let org_bottom = ORG_TOP + self.org_height;
         let lane_top = org_bottom + MARGIN + lane_index * LANE_HEIGHT;
-        let y = lane_top + LANE_HEIGHT / 2;
+        let line_y = lane_top + LANE_HEIGHT / 2;
 
         // The connectors are spread evenly below an organization, so that none covers another.
         let connector_x = |org_index: usize| {
@@ -149,11 +153,12 @@ impl Layout {
 
         let name = escape_xml(&lane.name);
         let caption = escape_xml(&lane.caption);
-        let caption_y = y + CAPTION_OFFSET;
+        let caption_y = line_y + CAPTION_OFFSET;
         let mut text = format!(
-            "<text class=\"name\" x=\"{MARGIN}\" y=\"{y}\" style=\"fill:{color}\">{name}</text>\n\
+            "<text class=\"name\" x=\"{MARGIN}\" y=\"{line_y}\" \
+             style=\"fill:{color}\">{name}</text>\n\
              <text class=\"small\" x=\"{MARGIN}\" y=\"{caption_y}\">{caption}</text>\n\
-             <path d=\"M{start_x} {y}H{end_x}\" stroke=\"{color}\" stroke-width=\"4\" \
+             <path d=\"M{start_x} {line_y}H{end_x}\" stroke=\"{color}\" stroke-width=\"4\" \
              stroke-linecap=\"round\"/>\n"
         );
 
@@ -166,8 +171,8 @@ impl Layout {
             let x = connector_x(org_index);
             let _ = writeln!(
                 text,
-                "<path d=\"M{x} {org_bottom}V{y}\" stroke=\"{color}\" stroke-width=\"2\"/><circle \
-                 cx=\"{x}\" cy=\"{y}\" r=\"6\" fill=\"{fill}\" stroke=\"{color}\" \
+                "<path d=\"M{x} {org_bottom}V{line_y}\" stroke=\"{color}\" stroke-width=\"2\"/>\
+                 <circle cx=\"{x}\" cy=\"{line_y}\" r=\"6\" fill=\"{fill}\" stroke=\"{color}\" \
                  stroke-width=\"2\"/>"
             );
         }
@@ -185,7 +190,7 @@ fn draw_external_address(x: usize, y: usize, address: Option<&str>) -> String {
     })
 }
 
-fn lane_width(lane: &Lane) -> usize {
+fn lane_width(lane: &ChannelLane) -> usize {
     text_width(&lane.name, 9).max(text_width(&lane.caption, 6))
 }
 

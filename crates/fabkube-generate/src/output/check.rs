@@ -21,22 +21,22 @@ pub struct Differences {
     pub diff: String,
 }
 
-/// Compares a folder with `objects`, including obsolete files and the kustomization. Fails if a
+/// Compares a folder with `manifests`, including obsolete files and the kustomization. Fails if a
 /// file cannot be read, or if a differing file has a merge conflict.
 pub fn compare_whole_dir(
-    objects: &[Manifest],
+    manifests: &[Manifest],
     dir: &Dir,
     secrets_mode: SecretsMode,
 ) -> Result<Differences, fs::Error> {
-    let rendered_files = manifests_by_path(objects);
-    let mut differences = compare_manifests(objects, dir, secrets_mode)?;
+    let rendered_files = manifests_by_path(manifests);
+    let mut differences = compare_manifests(manifests, dir, secrets_mode)?;
     for (path, old_text) in &removable_manifests(dir, &rendered_files, secrets_mode)? {
         let new_text = "";
         let visibility = DiffVisibility::for_old_text(secrets_mode, old_text);
         differences.add(&dir.display_path(path), old_text, new_text, visibility)?;
     }
 
-    if let Some(new_text) = render_kustomization(objects, dir, secrets_mode)? {
+    if let Some(new_text) = render_kustomization(manifests, dir, secrets_mode)? {
         let path = dir.display_path(KUSTOMIZATION.as_ref());
         let old_text = read_text(dir, KUSTOMIZATION.as_ref())?;
         if old_text != new_text {
@@ -114,16 +114,15 @@ impl Differences {
 
         self.file_count += 1;
         let name = path.display().to_string();
-        let old_name = if old_text.is_empty() {
-            "/dev/null"
-        } else {
-            &name
+        let header_name = |text: &str| {
+            if text.is_empty() {
+                "/dev/null"
+            } else {
+                name.as_str()
+            }
         };
-        let new_name = if new_text.is_empty() {
-            "/dev/null"
-        } else {
-            &name
-        };
+        let old_name = header_name(old_text);
+        let new_name = header_name(new_text);
         let file_diff = match visibility {
             DiffVisibility::Hidden => {
                 format!("--- {old_name}\n+++ {new_name}\n# a Secret: its content is not shown\n")

@@ -55,19 +55,19 @@ pub fn manifests_by_path(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
 fn manifest_path(object: &Manifest, occurrence: usize) -> PathBuf {
     let kind = object.kind.to_lowercase();
     // Drop the digest from a Job's name, so that each new Job overwrites the previous one's file.
-    let is_job = object.template == "job/job.yaml.j2";
+    let is_fabkube_job = object.template == "job/job.yaml.j2";
     let name = match object.name.rsplit_once('-') {
-        Some((stem, _digest)) if is_job => stem,
+        Some((stem, _digest)) if is_fabkube_job => stem,
         _ => &object.name,
     };
-    let file = match occurrence {
+    let file_name = match occurrence {
         1 => format!("{name}.{kind}.yaml"),
         _ => format!("{name}.{occurrence}.{kind}.yaml"),
     };
     match &object.namespace {
-        Some(namespace) => Path::new(namespace).join(file),
+        Some(namespace) => Path::new(namespace).join(file_name),
         // The prefix sorts Namespaces before the objects that need them.
-        None => PathBuf::from(format!("00-{file}")),
+        None => PathBuf::from(format!("00-{file_name}")),
     }
 }
 
@@ -100,10 +100,7 @@ pub fn check_no_unrelated_manifests(
         return Ok(());
     };
 
-    let message = format!(
-        "`{}` contains {unrelated_content}",
-        dir.display_path(Dir::itself()).display()
-    );
+    let message = format!("`{}` contains {unrelated_content}", dir.display());
     let help = "choose another `--output-dir`, or delete this folder if you no longer need it";
     Err(Problem::new(Code::OtherManifests, message)
         .help(help)
@@ -128,8 +125,7 @@ pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Erro
         };
         let text = yaml_document(object);
         if !has_changed {
-            let is_up_to_date = read_text(dir, path).is_ok_and(|old_text| old_text == text);
-            has_changed = !is_up_to_date;
+            has_changed = read_text(dir, path).ok().as_ref() != Some(&text);
         }
         dir.write(path, text.as_bytes(), mode)?;
     }
@@ -281,7 +277,7 @@ pub(super) const SECRET_IGNORE_RULES: &str =
     "\n# Written by fabkube: private keys\n/.gitignore\n*.secret.yaml\n";
 
 /// Whether `file` is an existing, unredacted Secret, as shown by the rules that
-/// [`super::git::ignore_secrets`] has written beside it.
+/// [`super::git::gitignore_secrets`] has written beside it.
 fn is_real_secret(dir: &Dir, file: &Path) -> Result<bool, fs::Error> {
     Ok(fs::is_key_file(file)
         && dir.exists(file)?

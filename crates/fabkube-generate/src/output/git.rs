@@ -8,11 +8,11 @@ use fabkube_model::fs::{self, Dir, FileMode};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Adds `.gitignore` rules for the real Secrets among `objects`. Call it before they are written.
+/// Adds `.gitignore` rules for the real Secrets among `manifests`. Call it before writing them.
 /// Fails if git already tracks one of their files, because rules do not apply to tracked files, or
 /// if the tracked files cannot be listed.
-pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
-    let secret_paths = secret_files(objects);
+pub fn gitignore_secrets(manifests: &[Manifest], dir: &Dir) -> Result<(), Stop> {
+    let secret_paths = secret_files(manifests);
     if secret_paths.is_empty() {
         return Ok(());
     }

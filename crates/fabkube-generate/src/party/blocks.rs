@@ -26,7 +26,7 @@ impl BlockToImport {
     /// Reads a binary file as a config block. Fails if it is not a valid block of a channel for
     /// peers.
     pub(super) fn read(party_file: &PartyFile) -> Result<Self, Box<Problem>> {
-        let place = Place::file(&party_file.file);
+        let place = Place::file(&party_file.path);
         let bytes = channel::without_peer_metadata(party_file.bytes.clone());
         let invalid_block = |reason: &str| {
             let message =
@@ -102,14 +102,15 @@ impl BlockToImport {
                 .at(&own_channel.place)
         };
 
-        let is_later_block = self.received.content.number > 0;
-        if is_later_block {
+        let is_after_genesis = self.received.content.number > 0;
+        if is_after_genesis {
             let message =
                 format!("`{name}` needs no newer block, because its profile describes it");
             let help = "edit the profile in configtx.yaml instead";
             return Ok(Some(conflict(message).help(help)));
         }
 
+        // The genesis block of a shared channel may come from another company.
         let is_shared = own_channel.created_by == CreatedBy::Block
             && channel::first_external_participant(own_channel).is_some();
         if is_shared || self.is_stored_genesis_of(own_channel, local.block_store)? {
@@ -174,12 +175,12 @@ impl BlockToImport {
             "this block changes whom your peers trust in `{}`",
             previous_block.channel
         );
-        let changes: Vec<_> = changes.into_iter().collect();
+        let changes_text = changes.into_iter().collect::<Vec<_>>().join("\n");
         let confirmation_help = trust::confirm_checksum_help(&self.fingerprint);
         Some(
             Problem::new(Code::NewTrust, message)
                 .at(&self.place)
-                .help(format!("{confirmation_help}:\n{}", changes.join("\n"))),
+                .help(format!("{confirmation_help}:\n{changes_text}")),
         )
     }
 
@@ -237,9 +238,9 @@ fn describe_new_trust(
     }
 
     let previous_orderers = previous_block
-        .map(BlockContent::orderers)
+        .map(BlockContent::orderer_endpoints)
         .unwrap_or_default();
-    for (address, tls_roots) in block.orderers() {
+    for (address, tls_roots) in block.orderer_endpoints() {
         let is_unchanged = previous_orderers
             .get(&address)
             .is_some_and(|previous_tls_roots| previous_tls_roots.id == tls_roots.id);
@@ -255,9 +256,9 @@ fn describe_removed_orderers(
     previous_block: &BlockContent,
     local: LocalState<'_>,
 ) -> Vec<String> {
-    let orderers = block.orderers();
+    let orderers = block.orderer_endpoints();
     let mut lines = Vec::new();
-    for address in previous_block.orderers().keys() {
+    for address in previous_block.orderer_endpoints().keys() {
         if orderers.contains_key(address) {
             continue;
         }
@@ -358,7 +359,12 @@ impl ChannelChanges {
         let history_before = orderer_history(&active_channels, local);
         active_channels.extend(changed_channels.clone());
         let history_after = orderer_history(&active_channels, local);
-        report_first_lost_override(&history_before, &history_after, &block_places, problems);
+        report_first_address_override_conflict(
+            &history_before,
+            &history_after,
+            &block_places,
+            problems,
+        );
 
         let unlisted_names = changed_channels
             .keys()
@@ -376,12 +382,12 @@ impl ChannelChanges {
     pub(super) fn record_in_lock(&self, lock: &mut Lock) {
         for (name, blocks) in &self.changed {
             let mut entry = ImportedChannel {
-                block: channel::sha256(&blocks.genesis.bytes),
+                genesis_hash: channel::sha256(&blocks.genesis.bytes),
                 ..blocks.newest_config.content.lock_entry()
             };
             let has_later_config = blocks.newest_config.content.number > 0;
             if has_later_config {
-                entry.newest = channel::sha256(&blocks.newest_config.bytes);
+                entry.newest_config_hash = channel::sha256(&blocks.newest_config.bytes);
             }
             lock.imported_channels.insert(name.clone(), entry);
         }
@@ -421,7 +427,7 @@ impl ChannelChanges {
 }
 
 /// Reports the first imported channel that uses an address which peers redirect for another one.
-fn report_first_lost_override(
+fn report_first_address_override_conflict(
     history_before: &OrdererHistory,
     history_after: &OrdererHistory,
     block_places: &BTreeMap<String, Place>,
@@ -493,9 +499,9 @@ fn orderer_history(
                 .unwrap_or_default();
             history.add_followed_channel(
                 name,
-                blocks.genesis.content.orderers(),
+                blocks.genesis.content.orderer_endpoints(),
                 recorded_orderers,
-                blocks.newest_config.content.orderers(),
+                blocks.newest_config.content.orderer_endpoints(),
             );
         }
     }

@@ -55,8 +55,8 @@ pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
             text.push_str(&format!("      - {}:{}\n", node.host, node.port));
         }
         // The JSON of `configtxgen -printOrg` lacks the certificates that consenter entries need.
-        let is_from_print_org = organization.configtxgen_org.is_some();
-        if !is_from_print_org {
+        let has_consenter_certs = organization.configtxgen_org.is_none();
+        if has_consenter_certs {
             text.push_str(&consenter_lines(organization, &dir));
         }
     } else if let Some(anchor_peer) = nodes.first() {
@@ -68,20 +68,21 @@ pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
     text
 }
 
-fn consenter_lines(organization: &Organization, dir: &str) -> String {
+fn consenter_lines(organization: &Organization, org_dir: &str) -> String {
     let Organization { msp_id, nodes, .. } = organization;
     let mut text = "# Consenters:\n".to_owned();
-    for PartyNode {
-        name, host, port, ..
-    } in nodes
-    {
-        let cert_path = format!("{dir}/orderers/{name}/tls/server.crt");
-        text.push_str(&format!(
-            "      - Host: {host}\n        Port: {port}\n        \
-             ClientTLSCert: {cert_path}\n        ServerTLSCert: {cert_path}\n        \
-             # BFT also needs an ID and: {{MSPID: {msp_id}, Identity: \
-             {dir}/orderers/{name}/msp/signcerts/{name}-cert.pem}}\n"
-        ));
+    for node in nodes {
+        let PartyNode {
+            name, host, port, ..
+        } = node;
+        let tls_cert = format!("{org_dir}/orderers/{name}/tls/server.crt");
+        let identity = format!("{org_dir}/orderers/{name}/msp/signcerts/{name}-cert.pem");
+        let bft_fields = format!("{{MSPID: {msp_id}, Identity: {identity}}}");
+        text += &format!("      - Host: {host}\n");
+        text += &format!("        Port: {port}\n");
+        text += &format!("        ClientTLSCert: {tls_cert}\n");
+        text += &format!("        ServerTLSCert: {tls_cert}\n");
+        text += &format!("        # BFT also needs an ID and: {bft_fields}\n");
     }
     text
 }

@@ -12,7 +12,7 @@ use fabkube_model::diag::{Code, Problem, Stop};
 /// channel's newest block so far.
 pub(super) fn foreign_rights_problems(
     block: &BlockContent,
-    fingerprint: &str,
+    block_fingerprint: &str,
     previous_block: Option<&BlockContent>,
     local: LocalState<'_>,
 ) -> Result<Vec<Problem>, Stop> {
@@ -22,8 +22,8 @@ pub(super) fn foreign_rights_problems(
         .transpose()?;
 
     let mut problems = Vec::new();
-    for org in read_own_orgs(&block.channel, local)? {
-        let rights = block.foreign_rights(&[org], previous_block.as_ref());
+    for own_org in read_own_orgs(&block.channel, local)? {
+        let rights = block.foreign_rights(&[own_org], previous_block.as_ref());
         let Some(ForeignRight { msp_id, .. }) = rights.first() else {
             continue;
         };
@@ -32,7 +32,7 @@ pub(super) fn foreign_rights_problems(
             "this block of `{}` gives rights over `{msp_id}` that your files do not grant",
             block.channel
         );
-        let is_trusted = local.trusts(fingerprint);
+        let is_trusted = local.trusts(block_fingerprint);
         let code = if is_trusted {
             Code::ForeignRightsInBlock
         } else {
@@ -42,7 +42,8 @@ pub(super) fn foreign_rights_problems(
         let mut help = ForeignRight::correction_advice(msp_id);
         if !is_trusted {
             help += advice!(
-                "; a block never changes, so to import this one anyway, add `--trust {fingerprint}`"
+                "; a block never changes, so to import this one anyway, add \
+                 `--trust {block_fingerprint}`"
             );
         }
         let rights_text = rights

@@ -83,6 +83,16 @@ struct LoadBalancer {
     ingress: Vec<LoadBalancerIngress>,
 }
 
+impl LoadBalancer {
+    /// The first IP address or host name; `None` until the cloud has assigned one.
+    fn host(&self) -> Option<&String> {
+        self.ingress
+            .iter()
+            .flat_map(|ingress| [&ingress.ip, &ingress.hostname])
+            .find(|host| !host.is_empty())
+    }
+}
+
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct LoadBalancerIngress {
@@ -139,15 +149,7 @@ impl ExternalAccess {
         if let Some(services) = &self.services
             && let Some((service, port)) = services.exposing_service(node)
         {
-            // An entry may be empty until the cloud has assigned an address.
-            let balancer_host = service
-                .status
-                .load_balancer
-                .ingress
-                .iter()
-                .flat_map(|ingress| [&ingress.ip, &ingress.hostname])
-                .find(|host| !host.is_empty());
-            return match balancer_host {
+            return match service.status.load_balancer.host() {
                 Some(host) => Some(HostPort::new(host.clone(), port.port)),
                 None => address_on_machine(port.node_port?),
             };

@@ -14,7 +14,7 @@ use std::path::Path;
 
 /// Reads a genesis block from an export. If it is invalid, or belongs to another channel than the
 /// named one, reports that and returns `None`.
-pub(super) fn read_checked(
+pub(super) fn read_and_validate(
     channel: &Spanned<PartyChannel>,
     bytes: &[u8],
     problems: &mut Problems,
@@ -128,19 +128,22 @@ pub(super) fn root_ca_problems(
     };
 
     let mut problems = Vec::new();
-    for org in &block.org_roots {
+    for org_roots in &block.org_roots {
         // Former CAs pass this check. Anybody can claim one, so `trust::unknown_keys_problem` still
         // asks the user to confirm it.
-        let former_cas = claimed_and_archived_cas(&org.msp_id, local, imported_orgs)?;
-        let known_msps = trust::known_msp_folders(&org.msp_id, local, imported_orgs)?;
-        let mismatched_ca_kind = known_msps
-            .iter()
-            .find_map(|msp| org.mismatched_ca_kinds(msp, &former_cas).into_iter().next());
+        let former_cas = claimed_and_archived_cas(&org_roots.msp_id, local, imported_orgs)?;
+        let known_msps = trust::known_msp_folders(&org_roots.msp_id, local, imported_orgs)?;
+        let mismatched_ca_kind = known_msps.iter().find_map(|msp| {
+            org_roots
+                .mismatched_ca_kinds(msp, &former_cas)
+                .into_iter()
+                .next()
+        });
         if let Some(ca_kind) = mismatched_ca_kind {
             let message = format!(
                 "the {block_kind} block of channel `{}` contains another {ca_kind} for `{}` than \
                  your files",
-                block.channel, org.msp_id
+                block.channel, org_roots.msp_id
             );
             let mut help = "the block belongs to another network, or somebody has changed it: ask \
                             the company that created the channel, for example by phone"
@@ -161,11 +164,11 @@ fn claimed_and_archived_cas(
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
 ) -> Result<Vec<String>, Stop> {
-    let mut fingerprints: Vec<_> = imported_orgs
+    let claimed_cas = imported_orgs
         .iter()
         .filter(|org| org.msp_id == msp_id)
-        .flat_map(|org| org.former_cas.clone())
-        .collect();
+        .flat_map(|org| org.former_cas.clone());
+    let mut fingerprints: Vec<_> = claimed_cas.collect();
 
     for own_org in local.network.orgs.iter().filter(|org| org.msp_id == msp_id) {
         let former_msps = archived_msps(local.key_store, own_org)?;
@@ -190,13 +193,14 @@ pub(super) fn missing_own_orgs_problem(
         .channel(&block.channel)
         .into_iter()
         .flat_map(|channel| channel.config.orgs())
-        .filter(|(_, member)| member.local_org_id().is_some())
-        .map(|(_, member)| member.msp_id.as_str())
+        .filter(|(_, channel_org)| channel_org.local_org_id().is_some())
+        .map(|(_, channel_org)| channel_org.msp_id.as_str())
         .collect();
 
     let own_orgs = &local.network.orgs;
     let block_has_own_org = own_orgs.iter().any(|org| is_in_block(&org.msp_id));
     if expected_msp_ids.is_empty() && !block_has_own_org {
+        // The files list none of our organizations in this channel, so guess which should join.
         expected_msp_ids = own_msp_ids_needing_membership(block, local);
     }
 
@@ -224,7 +228,7 @@ fn own_msp_ids_needing_membership<'a>(
     block: &BlockContent,
     local: LocalState<'a>,
 ) -> BTreeSet<&'a str> {
-    let (orderer_ids, other_ids): (BTreeSet<_>, BTreeSet<_>) = local
+    let (orderer_only_ids, other_ids): (BTreeSet<_>, BTreeSet<_>) = local
         .network
         .orgs
         .iter()
@@ -232,7 +236,7 @@ fn own_msp_ids_needing_membership<'a>(
         .partition(|id| block.is_orderer_only_msp_id(id, local.network));
     // If the company has peers, its orderer orgs need not be members of another party's channel.
     if other_ids.is_empty() {
-        orderer_ids
+        orderer_only_ids
     } else {
         other_ids
     }

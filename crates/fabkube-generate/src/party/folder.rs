@@ -45,6 +45,7 @@ impl OrgFolderUpdate {
 
         let validate =
             |files: &Files| crypto::check_external_msp(files, local.network.fabric_version);
+        // An old file must not undo the revocations and renewals that are already stored.
         let files_with_revocations = with_stored_revocations(&organization.files, &files_before);
         let files_with_renewals = with_stored_renewals(&files_with_revocations, &files_before);
         let has_valid_renewals =
@@ -55,8 +56,8 @@ impl OrgFolderUpdate {
             files_with_revocations
         };
 
-        let keeps_stored_files = files_after != organization.files;
-        if keeps_stored_files && let Err(reason) = validate(&files_after) {
+        let differs_from_import = files_after != organization.files;
+        if differs_from_import && let Err(reason) = validate(&files_after) {
             let message = format!(
                 "`{}` is invalid with the revocations that it has sent before: {reason}",
                 organization.name
@@ -95,9 +96,11 @@ impl OrgFolderUpdate {
             lines.push(format!("`{msp_id}` loses the {item}"));
         }
 
-        let old_revocations: BTreeSet<_> = Revocations::from_msp(&old_msp).cert_names().collect();
+        let old_revocations: BTreeSet<_> = Revocations::from_msp(&old_msp)
+            .revoked_cert_names()
+            .collect();
         let newly_revoked_count = Revocations::from_msp(&new_msp)
-            .cert_names()
+            .revoked_cert_names()
             .filter(|name| !old_revocations.contains(name))
             .count();
         if newly_revoked_count > 0 {
@@ -161,7 +164,8 @@ impl OrgFolderUpdate {
             if self.files_before.contains_key(path) {
                 continue;
             }
-            let (path, bytes) = (Path::new(path), text.as_bytes());
+            let path = Path::new(path);
+            let bytes = text.as_bytes();
             let path_in_store = self.dir.join(path);
             written_paths.push(key_store.path(&path_in_store).display().to_string());
             if key_store.exists(&path_in_store)? {
@@ -186,9 +190,9 @@ fn msp_from_files(files: &Files) -> MspFolder {
 }
 
 /// The stored certificates of an organization's orderers, at the paths that `export` uses.
-fn consenter_files(key_store: &Store, dir: &Path) -> Result<Files, Stop> {
+fn consenter_files(key_store: &Store, org_dir: &Path) -> Result<Files, Stop> {
     let mut files = Files::new();
-    for orderer in key_store.list(&dir.join("orderers"))? {
+    for orderer in key_store.list(&org_dir.join("orderers"))? {
         let is_hidden = orderer.starts_with('.');
         if is_hidden {
             continue;
@@ -197,7 +201,7 @@ fn consenter_files(key_store: &Store, dir: &Path) -> Result<Files, Stop> {
             format!("orderers/{orderer}/tls/server.crt"),
             format!("orderers/{orderer}/msp/signcerts/{orderer}-cert.pem"),
         ] {
-            if let Some(bytes) = key_store.read(&dir.join(&path))? {
+            if let Some(bytes) = key_store.read(&org_dir.join(&path))? {
                 files.insert(path, super::lossy_string(&bytes));
             }
         }
@@ -220,18 +224,17 @@ fn trusted_items_not_in(msp: &MspFolder, baseline: &MspFolder) -> Vec<TrustedIte
 fn with_stored_revocations(sent_files: &Files, stored_files: &Files) -> Files {
     let mut files = stored_files.clone();
     files.retain(|path, _| path.starts_with(CRL_DIR));
-    for (path, text) in sent_files {
-        let mut path = path.clone();
-        // A sent CRL must not overwrite a stored one, so it gets another name.
-        while files
-            .get(&path)
-            .is_some_and(|stored_text| stored_text != text)
+    for (sent_path, sent_text) in sent_files {
+        let mut path = sent_path.clone();
+        // A sent CRL must not overwrite a stored one, so its file name gets a digest as a prefix.
+        while let Some(stored_text) = files.get(&path)
+            && stored_text != sent_text
         {
-            let digest = channel::sha256(text.as_bytes());
+            let digest = channel::sha256(sent_text.as_bytes());
             let short_digest = &digest.trim_start_matches("sha256:")[..8];
-            path = path.replacen("crls/", &format!("crls/{short_digest}-"), 1);
+            path = path.replacen(CRL_DIR, &format!("{CRL_DIR}{short_digest}-"), 1);
         }
-        files.insert(path, text.clone());
+        files.insert(path, sent_text.clone());
     }
     files
 }
@@ -247,8 +250,9 @@ fn with_stored_renewals(sent_files: &Files, stored_files: &Files) -> Files {
         let stored_pem = stored_text.as_bytes();
         let sent_pem = text.as_bytes();
         let is_consenter_certificate = path.starts_with("orderers/");
+        // A consenter's newer certificate may have a new key, which an old file must not undo.
         let newer_pem = if is_consenter_certificate {
-            crypto::newer_with_same_subject(stored_pem, sent_pem)
+            crypto::newer_of_same_holder(stored_pem, sent_pem)
         } else {
             crypto::newer_with_same_key(stored_pem, sent_pem)
         };
@@ -345,7 +349,7 @@ pub(super) fn former_ca_fingerprints(
         let msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;
         let roots = msp.cacerts.iter().chain(&msp.tlscacerts);
         for root in roots {
-            for ca in TrustedItem::from_pem("CA", &root.bytes) {
+            for ca in TrustedItem::all_from_pem("CA", &root.bytes) {
                 fingerprints.push(ca.fingerprint);
             }
         }

@@ -58,7 +58,7 @@ impl Import {
     }
 
     /// Whether an imported node has a host that must be redirected to its real address.
-    pub fn has_redirections(&self) -> bool {
+    pub fn has_redirected_hosts(&self) -> bool {
         self.organizations
             .iter()
             .flat_map(|org| &org.nodes)
@@ -72,19 +72,20 @@ impl Import {
         self.channel_changes.record_in_lock(lock);
 
         // Addresses from configtxgen's JSON are only printed for configtx.yaml, and never locked.
-        let exported_orgs = self
+        let orgs_to_lock = self
             .organizations
             .iter()
             .filter(|org| org.configtxgen_org.is_none());
-        for organization in exported_orgs {
+        for organization in orgs_to_lock {
             let org_key = lock::folder_key(&organization.dir());
             if organization.nodes.is_empty() {
                 let locked_nodes = lock.external_nodes.entry(org_key).or_default();
                 if locked_nodes.is_empty() {
-                    let warning = "gives no address for any of its nodes, so channels cannot use \
-                                them until you import a newer file that does";
-                    self.messages
-                        .push(format!("`{}` {warning}", organization.name));
+                    self.messages.push(format!(
+                        "`{}` gives no address for any of its nodes, so channels cannot use them \
+                         until you import a newer file that does",
+                        organization.name
+                    ));
                 }
                 continue;
             }
@@ -153,11 +154,11 @@ pub fn read(
         };
         import
             .messages
-            .push(format!("`{}` makes you trust:", party_file.file.display()));
+            .push(format!("`{}` makes you trust:", party_file.path.display()));
         match content {
             Content::Export(export) => {
                 let exported_blocks =
-                    import.add_export(export, &party_file.file, local, problems)?;
+                    import.add_export(export, &party_file.path, local, problems)?;
                 genesis_blocks.extend(exported_blocks);
             }
             Content::ConfigtxgenOrg(organization) => {
@@ -179,7 +180,7 @@ pub fn read(
     }
     import.channel_changes = ChannelChanges::read(&genesis_blocks, later_blocks, local, problems)?;
 
-    other_nodes::check(&import.organizations, local.network, local.lock, problems);
+    other_nodes::report_conflicts(&import.organizations, local.network, local.lock, problems);
     import.check_members_and_trust(&genesis_blocks, local, problems)?;
     problems.stop_on_errors()?;
     Ok(import)
@@ -193,23 +194,23 @@ impl Import {
         local: LocalState<'_>,
     ) -> Result<Vec<Problem>, Stop> {
         let imported_orgs = &self.organizations;
-        let disambiguated_block =
+        let disambiguated_content =
             &first_blocks::disambiguate_orderer_msp_ids(&block.received.content, local)?;
-        let Some(new_lock_entry) = self.channel_locks.get(&disambiguated_block.channel) else {
+        let Some(new_lock_entry) = self.channel_locks.get(&disambiguated_content.channel) else {
             return Ok(Vec::new());
         };
         // Do not check an accepted block again: its members may have replaced their CAs since.
         let is_already_accepted = local
             .lock
             .channels
-            .get(&disambiguated_block.channel)
-            .is_some_and(|entry| entry.block == new_lock_entry.block);
+            .get(&disambiguated_content.channel)
+            .is_some_and(|entry| entry.block_hash == new_lock_entry.block_hash);
         if is_already_accepted {
             return Ok(Vec::new());
         }
 
         let mut problems =
-            first_blocks::root_ca_problems(disambiguated_block, local, imported_orgs)?;
+            first_blocks::root_ca_problems(disambiguated_content, local, imported_orgs)?;
         if !problems.is_empty() {
             return Ok(problems);
         }
@@ -222,9 +223,9 @@ impl Import {
             local,
         )?);
 
-        if new_lock_entry.unchecked
+        if new_lock_entry.has_unchecked_rights
             && let Some(problem) = trust::unknown_keys_problem(
-                disambiguated_block,
+                disambiguated_content,
                 &block.fingerprint,
                 local,
                 imported_orgs,
@@ -256,10 +257,13 @@ impl Import {
             let at_block = |problem: Problem| problem.at(&block.place);
             let lookalike_warnings =
                 lookalike_msp_id_warnings(block_msp_ids, known_msp_ids.iter().copied());
-            let disambiguated = first_blocks::disambiguate_orderer_msp_ids(content, local)?;
+            // Another company's orderers may have the same MSP ID as ours, such as `OrdererMSP`.
+            let comparable_content = first_blocks::disambiguate_orderer_msp_ids(content, local)?;
 
             problems.extend(lookalike_warnings.into_iter().map(at_block));
-            if let Some(problem) = first_blocks::missing_own_orgs_problem(&disambiguated, local) {
+            if let Some(problem) =
+                first_blocks::missing_own_orgs_problem(&comparable_content, local)
+            {
                 problems.push(at_block(problem));
             }
             problems.extend(self.trust_problems(block, local)?.into_iter().map(at_block));
@@ -294,7 +298,8 @@ impl Import {
                 .decode(&sent_channel.block)
                 .unwrap_or_default();
             let bytes = channel::without_peer_metadata(sent_bytes);
-            if let Some(content) = first_blocks::read_checked(&sent_channel, &bytes, problems) {
+            if let Some(content) = first_blocks::read_and_validate(&sent_channel, &bytes, problems)
+            {
                 let block = BlockToImport {
                     fingerprint: channel::sha256(&bytes),
                     received: channel::ReceivedBlock { bytes, content },
@@ -320,7 +325,8 @@ impl Import {
         }
 
         trust::check_organization(&organization, local, &self.organizations, problems)?;
-        self.messages.extend(trust::describe(&organization));
+        self.messages
+            .extend(trust::describe_organization(&organization));
 
         let dir = organization.dir();
         if let Some(duplicate) = self.organizations.iter().find(|org| org.dir() == dir) {
@@ -344,18 +350,18 @@ impl Import {
         let bytes = &sent_block.received.bytes;
         let place = &sent_block.place;
         let content = &sent_block.received.content;
-        let name = &content.channel;
+        let channel_name = &content.channel;
         let file = local
             .network
-            .channel(name)
-            .map_or_else(|| format!("{name}.block"), Channel::artifact_file);
+            .channel(channel_name)
+            .map_or_else(|| format!("{channel_name}.block"), Channel::artifact_file);
         let clashing_channel = local
             .network
             .channels_with_block()
-            .find(|channel| channel.name != *name && channel.artifact_file() == file);
+            .find(|channel| channel.name != *channel_name && channel.artifact_file() == file);
         if let Some(clashing_channel) = clashing_channel {
             let message = format!(
-                "the block of `{name}` would take the file of your `{}`",
+                "the block of `{channel_name}` would take the file of your `{}`",
                 clashing_channel.name
             );
             let help = "fabkube cannot keep both; follow that channel in another project";
@@ -378,13 +384,15 @@ impl Import {
             );
         }
 
-        let old_entry = local.lock.channels.get(name);
+        let old_entry = local.lock.channels.get(channel_name);
         let new_entry = genesis_lock_entry(sent_block, old_entry, local);
-        let lock_lists_other_block = old_entry.is_some_and(|entry| entry.block != new_entry.block);
+        let lock_lists_other_block =
+            old_entry.is_some_and(|entry| entry.block_hash != new_entry.block_hash);
+        // A stored block has already been compared above.
         if lock_lists_other_block && stored_bytes.is_none() {
             problems.push(first_blocks::lock_conflict_problem(content, place));
         }
-        self.channel_locks.insert(name.clone(), new_entry);
+        self.channel_locks.insert(channel_name.clone(), new_entry);
         Ok(())
     }
 }
@@ -399,22 +407,22 @@ enum Content {
 /// Parses a file. A private key in it is reported before anything else, because the sender must
 /// know.
 fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content> {
-    let PartyFile { file, bytes, .. } = party_file;
+    let PartyFile { path, bytes, .. } = party_file;
     if bytes.len() > MAX_FILE_SIZE {
-        problems.push(file_too_large_problem(file));
+        problems.push(file_too_large_problem(path));
         return None;
     }
     let text = String::from_utf8_lossy(bytes);
     if text.trim().is_empty() {
         let help = "ask the sender for the file again";
-        let place = Place::file(file);
+        let place = Place::file(path);
         problems.report_at(Code::InvalidImport, &place, "this file is empty", help);
         return None;
     }
     if text.contains("PRIVATE KEY") || guard::contains_private_key(bytes) {
         let message = "this file contains a private key, which must never be sent to others";
         let help = "delete the file, and tell the sender to replace the key";
-        problems.report_at(Code::KeyInExport, &Place::file(file), message, help);
+        problems.report_at(Code::KeyInExport, &Place::file(path), message, help);
         return None;
     }
 
@@ -423,7 +431,7 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
     } else if looks_like_configtxgen_org(&text) {
         read_configtxgen_org(party_file).map(Content::ConfigtxgenOrg)
     } else {
-        return read_export(file, &text, problems).map(Content::Export);
+        return read_export(path, &text, problems).map(Content::Export);
     };
     match result {
         Ok(content) => Some(content),
@@ -463,13 +471,14 @@ fn genesis_lock_entry(
     old_entry: Option<&ChannelLock>,
     local: LocalState<'_>,
 ) -> ChannelLock {
-    let hash = channel::sha256(&block.received.bytes);
+    let block_hash = channel::sha256(&block.received.bytes);
     // The fingerprint is that of the file as it was sent, which may include a peer's metadata.
-    let is_trusted = local.trusts(&hash) || local.trusts(&block.fingerprint);
-    let was_checked = old_entry.is_some_and(|entry| entry.block == hash && !entry.unchecked);
+    let is_trusted = local.trusts(&block_hash) || local.trusts(&block.fingerprint);
+    let were_rights_checked = old_entry
+        .is_some_and(|entry| entry.block_hash == block_hash && !entry.has_unchecked_rights);
     ChannelLock {
-        unchecked: !is_trusted && !was_checked,
-        block: hash,
+        has_unchecked_rights: !is_trusted && !were_rights_checked,
+        block_hash,
     }
 }
 
@@ -494,7 +503,7 @@ fn looks_like_configtxgen_org(text: &str) -> bool {
 }
 
 fn read_configtxgen_org(party_file: &PartyFile) -> Result<Spanned<Organization>, Box<Problem>> {
-    let place = Place::file(&party_file.file);
+    let place = Place::file(&party_file.path);
     let import_problem = |message: String| Problem::new(Code::InvalidImport, message).at(&place);
     let domain = party_file.domain.as_deref();
     // The domain names a folder, and some file systems ignore case.

@@ -108,7 +108,11 @@ pub(crate) fn export(
 ) -> Result<Export, Stop> {
     let recipients = options.recipients;
     let selected_orgs: Vec<&Org> = match options.org {
-        Some(name) => network.select_org(name, problems).into_iter().collect(),
+        Some(name) => match network.select_org(name, problems) {
+            Ok(org) => vec![org],
+            // Go on, so that an unknown channel is reported too.
+            Err(_) => Vec::new(),
+        },
         None => network.orgs.iter().collect(),
     };
     let blocks = select_blocks(blocks, options.channel, problems);
@@ -117,7 +121,10 @@ pub(crate) fn export(
         .map(|org| export_organization(network, material, org, recipients, problems))
         .collect();
 
-    let mut fingerprint_lines: Vec<_> = exported_orgs.iter().flat_map(trust::describe).collect();
+    let mut fingerprint_lines: Vec<_> = exported_orgs
+        .iter()
+        .flat_map(trust::describe_organization)
+        .collect();
     let mut channels = Vec::new();
     for block in &blocks {
         let belongs_to_other_party = network
@@ -262,11 +269,11 @@ fn export_node(
 
     let internal_address = in_cluster_address(node)?;
     let real_address = external_access.address_of(node);
-    let is_real_address_ip = real_address
+    let real_host_is_ip = real_address
         .as_ref()
         .is_some_and(|real_address| real_address.host.parse::<IpAddr>().is_ok());
     // If external DNS resolves the node's name, only an IP address is worth adding.
-    if has_same_address_outside(network, node, &internal_address) && !is_real_address_ip {
+    if has_same_address_outside(network, node, &internal_address) && !real_host_is_ip {
         return Some(party_node(internal_address));
     }
     let Some(real_address) = real_address else {

@@ -40,8 +40,8 @@ impl KnownNode<'_> {
             // Conflicts between two redirects are reported elsewhere (FK0916).
             (Some(_), Some(_)) => false,
         };
-        if cannot_share_host && normalize_host(&address.host) == normalize_host(&other_address.host)
-        {
+        let is_same_host = || normalize_host(&address.host) == normalize_host(&other_address.host);
+        if cannot_share_host && is_same_host() {
             return Some(format!("the same address `{other_address}`"));
         }
 
@@ -75,18 +75,18 @@ fn collect_known_nodes<'a>(
         }
     }
 
-    for (org_key, nodes) in &lock.external_nodes {
+    for (org_folder, nodes) in &lock.external_nodes {
         // Ignore the old addresses of an imported org, because its nodes may have swapped them.
         let is_being_imported = imported_orgs
             .iter()
-            .any(|org| lock::folder_key(&org.dir()) == *org_key);
+            .any(|org| lock::folder_key(&org.dir()) == *org_folder);
         if is_being_imported {
             continue;
         }
         let is_in_channel = network
             .channels
             .iter()
-            .any(|channel| channel.has_external_org(Path::new(org_key)));
+            .any(|channel| channel.has_external_org(Path::new(org_folder)));
         known_nodes.extend(nodes.iter().map(|(name, node)| {
             // An org that no channel uses cannot cause a conflict of addresses.
             let address = if is_in_channel {
@@ -95,7 +95,7 @@ fn collect_known_nodes<'a>(
                 None
             };
             KnownNode {
-                org_dir: org_key.into(),
+                org_dir: org_folder.into(),
                 name,
                 address,
                 real_address: node.real_address.as_deref(),
@@ -107,7 +107,7 @@ fn collect_known_nodes<'a>(
 
 /// Reports imported nodes that belong to this party, or to another organization that was imported
 /// now or before.
-pub(super) fn check(
+pub(super) fn report_conflicts(
     imported_orgs: &[Spanned<Organization>],
     network: &Network,
     lock: &Lock,
@@ -132,12 +132,12 @@ pub(super) fn check(
                 .iter()
                 .filter(|other_node| other_node.org_dir != org_dir)
                 .find_map(|other_node| {
-                    let shared_detail = node.describe_conflict(other_node)?;
-                    Some((other_node, shared_detail))
+                    let conflict_description = node.describe_conflict(other_node)?;
+                    Some((other_node, conflict_description))
                 });
-            if let Some((other_node, shared_detail)) = conflict {
+            if let Some((other_node, conflict_description)) = conflict {
                 let message = format!(
-                    "the node `{}` of `{}` and the node `{}` of `{}` have {shared_detail}",
+                    "the node `{}` of `{}` and the node `{}` of `{}` have {conflict_description}",
                     node.name,
                     organization.name,
                     other_node.name,

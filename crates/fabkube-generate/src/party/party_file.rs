@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Debug)]
 pub struct PartyFile {
     /// The file's path, for messages.
-    pub file: PathBuf,
+    pub path: PathBuf,
     pub bytes: Vec<u8>,
     /// The organization's domain from `--domain`. Only the JSON of `configtxgen -printOrg` needs
     /// it.

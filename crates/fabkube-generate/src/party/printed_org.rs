@@ -49,8 +49,8 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
     };
 
     let mut files = read_pem_files(msp)?;
-    if let Some(config) = ou_config(msp, &files)? {
-        files.insert("msp/config.yaml".to_owned(), config);
+    if let Some(yaml) = ou_config_yaml(msp, &files)? {
+        files.insert("msp/config.yaml".to_owned(), yaml);
     }
 
     let orderer_endpoints = array_or_empty(&values["Endpoints"]["value"]["addresses"]);
@@ -117,6 +117,7 @@ fn read_pem_files(msp: &Value) -> Result<BTreeMap<String, String>, String> {
 
         for (index, entry) in entries.iter().enumerate() {
             let pem = decode_pem_field(entry)?;
+            // A file is named after its key, so that a renewed certificate replaces the old one.
             let stem = format!("msp/{folder}/{}", short_key_fingerprint(&pem));
             let mut path = format!("{stem}.pem");
             if files.contains_key(&path) {
@@ -131,14 +132,14 @@ fn read_pem_files(msp: &Value) -> Result<BTreeMap<String, String>, String> {
 /// The first 16 digits of the key fingerprint of the first certificate; empty if there is none.
 fn short_key_fingerprint(pem: &str) -> String {
     let unused_label = "";
-    match TrustedItem::from_pem(unused_label, pem.as_bytes()).first() {
+    match TrustedItem::all_from_pem(unused_label, pem.as_bytes()).first() {
         Some(key) => format!("{:.16}", key.fingerprint.trim_start_matches("sha256:")),
         None => String::new(),
     }
 }
 
 /// `config.yaml`, if the MSP has organizational units.
-fn ou_config(msp: &Value, files: &BTreeMap<String, String>) -> Result<Option<String>, String> {
+fn ou_config_yaml(msp: &Value, files: &BTreeMap<String, String>) -> Result<Option<String>, String> {
     let mut config = json!({});
     let ous = array_or_empty(&msp["organizational_unit_identifiers"]);
     if ous.len() > MAX_ENTRIES {
@@ -170,19 +171,19 @@ fn ou_config(msp: &Value, files: &BTreeMap<String, String>) -> Result<Option<Str
 }
 
 /// An OU as `config.yaml` has it, which names its CA by a path among `files`.
-fn ou_entry(ou: &Value, files: &BTreeMap<String, String>) -> Result<Value, String> {
-    let name = str_or_empty(&ou["organizational_unit_identifier"]);
-    let mut entry = json!({ "OrganizationalUnitIdentifier": name });
+fn ou_entry(ou: &Value, pems_by_path: &BTreeMap<String, String>) -> Result<Value, String> {
+    let ou_name = str_or_empty(&ou["organizational_unit_identifier"]);
+    let mut entry = json!({ "OrganizationalUnitIdentifier": ou_name });
 
     let ca_pem = decode_pem_field(&ou["certificate"])?;
     if !ca_pem.is_empty() {
         let is_ca_path = |path: &str| {
             path.starts_with("msp/cacerts/") || path.starts_with("msp/intermediatecerts/")
         };
-        let (ca_path, _) = files
+        let (ca_path, _) = pems_by_path
             .iter()
             .find(|(path, pem)| is_ca_path(path) && pem.trim() == ca_pem.trim())
-            .ok_or_else(|| format!("its unit {name:?} does not name one of its CAs"))?;
+            .ok_or_else(|| format!("its unit {ou_name:?} does not name one of its CAs"))?;
         entry["Certificate"] = ca_path.trim_start_matches("msp/").into();
     }
     Ok(entry)

@@ -35,8 +35,8 @@ pub(super) fn known_msp_folders(
         }
     }
 
-    let exists = |msp: &MspFolder| !msp.cacerts.is_empty();
-    msps.retain(exists);
+    // A missing folder reads as an MSP without CA certificates.
+    msps.retain(|msp| !msp.cacerts.is_empty());
     Ok(msps)
 }
 
@@ -48,10 +48,10 @@ pub(super) fn check_organization(
     earlier_imports: &[Spanned<Organization>],
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let dir = organization.dir();
+    let org_dir = organization.dir();
     let new_msp = organization.msp();
     let mut known_msps = known_msp_folders(&organization.msp_id, local, earlier_imports)?;
-    let stored_msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;
+    let stored_msp = MspFolder::read_unchecked(local.key_store, &org_dir.join("msp"))?;
     let is_stored = !stored_msp.cacerts.is_empty();
     if is_stored {
         known_msps.push(stored_msp);
@@ -65,13 +65,13 @@ pub(super) fn check_organization(
         }
     };
 
-    let locked_addresses = local.lock.external_nodes.get(&lock::folder_key(&dir));
+    let locked_addresses = local.lock.external_nodes.get(&lock::folder_key(&org_dir));
     let has_new_addresses = locked_addresses != Some(&organization.addresses());
     for known_msp in &known_msps {
-        for addition in new_msp.trusted_keys_not_in(known_msp) {
+        for added_key in new_msp.trusted_keys_not_in(known_msp) {
             let message =
-                format!("this file adds the {addition} to the known organization `{msp_id}`");
-            require_consent(&addition, message);
+                format!("this file adds the {added_key} to the known organization `{msp_id}`");
+            require_consent(&added_key, message);
         }
 
         if !new_msp.has_same_ous(known_msp) {
@@ -136,20 +136,21 @@ pub(super) fn unknown_keys_problem(
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
 ) -> Result<Option<Problem>, Stop> {
-    let mut lines = Vec::new();
+    let mut unknown_key_lines = Vec::new();
     for (msp_id, msp) in block.msps() {
         let is_own_org = local.network.orgs.iter().any(|org| org.msp_id == msp_id);
         if is_own_org {
             continue;
         }
         let known_msps = known_msp_folders(&msp_id, local, imported_orgs)?;
+        // The first one takes precedence: an imported MSP comes before those of configtx.yaml.
         if let Some(known_msp) = known_msps.first() {
             for unknown_key in msp.trusted_keys_not_in(known_msp) {
-                lines.push(format!("`{msp_id}` has the {unknown_key}"));
+                unknown_key_lines.push(format!("`{msp_id}` has the {unknown_key}"));
             }
         }
     }
-    if lines.is_empty() {
+    if unknown_key_lines.is_empty() {
         return Ok(None);
     }
 
@@ -160,21 +161,17 @@ pub(super) fn unknown_keys_problem(
     let help = format!(
         "ask the company that created the channel; only if all of this is intended, add `--trust \
          {block_fingerprint}`:\n{}",
-        lines.join("\n")
+        unknown_key_lines.join("\n")
     );
     Ok(Some(Problem::new(Code::NewTrust, message).help(help)))
 }
 
 /// Lines with the fingerprints of an organization, to compare by phone.
-pub(super) fn describe(organization: &Organization) -> Vec<String> {
+pub(super) fn describe_organization(organization: &Organization) -> Vec<String> {
     let msp = organization.msp();
     let mut trusted_items = msp.trusted_keys();
-    if let Some(ou_item) = msp.trusted_ou_config() {
-        trusted_items.push(ou_item);
-    }
-    if let Some(addresses_item) = trusted_addresses(organization) {
-        trusted_items.push(addresses_item);
-    }
+    trusted_items.extend(msp.trusted_ou_config());
+    trusted_items.extend(trusted_addresses(organization));
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
     if let Some(configtxgen_org) = &organization.configtxgen_org {

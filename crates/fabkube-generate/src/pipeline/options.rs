@@ -51,7 +51,7 @@ impl<'a> BuildOptions<'a> {
     pub fn generating(project: &'a Project, progress: &'a dyn Progress) -> Self {
         Self {
             progress,
-            ..Self::new(project, BuildMode::Generate(LockPolicy::Use))
+            ..Self::new(project, BuildMode::Generate(LockPolicy::RejectConflicts))
         }
     }
 
@@ -59,7 +59,7 @@ impl<'a> BuildOptions<'a> {
     /// opens no private key, and nothing can be saved.
     pub fn for_review(project: &'a Project) -> Self {
         Self {
-            private_keys: KeyRequirement::Unopened,
+            private_keys: KeyRequirement::NeverRead,
             ..Self::new(project, BuildMode::Plan)
         }
     }
@@ -68,7 +68,7 @@ impl<'a> BuildOptions<'a> {
     pub(crate) fn lock_policy(&self) -> LockPolicy {
         match self.mode {
             BuildMode::Generate(policy) => policy,
-            BuildMode::Frozen | BuildMode::Plan => LockPolicy::Use,
+            BuildMode::Frozen | BuildMode::Plan => LockPolicy::RejectConflicts,
         }
     }
 }

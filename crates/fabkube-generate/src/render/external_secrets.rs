@@ -40,9 +40,8 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
     let mut annotations = json!(fields["metadata"]["annotations"].as_mapping());
     // `fabkube apply` never deletes an ExternalSecret, so Argo CD and Flux must be allowed to prune
     // those with the keys of users.
-    if !is_node_secret(secret)
-        && let Some(entries) = annotations.as_object_mut()
-    {
+    let may_be_pruned = !is_node_secret(secret);
+    if may_be_pruned && let Some(entries) = annotations.as_object_mut() {
         let is_keep_annotation =
             |key: &str| names::KEEP_ANNOTATIONS.iter().any(|(name, _)| *name == key);
         entries.retain(|key, _| !is_keep_annotation(key));

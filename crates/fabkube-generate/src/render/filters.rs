@@ -130,7 +130,7 @@ fn escape_property(text: &str, special_chars: &[char]) -> String {
             '\t' => escaped.push_str("\\t"),
             ' ' if index == 0 => escaped.push_str("\\ "),
             c if special_chars.contains(&c) => escaped.extend(['\\', c]),
-            // These need escapes because Java reads Latin-1, and skips a leading form feed.
+            // Java reads properties as Latin-1, and skips a form feed at the start of a value.
             c if !c.is_ascii() || c.is_control() => {
                 for code_unit in c.encode_utf16(&mut [0; 2]) {
                     escaped.push_str(&format!("\\u{code_unit:04x}"));

@@ -9,9 +9,8 @@ use fabkube_model::yaml::Value;
 /// As with kubectl, such objects stay until `fabkube apply` or `destroy` deletes them. The Job is
 /// annotated so that controllers may replace it.
 pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
-    // A Namespace counts because deleting it deletes its claims, and a Secret because it is often
-    // not in git. The claims that StatefulSets create need no protection from pruning, because they
-    // have no owner, and only the selector's labels.
+    // Deleting a Namespace deletes its claims, and a Secret is often not in git. The claims that
+    // StatefulSets create are never pruned: they have no owner, and only the selector's labels.
     let holds_irreplaceable_data = matches!(
         object["kind"].as_str(),
         Some("Namespace" | "PersistentVolumeClaim" | "Secret")
@@ -21,9 +20,9 @@ pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
         object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "fabkube";
     let runs_once = template_name.starts_with("job/")
         || matches!(object["kind"].as_str(), Some("Job" | "Workflow"));
-    let is_removed_by_apply = is_managed_by_fabkube && !runs_once;
+    let is_pruning_left_to_fabkube = is_managed_by_fabkube && !runs_once;
 
-    if holds_irreplaceable_data || is_removed_by_apply {
+    if holds_irreplaceable_data || is_pruning_left_to_fabkube {
         for (key, value) in names::KEEP_ANNOTATIONS {
             annotate(object, key, value);
         }

@@ -28,7 +28,9 @@ impl Manifest {
     /// Creates an object from a rendered document, or returns why it is not an object.
     pub fn new(value: &Value, template: String, place: Place) -> Result<Self, String> {
         let metadata = &value["metadata"];
-        non_empty_field(value, "apiVersion").ok_or("it has no `apiVersion`")?;
+        if non_empty_field(value, "apiVersion").is_none() {
+            return Err("it has no `apiVersion`".to_owned());
+        }
         let kind = non_empty_field(value, "kind").ok_or("it has no `kind`")?;
         let name = non_empty_field(metadata, "name").ok_or("it has no `metadata.name`")?;
         let namespace = non_empty_field(metadata, "namespace");
@@ -71,6 +73,7 @@ impl Manifest {
         super::metadata::annotate(&mut metadata_section, names::MANIFEST_CHECKSUM, checksum);
 
         let annotated_text = yaml::to_text(&metadata_section);
+        // Unlike `replace_range`, `concat` leaves no spare capacity in the text.
         self.text = [
             &self.text[..metadata_range.start],
             &annotated_text,
@@ -79,20 +82,20 @@ impl Manifest {
         .concat();
     }
 
-    /// The byte range of a top-level map in the text: `first_line` and the indented lines below it.
-    fn section_range(&self, first_line: &str) -> Range<usize> {
+    /// The byte range of a top-level map in the text: `header_line` and the indented lines below it.
+    fn section_range(&self, header_line: &str) -> Range<usize> {
         let mut lines = self.text.split_inclusive('\n');
-        // `take_while` also consumes `first_line`, so `lines` continues with the body.
+        // `take_while` also consumes `header_line`, so `lines` continues with the body.
         let start: usize = lines
             .by_ref()
-            .take_while(|line| *line != first_line)
+            .take_while(|line| *line != header_line)
             .map(str::len)
             .sum();
         let body_length: usize = lines
             .take_while(|line| line.starts_with([' ', '\n']))
             .map(str::len)
             .sum();
-        let end = start + first_line.len() + body_length;
+        let end = start + header_line.len() + body_length;
         // A missing section gives an empty range at the end of the text.
         start..end.min(self.text.len())
     }

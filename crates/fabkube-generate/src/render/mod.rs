@@ -86,7 +86,7 @@ impl<'a> Renderer<'a> {
     ) -> Vec<Object> {
         let rendered_scopes = self
             .scope_builder
-            .map_scopes(artifacts, package_ids, |scope| {
+            .par_map_scopes(artifacts, package_ids, |scope| {
                 let mut scope_problems = Problems::new();
                 let scope_objects = self.render_scope(&scope, &mut scope_problems);
                 (scope_objects, scope_problems)
@@ -106,7 +106,7 @@ impl<'a> Renderer<'a> {
             objects.extend(scope_objects);
         }
 
-        mounts::check(self.scope_builder.network, &objects, problems);
+        mounts::check_volumes_exist(self.scope_builder.network, &objects, problems);
         objects
     }
 
@@ -161,8 +161,8 @@ pub(crate) fn check_unique(objects: &[Object], problems: &mut Problems) {
 
 fn duplicate_object_problem(object: &Manifest, earlier_object: &Manifest) -> Problem {
     let Manifest { kind, name, .. } = object;
-    let is_same_template = object.place == earlier_object.place;
-    if !is_same_template {
+    let are_from_different_templates = object.place != earlier_object.place;
+    if are_from_different_templates {
         let message = format!("two templates render the {kind} `{name}`");
         let help = "rename one of them, or the second replaces the first";
         return Problem::new(Code::DuplicateObject, message).help(help);

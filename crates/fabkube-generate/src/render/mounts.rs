@@ -7,7 +7,7 @@ use fabkube_model::network::Network;
 
 /// Reports each of the user's volume mounts that names no volume of the rendered pod. A mount is
 /// reported once, for the first node that lacks its volume.
-pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Problems) {
+pub(super) fn check_volumes_exist(network: &Network, objects: &[Object], problems: &mut Problems) {
     let mut reported_mounts = Vec::new();
     for node in network.nodes() {
         if node.pod.expected_volumes.is_empty() {
@@ -37,7 +37,7 @@ pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Proble
                 continue;
             }
             reported_mounts.push(mount);
-            let message = format!("`{}` has no volume `{mounted_volume}` to mount", node.name);
+            let message = format!("`{}` has no volume `{volume_name}` to mount", node.name);
             let help = format!(
                 "mount one of `{}`, or add your own volume to `extraVolumes`",
                 defined_volumes.join("`, `")

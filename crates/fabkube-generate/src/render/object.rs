@@ -58,12 +58,13 @@ impl Object {
             && fields["kind"] == "Secret"
             && let Value::Mapping(secret) = &mut fields
         {
-            SecretData::take(secret, supplied, salt)?
+            SecretData::take_from(secret, supplied, salt)?
         } else {
             SecretData::default()
         };
         let supplied_files = if is_core_api && fields["kind"] == "ConfigMap" {
-            supplied_file_names(&fields, supplied)?
+            check_unique_keys(&fields)?;
+            supplied_file_names(&fields, supplied)
         } else {
             Vec::new()
         };
@@ -98,29 +99,35 @@ fn checksum(manifest: &Manifest) -> String {
     format!("sha256-{}", hex::encode(&digest[..10]))
 }
 
-fn supplied_file_names(
-    config_map: &Value,
-    supplied: &SuppliedValues,
-) -> Result<Vec<String>, String> {
-    let entries = DATA_FIELDS
-        .iter()
-        .filter_map(|field| config_map[field].as_mapping())
-        .flatten();
-
-    let mut file_names = Vec::new();
-    for (key, value) in entries {
-        let key = key.as_str().unwrap_or_default();
+/// Fails if a key of the ConfigMap is in both of its data fields.
+fn check_unique_keys(config_map: &Value) -> Result<(), String> {
+    for (key, _) in data_entries(config_map) {
         let is_in_both_fields = DATA_FIELDS
             .iter()
             .all(|field| config_map[field].get(key).is_some());
         if is_in_both_fields {
             return Err(format!("`{key}` is in both `data` and `binaryData`"));
         }
-        if let Some(text) = value.as_str()
-            && supplied.has_public_entry(key, text)
-        {
-            file_names.push(key.to_owned());
-        }
     }
-    Ok(file_names)
+    Ok(())
+}
+
+fn supplied_file_names(config_map: &Value, supplied: &SuppliedValues) -> Vec<String> {
+    data_entries(config_map)
+        .filter(|(key, value)| {
+            value
+                .as_str()
+                .is_some_and(|text| supplied.has_public_entry(key, text))
+        })
+        .map(|(key, _)| key.to_owned())
+        .collect()
+}
+
+/// The entries of a ConfigMap's `data` and `binaryData`.
+fn data_entries(config_map: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    DATA_FIELDS
+        .iter()
+        .filter_map(move |field| config_map[field].as_mapping())
+        .flatten()
+        .map(|(key, value)| (key.as_str().unwrap_or_default(), value))
 }

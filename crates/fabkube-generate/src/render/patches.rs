@@ -52,8 +52,8 @@ pub(super) fn relax_pod_security(network: &Network, objects: &mut [Object]) {
         let Some(required_level) = required_level else {
             continue;
         };
-        let is_namespace_too_strict = required_level > namespace.pod_security;
-        if !is_namespace_too_strict {
+        // A greater level is more permissive.
+        if namespace.pod_security >= required_level {
             continue;
         }
 

@@ -120,8 +120,9 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
 }
 
 fn too_large_problem(manifest: &Manifest, size: usize) -> Problem {
-    let size_text = describe_size(manifest, size);
-    let message = format!("{size_text}, but Kubernetes accepts at most 1024");
+    let size_text = describe_size_in_kib(manifest, size);
+    let max_kib = MAX_OBJECT_SIZE / 1024;
+    let message = format!("{size_text}, but Kubernetes accepts at most {max_kib}");
     let help = if manifest.belongs_to_job() {
         advice!(
             "write `jobs: {{enabled: false}}` in values.yaml, and deploy with {}",
@@ -136,7 +137,7 @@ fn too_large_problem(manifest: &Manifest, size: usize) -> Problem {
 }
 
 fn needs_server_side_apply_problem(manifest: &Manifest, size: usize) -> Problem {
-    let size_text = describe_size(manifest, size);
+    let size_text = describe_size_in_kib(manifest, size);
     let message = format!("{size_text}, so a plain `kubectl apply` refuses it");
     let help = advice!(
         "use {}, which accepts larger objects",
@@ -147,7 +148,7 @@ fn needs_server_side_apply_problem(manifest: &Manifest, size: usize) -> Problem 
         .help(help)
 }
 
-fn describe_size(manifest: &Manifest, size: usize) -> String {
+fn describe_size_in_kib(manifest: &Manifest, size: usize) -> String {
     let Manifest { kind, name, .. } = manifest;
     format!("the {kind} `{name}` has {} KiB", size / 1024)
 }

@@ -76,7 +76,7 @@ fn describe_file(encoded: &str) -> String {
     let is_unprintable = |c: char| c.is_control() && !c.is_whitespace();
     match str::from_utf8(&bytes) {
         Ok(text) if !text.contains(is_unprintable) => {
-            // Label text that is also valid base64, such as `Org1`, so that it cannot be applied.
+            // Kubernetes must reject a redacted value, but would accept `Org1` as valid base64.
             let looks_like_base64 = text
                 .chars()
                 .all(|c| c.is_ascii_alphanumeric() || "+/=\r\n".contains(c));

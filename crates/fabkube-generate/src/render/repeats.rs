@@ -46,10 +46,12 @@ impl RedundantValues {
                 .filter(|digest| text.contains(*digest))
                 .cloned()
                 .collect(),
+            // The lists are the sources of a Job's volumes and the resource names of a Role.
             lists: match kind {
                 "Job" | "Role" => self.lists.clone(),
                 _ => Vec::new(),
             },
+            // `mark_config_checksum` sets this from the parsed object.
             has_config_checksum: false,
         }
     }

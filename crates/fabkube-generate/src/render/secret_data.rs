@@ -45,7 +45,7 @@ enum SecretValue {
 impl SecretData {
     /// Takes the data out of a rendered Secret, or returns why Kubernetes would refuse it. With
     /// `salt`, the manifests alone are not enough to guess a password from its digest.
-    pub(super) fn take(
+    pub(super) fn take_from(
         secret: &mut Mapping,
         supplied: &SuppliedValues,
         salt: &[u8],
@@ -121,6 +121,7 @@ impl SecretValue {
         supplied: &SuppliedValues,
         salt: &[u8],
     ) -> Result<Self, String> {
+        // A Secret's `data` is in base64, but its `stringData` is not.
         let is_base64 = field == DATA;
         let decoded_text = if is_base64 {
             decode_base64_text(raw_text)

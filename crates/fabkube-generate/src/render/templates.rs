@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../templates");
+static EMBEDDED_TEMPLATES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../templates");
 
 /// The extension of templates. Other files in a user's folder are ignored, except for scripts and
 /// plain manifests.
@@ -115,7 +115,7 @@ fn is_script(name: &str) -> bool {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum FolderUse {
     /// The user has named the folder, so all its files are for fabkube.
-    Exclusive,
+    FabkubeOnly,
     /// The project's `templates/`, which may have files for other tools, such as Ansible.
     Shared,
 }
@@ -130,7 +130,7 @@ impl Templates {
     /// The embedded templates.
     pub fn built_in() -> Self {
         let mut files = BTreeMap::new();
-        let mut pending_dirs = vec![&EMBEDDED];
+        let mut pending_dirs = vec![&EMBEDDED_TEMPLATES];
         while let Some(dir) = pending_dirs.pop() {
             pending_dirs.extend(dir.dirs());
             for file in dir.files() {
@@ -166,7 +166,7 @@ impl Templates {
             problems.push(Problem::new(Code::UnusedTemplate, message).help(help));
             return Ok(Self::built_in());
         }
-        Self::read(&dir, FolderUse::Exclusive, problems)
+        Self::read(&dir, FolderUse::FabkubeOnly, problems)
     }
 
     /// Loads the embedded templates and those in the project's `templates/`, like [`Self::load`].
@@ -195,15 +195,15 @@ impl Templates {
     fn read(dir: &fs::Dir, folder_use: FolderUse, problems: &mut Problems) -> Result<Self, Stop> {
         let mut templates = Self::built_in();
         let files = dir.walk(fs::Dir::itself())?;
-        let is_helm_chart = dir.real_path().with_file_name("Chart.yaml").exists();
-        if !is_helm_chart {
+        let is_in_helm_chart = dir.real_path().with_file_name("Chart.yaml").exists();
+        if !is_in_helm_chart {
             templates.warn_of_misnamed(dir, &files, problems);
         }
 
         for relative_path in files {
             let name = relative_path.to_string_lossy().replace('\\', "/");
             let is_misnamed = || templates.corrected_name(&name).is_some();
-            let is_manifest = is_plain_manifest(&name) && !is_helm_chart && !is_misnamed();
+            let is_manifest = is_plain_manifest(&name) && !is_in_helm_chart && !is_misnamed();
             let should_read = name.ends_with(TEMPLATE_EXTENSION) || is_script(&name) || is_manifest;
             if !should_read {
                 continue;
@@ -344,7 +344,7 @@ fn read_template_text(
         return Ok(None);
     }
 
-    dir.check_link_type(relative_path)?;
+    dir.check_not_disguised_by_link(relative_path)?;
     let Ok(text) = String::from_utf8(dir.read(relative_path)?.unwrap_or_default()) else {
         let message = "the template is not UTF-8 text";
         problems.push(Problem::new(Code::TemplateFailed, message).at(&place));

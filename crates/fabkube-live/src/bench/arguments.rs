@@ -23,16 +23,12 @@ enum Part {
 }
 
 impl Part {
-    /// Reads what is between braces. `None` if it does not look like a placeholder, as in JSON.
-    fn parse_placeholder(text: &str) -> Option<Result<Self, String>> {
+    /// Reads what is between the braces of a placeholder.
+    fn parse_placeholder(text: &str) -> Result<Self, String> {
         let (name, parsed_argument) = match text.split_once(':') {
             Some((name, argument)) => (name, Some(argument.parse::<u64>())),
             None => (text, None),
         };
-        let is_word = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphabetic());
-        if !is_word {
-            return None;
-        }
 
         let part = match (name, parsed_argument) {
             // Start at the current time in microseconds, so that a later run repeats no number.
@@ -41,15 +37,21 @@ impl Part {
             }),
             ("counter", Some(Ok(first))) => Some(Self::Counter { first }),
             ("random", Some(Ok(bound))) => {
-                NonZeroU64::new(bound).map(|below| Self::Random { below })
+                NonZeroU64::new(bound).map(|bound| Self::Random { below: bound })
             }
-            ("payload", Some(Ok(bytes))) if bytes <= MAX_PAYLOAD_BYTES => {
-                bytes.try_into().ok().map(|bytes| Self::Payload { bytes })
-            }
+            ("payload", Some(Ok(bytes))) if bytes <= MAX_PAYLOAD_BYTES => usize::try_from(bytes)
+                .ok()
+                .map(|bytes| Self::Payload { bytes }),
             _ => None,
         };
-        Some(part.ok_or_else(|| format!("invalid placeholder `{{{text}}}`")))
+        part.ok_or_else(|| format!("invalid placeholder `{{{text}}}`"))
     }
+}
+
+/// Whether the text between braces has the form `WORD` or `WORD:...`, which JSON never has.
+fn looks_like_placeholder(text: &str) -> bool {
+    let name = text.split_once(':').map_or(text, |(name, _)| name);
+    !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphabetic())
 }
 
 impl FromStr for ArgumentPattern {
@@ -61,9 +63,9 @@ impl FromStr for ArgumentPattern {
         let mut parts = vec![Part::Text(leading_text.to_owned())];
         for after_brace in pieces {
             if let Some((between_braces, rest)) = after_brace.split_once('}')
-                && let Some(placeholder) = Part::parse_placeholder(between_braces)
+                && looks_like_placeholder(between_braces)
             {
-                parts.push(placeholder?);
+                parts.push(Part::parse_placeholder(between_braces)?);
                 parts.push(Part::Text(rest.to_owned()));
             } else {
                 // The brace is ordinary text, as in JSON.

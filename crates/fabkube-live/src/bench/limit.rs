@@ -4,6 +4,7 @@
 use super::Tally;
 use fabkube_generate::channel::Outline;
 use fabkube_model::advice::Advice;
+use fabkube_model::network::parse_go_duration;
 use fabkube_model::{advice, command};
 use fabric_client::operations::NodeMetrics;
 use serde::Serialize;
@@ -242,11 +243,12 @@ fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause,
     let mean_call_seconds = tally.total_latency.mean() / MICROSECONDS_PER_SECOND;
     let estimated_batch_seconds = batch_wait_seconds(tally, evidence);
     let is_query_run = tally.calls_by_block.is_empty();
-    let endorsements = evidence.gateway_requests(if is_query_run { "Evaluate" } else { "Endorse" });
+    let endorse_requests =
+        evidence.gateway_requests(if is_query_run { "Evaluate" } else { "Endorse" });
 
-    let completed_calls = tally.total_latency.len() as f64;
-    let lacks_gateway_metrics = endorsements.count < completed_calls / 2.0;
-    if lacks_gateway_metrics {
+    let completed_calls = tally.completed_calls() as f64;
+    let metrics_miss_most_calls = endorse_requests.count < completed_calls / 2.0;
+    if metrics_miss_most_calls {
         // Without metrics, only the batch timeout can be detected, and only if it dominates.
         if estimated_batch_seconds > mean_call_seconds / 2.0 {
             return vec![(BottleneckCause::BatchTimeout, estimated_batch_seconds)];
@@ -256,7 +258,8 @@ fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause,
 
     // Endorsers run in parallel, so cap the sum of their times at the gateway's time.
     let total_proposal_seconds = evidence.histogram_seconds("endorser_proposal_duration");
-    let endorse_seconds = total_proposal_seconds.min(endorsements.seconds) / endorsements.count;
+    let endorse_seconds =
+        total_proposal_seconds.min(endorse_requests.seconds) / endorse_requests.count;
     let state_read_seconds = endorse_seconds * database_share_of_proposals(tally, evidence);
 
     // The commit wait includes queueing behind earlier blocks. Those are slow for the same reasons,
@@ -266,7 +269,7 @@ fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause,
     let state_write_seconds =
         (commit_wait_seconds - batch_seconds) * database_share_of_commits(evidence);
 
-    let gateway_seconds = endorsements.mean_seconds()
+    let gateway_seconds = endorse_requests.mean_seconds()
         + evidence.gateway_requests("Submit").mean_seconds()
         + commit_wait_seconds;
     let database_seconds = state_read_seconds + state_write_seconds;
@@ -311,27 +314,26 @@ fn batch_wait_seconds(tally: &Tally, evidence: &Evidence) -> f64 {
         return 0.0;
     }
 
-    let timeout_nanos =
-        fabkube_model::network::parse_go_duration(&evidence.config.batch_timeout).unwrap_or(0);
+    let timeout_nanos = parse_go_duration(&evidence.config.batch_timeout).unwrap_or(0);
     let timeout_seconds = timeout_nanos as f64 / NANOSECONDS_PER_SECOND;
     let gaps_between_blocks = tally.calls_by_block.len() as f64 - 1.0;
     // If blocks come faster than the timeout allows, orderers cut them by their size in bytes.
     let seconds_if_cut_by_timeout = gaps_between_blocks * timeout_seconds;
-    let tolerance = 1.1;
-    let is_cut_by_bytes = seconds_if_cut_by_timeout > tally.elapsed.as_secs_f64() * tolerance;
+    let tolerance_factor = 1.1;
+    let is_cut_by_bytes =
+        seconds_if_cut_by_timeout > tally.elapsed.as_secs_f64() * tolerance_factor;
     if is_cut_by_bytes {
         return 0.0;
     }
 
-    let batch_size = u64::from(evidence.config.batch_size);
+    let batch_size = u64::from(evidence.config.max_message_count);
     let calls_in_full_blocks: u64 = tally
         .calls_by_block
         .values()
         .filter(|call_count| **call_count >= batch_size)
         .sum();
-    let committed_calls = tally.total_latency.len();
     let share_waiting_for_timeout =
-        1.0 - ratio(calls_in_full_blocks as f64, committed_calls as f64);
+        1.0 - ratio(calls_in_full_blocks as f64, tally.completed_calls() as f64);
     let mean_commit_seconds = tally.commit_latency.mean() / MICROSECONDS_PER_SECOND;
     share_waiting_for_timeout * timeout_seconds.min(mean_commit_seconds)
 }
@@ -386,7 +388,7 @@ mod tests {
             channel: "c".into(),
             config: Outline {
                 batch_timeout: batch_timeout.into(),
-                batch_size: 500,
+                max_message_count: 500,
                 ..Outline::default()
             },
             peers: PeerMetrics::new(NodeMetrics::default(), NodeMetrics(text))
@@ -420,7 +422,7 @@ mod tests {
     #[test]
     fn full_blocks_do_not_wait_for_the_timeout() {
         let mut evidence = evidence("8s", [0.0, 0.0, 10.0, 0.0]);
-        evidence.config.batch_size = 1;
+        evidence.config.max_message_count = 1;
         assert_eq!(
             cause(&tally(ValidationCode::VALID), &evidence),
             Some(BottleneckCause::Nodes)
@@ -442,7 +444,7 @@ mod tests {
         let help = Bottleneck::find(&tally, &evidence)
             .unwrap()
             .help
-            .without_options();
+            .text_without_options();
         assert!(
             help.contains("concurrency.gatewayService` to 2000"),
             "{help}"

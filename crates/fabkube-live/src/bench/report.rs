@@ -14,7 +14,8 @@ const MAX_BUCKETS: u64 = 8;
 #[serde(rename_all = "camelCase")]
 pub struct BenchReport {
     /// The number of valid transactions, or of answered queries.
-    pub valid: u64,
+    #[serde(rename = "valid")]
+    pub valid_calls: u64,
     /// The seconds from the start of the benchmark to the end of its last valid call.
     pub seconds: f64,
     /// Valid calls per second.
@@ -76,7 +77,7 @@ pub struct BlockStatistics {
 impl BenchReport {
     pub fn new(tally: &Tally, evidence: &Evidence) -> Self {
         let seconds = tally.elapsed.as_secs_f64();
-        let committed_calls = tally.total_latency.len();
+        let committed_calls = tally.completed_calls();
         let block_count = tally.calls_by_block.len();
         let max_calls_per_block = tally.calls_by_block.values().max();
         let blocks = max_calls_per_block.map(|&max_size| BlockStatistics {
@@ -86,7 +87,7 @@ impl BenchReport {
         });
 
         Self {
-            valid: tally.valid_calls,
+            valid_calls: tally.valid_calls,
             seconds,
             rate: tally.valid_calls as f64 / seconds.max(f64::EPSILON),
             failed: tally.failed_calls(),
@@ -124,11 +125,11 @@ fn latency_buckets(histogram: &Histogram<u64>) -> Vec<LatencyBucket> {
     let mut buckets = Vec::new();
     for recorded in histogram.iter_recorded() {
         let latency = recorded.value_iterated_to();
-        let buckets_needed = (latency - min_latency) / bucket_width + 1;
-        while (buckets.len() as u64) < buckets_needed {
-            let bucket_number = buckets.len() as u64 + 1;
+        let bucket_index = (latency - min_latency) / bucket_width;
+        while buckets.len() as u64 <= bucket_index {
+            let bucket_start = min_latency + buckets.len() as u64 * bucket_width;
             buckets.push(LatencyBucket {
-                up_to: milliseconds(min_latency + bucket_number * bucket_width),
+                up_to: milliseconds(bucket_start + bucket_width),
                 calls: 0,
             });
         }
@@ -168,7 +169,10 @@ mod tests {
         tally.count_unseen_commit("ab", None);
 
         let report = BenchReport::new(&tally, &Evidence::default());
-        assert_eq!((report.valid, report.rate, report.failed), (2, 0.5, 2));
+        assert_eq!(
+            (report.valid_calls, report.rate, report.failed),
+            (2, 0.5, 2)
+        );
         assert_eq!(report.failures["MVCC_READ_CONFLICT"].calls, 1);
         assert_eq!(report.ordering.unwrap().p50.round(), 20.0);
         assert_eq!(report.blocks.unwrap().mean_size, 1.5);

@@ -156,6 +156,10 @@ impl Tally {
         }
     }
 
+    /// The number of answered queries and committed transactions, including invalid ones.
+    pub(super) fn completed_calls(&self) -> u64 {
+        self.total_latency.len()
+    }
     /// The number of calls that failed, or ended as invalid transactions.
     pub fn failed_calls(&self) -> u64 {
         self.failures.values().map(|failures| failures.calls).sum()

@@ -63,6 +63,8 @@ impl Cluster {
         reason: &str,
         message: &str,
     ) -> Result<(), Error> {
+        const MAX_MESSAGE_CHARS: usize = 1000;
+
         let Key { namespace, name } = deployment;
         // Fetch the Deployment's UID, which `kubectl describe` uses to find its Events.
         let request = resource_api("apps/v1", "Deployment", namespace)
@@ -72,7 +74,7 @@ impl Cluster {
         let now = OffsetDateTime::now_utc()
             .format(&Rfc3339)
             .unwrap_or_default();
-        let truncated_message: String = message.chars().take(1000).collect();
+        let truncated_message: String = message.chars().take(MAX_MESSAGE_CHARS).collect();
         let event = json!({
             "apiVersion": "v1",
             "kind": "Event",

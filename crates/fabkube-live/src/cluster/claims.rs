@@ -37,10 +37,10 @@ impl Cluster {
         manifests: &Manifests,
         stateful_set: &ObjectKey,
     ) -> Result<(), Error> {
-        let Some(live) = self.get_object(manifests, stateful_set).await? else {
+        let Some(live_stateful_set) = self.get_object(manifests, stateful_set).await? else {
             return Ok(());
         };
-        let old_templates = &live["spec"]["volumeClaimTemplates"];
+        let old_templates = &live_stateful_set["spec"]["volumeClaimTemplates"];
         let new_templates = &manifests.by_key[stateful_set]["spec"]["volumeClaimTemplates"];
 
         for new_template in array_items(new_templates) {
@@ -84,9 +84,14 @@ impl Cluster {
             .collect())
     }
 
+    /// All volume claims in a namespace.
+    pub async fn claims(&self, namespace: &str) -> Result<BTreeMap<Key, Claim>, Error> {
+        self.claims_with_resize_check(namespace, &[]).await
+    }
+
     /// All volume claims in a namespace. For those that are smaller than in `desired_volumes`, a
     /// dry run finds out whether the cluster would refuse to enlarge them.
-    pub async fn claims(
+    pub async fn claims_with_resize_check(
         &self,
         namespace: &str,
         desired_volumes: &[DesiredVolume],

@@ -170,14 +170,14 @@ fn collect_leftovers<'a>(
         // In `fieldsV1`, `f:` names a field, and `k:` gives the keys of a list item.
         let (child_path, live_value, manifest_value) = match key.split_once(':') {
             Some(("f", name)) => (field_path(path, name), &live[name], manifest.get(name)),
-            Some(("k", id_json)) => {
-                let id: Value = serde_json::from_str(id_json).unwrap_or_default();
-                let Some(index) = array_items(live).position(|item| has_id(item, &id)) else {
+            Some(("k", item_id_json)) => {
+                let item_id: Value = serde_json::from_str(item_id_json).unwrap_or_default();
+                let Some(index) = array_items(live).position(|item| has_id(item, &item_id)) else {
                     continue;
                 };
                 let live_item = &live[index];
                 let name_or_index = short_text(&live_item["name"]).unwrap_or(index.to_string());
-                let manifest_item = array_items(manifest).find(|item| has_id(item, &id));
+                let manifest_item = array_items(manifest).find(|item| has_id(item, &item_id));
                 (format!("{path}[{name_or_index}]"), live_item, manifest_item)
             }
             _ => continue,

@@ -1,6 +1,6 @@
 //! Runs programs in containers: for backups, and for the few tasks that Fabric has no call for.
 
-use super::{Cluster, Error, REQUEST_DEADLINE};
+use super::{Cluster, Error, REQUEST_TIMEOUT};
 use fabkube_generate::desired::Key;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
@@ -36,7 +36,7 @@ enum ScriptExit {
     Failed(String),
     /// The container runtime could not run the script, usually because the container is stopping.
     /// Holds Kubernetes' message.
-    RuntimeError(String),
+    ContainerRuntimeError(String),
     /// The script was killed, or the connection broke first.
     ConnectionLost,
 }
@@ -59,7 +59,7 @@ impl ScriptExit {
         } else if status.reason.as_deref() == Some("NonZeroExitCode") {
             Self::Failed(message)
         } else {
-            Self::RuntimeError(message)
+            Self::ContainerRuntimeError(message)
         }
     }
 }
@@ -88,12 +88,25 @@ impl<T: AsyncRead + Unpin> Stream<'_, T> {
             }
         };
 
-        // A failed read disables the first branch, so the second one reports it.
+        // After a failed or stalled read, `select!` waits for the second branch, which fails.
         tokio::select! {
             Ok(Ok(_)) = timeout(STALL_TIMEOUT, reader.read_to_end(&mut bytes)) => Ok(bytes),
             _ = timeout(STALL_TIMEOUT, connection_lost) => {
                 Err(Error::Disconnected(self.script.pod.clone()))
             }
+        }
+    }
+
+    /// Reads the rest of the script's output. Fails if the connection breaks, or if `chunk_size`
+    /// bytes do not arrive in time.
+    pub async fn read_to_end(&mut self, chunk_size: usize) -> Result<Vec<u8>, Error> {
+        let mut bytes = Vec::new();
+        loop {
+            let chunk = self.read(chunk_size).await?;
+            if chunk.is_empty() {
+                return Ok(bytes);
+            }
+            bytes.extend(chunk);
         }
     }
 }
@@ -136,7 +149,7 @@ impl<'a, T> Stream<'a, T> {
 
     /// Waits until the script ends, and returns why it no longer reads or writes.
     pub async fn wait_for_error(&mut self) -> Error {
-        let outcome = timeout(REQUEST_DEADLINE, self.wait_for_exit()).await;
+        let outcome = timeout(REQUEST_TIMEOUT, self.wait_for_exit()).await;
         match outcome {
             Ok(Err(error)) => error,
             Ok(Ok(())) | Err(_) => Error::Disconnected(self.script.pod.clone()),
@@ -158,7 +171,8 @@ impl<'a, T> Stream<'a, T> {
                     "a command in `{pod}` failed: {reason}"
                 )))
             }
-            ScriptExit::RuntimeError(message) => Err(Error::Conflict(format!(
+            // The container is usually just stopping, and a `Conflict` counts as transient.
+            ScriptExit::ContainerRuntimeError(message) => Err(Error::Conflict(format!(
                 "cannot run a command in `{pod}`: {message:.MAX_MESSAGE_CHARS$}"
             ))),
             ScriptExit::ConnectionLost => Err(Error::Disconnected(pod.clone())),
@@ -169,7 +183,7 @@ impl<'a, T> Stream<'a, T> {
     async fn read_stderr(&mut self) -> Option<String> {
         let mut text = String::new();
         let mut stderr = self.process.stderr()?.take(500);
-        let _ = timeout(REQUEST_DEADLINE, stderr.read_to_string(&mut text)).await;
+        let _ = timeout(REQUEST_TIMEOUT, stderr.read_to_string(&mut text)).await;
         Some(text.trim().to_owned()).filter(|text| !text.is_empty())
     }
 }
@@ -211,11 +225,11 @@ impl Cluster {
             .max_stdin_buf_size(BUFFER_BYTES)
             .max_stdout_buf_size(BUFFER_BYTES);
         let mut process = self.start_script(script, options).await?;
-        let pipe = process
+        let duplex_pipe = process
             .stdout()
             .zip(process.stdin())
             .map(|(stdout, stdin)| tokio::io::join(stdout, stdin));
-        Stream::new(script, process, pipe)
+        Stream::new(script, process, duplex_pipe)
     }
 
     /// Starts a script that runs until its input ends, and waits for its first byte of output. The
@@ -249,7 +263,7 @@ impl Cluster {
             stream.finish().await?;
             Ok(String::from_utf8_lossy(&output).into_owned())
         };
-        timeout(REQUEST_DEADLINE * 3, run)
+        timeout(REQUEST_TIMEOUT * 3, run)
             .await
             .map_err(|_| self.unreachable_error(format!("no answer from `{}`", script.pod)))?
     }
@@ -258,28 +272,28 @@ impl Cluster {
     /// the total time has no limit. `from` must end with the shell's `read`, so that it runs until
     /// `to` has everything: Kubernetes can lose the last output of a process that has ended.
     pub async fn pipe(&self, from: Script<'_>, to: Script<'_>) -> Result<(), Error> {
+        const END_OF_STREAM: usize = 0;
         let options = AttachParams::default()
             .stdin(true)
             .max_stdout_buf_size(BUFFER_BYTES);
-        let mut process = self.start_script(from, options).await?;
-        let mut sender_stdout = process
+        let mut sender_process = self.start_script(from, options).await?;
+        let mut sender_stdout = sender_process
             .stdout()
             .ok_or_else(|| super::unexpected_error("a stream is missing"))?;
-        let sender_stdin = process.stdin();
-        let mut sender = Stream::new(from, process, sender_stdin)?;
+        let sender_stdin = sender_process.stdin();
+        let mut sender = Stream::new(from, sender_process, sender_stdin)?;
         let mut receiver = self.exec_writer(to).await?;
 
         let mut buffer = vec![0; BUFFER_BYTES];
         loop {
             let bytes_read = tokio::select! {
                 _ = receiver.exit.clone() => break,
-                _ = sender.exit.clone() => 0,
+                _ = sender.exit.clone() => END_OF_STREAM,
                 Ok(bytes_read) = sender_stdout.read(&mut buffer) => bytes_read,
                 () = sleep(STALL_TIMEOUT) => return Err(Error::Disconnected(from.pod.clone())),
             };
-            let has_sender_ended = bytes_read == 0;
-            if has_sender_ended {
-                // The sender must outlive the receiver, so it has ended too early.
+            if bytes_read == END_OF_STREAM {
+                // The sender has ended before the receiver, so its last output may be lost.
                 sender.finish().await?;
                 return Err(Error::Disconnected(from.pod.clone()));
             }
@@ -329,7 +343,7 @@ mod tests {
         let exited = "container is in CONTAINER_EXITED state";
         assert_eq!(
             ending("InternalError", exited),
-            ScriptExit::RuntimeError(exited.to_owned())
+            ScriptExit::ContainerRuntimeError(exited.to_owned())
         );
         assert_eq!(
             ending("NonZeroExitCode", "exit code 137"),

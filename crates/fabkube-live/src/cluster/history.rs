@@ -25,7 +25,7 @@ impl Cluster {
         network: &str,
         namespace: &str,
     ) -> Result<Vec<HistoryEntry>, Error> {
-        let texts = self.history_texts(network, namespace).await?;
+        let texts = self.history_entry_texts(network, namespace).await?;
         Ok(texts
             .unwrap_or_default()
             .values()
@@ -42,11 +42,12 @@ impl Cluster {
         entry: &HistoryEntry,
     ) -> Result<(), Error> {
         let config_map = Key::new(namespace, &names::history_config_map(network));
-        let stored_entries = self.history_texts(network, namespace).await?;
+        let stored_entries = self.history_entry_texts(network, namespace).await?;
         let is_config_map_missing = stored_entries.is_none();
         if is_config_map_missing {
-            // The merge patch below needs an existing ConfigMap, so create it with a dummy key.
-            self.write_bookkeeping_config_map(network, &config_map, "network", &network)
+            // The merge patch below needs an existing ConfigMap.
+            let dummy_key = "network";
+            self.write_bookkeeping_config_map(network, &config_map, dummy_key, &network)
                 .await?;
         }
 
@@ -78,7 +79,7 @@ impl Cluster {
 
     /// The JSON text of each history entry, by its key in the ConfigMap; `None` if the ConfigMap
     /// does not exist.
-    async fn history_texts(
+    async fn history_entry_texts(
         &self,
         network: &str,
         namespace: &str,

@@ -3,8 +3,8 @@
 use super::admission::{Existence, POD_SECURITY_VIOLATION};
 use super::claims::label_changes;
 use super::labels::{
-    BOOKKEEPING_COMPONENT, MANAGED_BY, MANAGER_NAME, NETWORK_LABEL, PART_OF, field_managers,
-    is_kubectl, label_value, last_writer, name_of,
+    BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL,
+    field_managers, is_kubectl_apply, label_value, last_writer, name_of,
 };
 use super::manifests::{ESSENTIAL_KINDS, EXTERNAL_SECRET, Manifests, PRUNED_KINDS, resource_api};
 use super::tools::{self, AppliedManifest, HELM};
@@ -64,16 +64,18 @@ enum Owner<'a> {
 
 /// Finds out which network a live object belongs to. No single label is enough: Helm replaces
 /// `managed-by` and uses `instance` for its own releases, and Argo CD can replace `instance`.
-fn find_owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
-    let network_label = label_value(live, NETWORK_LABEL);
-    let part_of_label = label_value(live, PART_OF);
+fn find_owner<'a>(live_object: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
+    let network_label = label_value(live_object, NETWORK_LABEL);
+    let part_of_label = label_value(live_object, PART_OF_LABEL);
     let has_fabkube_labels = !network_label.is_empty()
-        && (label_value(live, MANAGED_BY) == MANAGER_NAME || part_of_label == network_label);
-    let [likely_network, possible_network] = tools::candidate_network_names(live);
+        && (label_value(live_object, MANAGED_BY_LABEL) == MANAGER_NAME
+            || part_of_label == network_label);
+    // Overlays and Argo CD can overwrite labels, so there are two candidates for the name.
+    let [likely_network, possible_network] = tools::candidate_network_names(live_object);
     let is_labelled_for_network = likely_network == network || possible_network == network;
-    let belongs_to_other_network = has_fabkube_labels
-        && !is_labelled_for_network
-        && label_value(manifest, NETWORK_LABEL) == network;
+    let should_have_network_label = label_value(manifest, NETWORK_LABEL) == network;
+    let belongs_to_other_network =
+        has_fabkube_labels && should_have_network_label && !is_labelled_for_network;
 
     if manifest["kind"] == "Namespace" {
         // A namespace needs no labels to be ours, because an administrator often creates it.
@@ -85,7 +87,8 @@ fn find_owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a>
     }
 
     // Objects of the user's own templates may have no labels.
-    let is_applied_by_fabkube = field_managers(live).any(|entry| entry["manager"] == MANAGER_NAME);
+    let is_applied_by_fabkube =
+        field_managers(live_object).any(|entry| entry["manager"] == MANAGER_NAME);
     if belongs_to_other_network {
         Owner::OtherNetwork(likely_network)
     } else if has_fabkube_labels || is_applied_by_fabkube {
@@ -120,39 +123,36 @@ impl Cluster {
         let (namespace_keys, other_keys): (Vec<_>, Vec<_>) = manifests
             .by_key
             .keys()
-            .partition(|object| object.kind == "Namespace");
+            .partition(|object_key| object_key.kind == "Namespace");
         for batch in [namespace_keys, other_keys] {
-            let checks = batch.iter().map(|&object| {
-                let cluster_scope = "";
-                let namespace = ObjectKey::new("Namespace", cluster_scope, &object.key.namespace);
-                let listed_object = live_objects.remove(object);
-                self.object_state(
-                    network,
-                    manifests,
-                    object,
-                    listed_object,
-                    object_states.get(&namespace),
-                )
+            let checks = batch.iter().map(|&object_key| {
+                let no_namespace = "";
+                let namespace_key =
+                    ObjectKey::new("Namespace", no_namespace, &object_key.key.namespace);
+                let namespace_state = object_states.get(&namespace_key);
+                let live_object = live_objects.remove(object_key);
+                self.object_state(network, manifests, object_key, live_object, namespace_state)
             });
             let batch_states = run_concurrently(checks).await;
-            for (object, state) in batch.into_iter().zip(batch_states) {
-                object_states.insert(object.clone(), state?);
+            for (object_key, state) in batch.into_iter().zip(batch_states) {
+                object_states.insert(object_key.clone(), state?);
             }
         }
 
         // Only the objects without a manifest are left.
-        for (object, live) in live_objects {
-            let component = label_value(&live, names::COMPONENT_LABEL).to_owned();
+        for (object_key, live_object) in live_objects {
+            let component = label_value(&live_object, names::COMPONENT_LABEL).to_owned();
             // An owned object is not extra: its controller has only copied the labels to it.
-            let has_owner = !live["metadata"]["ownerReferences"].is_null();
-            let is_deleting = !live["metadata"]["deletionTimestamp"].is_null();
+            let has_owner = !live_object["metadata"]["ownerReferences"].is_null();
+            let is_deleting = !live_object["metadata"]["deletionTimestamp"].is_null();
+            // Pruning an `ExternalSecret` would delete its Secret too.
             let is_extra = !has_owner
                 && !is_deleting
-                && object.kind != EXTERNAL_SECRET
+                && object_key.kind != EXTERNAL_SECRET
                 && component != BOOKKEEPING_COMPONENT;
             if is_extra {
-                let org = label_value(&live, "org").to_owned();
-                object_states.insert(object, ObjectState::Extra { org, component });
+                let org = label_value(&live_object, "org").to_owned();
+                object_states.insert(object_key, ObjectState::Extra { org, component });
             }
         }
         Ok(object_states)
@@ -162,9 +162,9 @@ impl Cluster {
     /// has returned it, and `namespace_state` is the state of its namespace.
     async fn object_state(
         &self,
-        network: &str,
+        network_name: &str,
         manifests: &Manifests,
-        object: &ObjectKey,
+        key: &ObjectKey,
         listed_object: Option<Value>,
         namespace_state: Option<&ObjectState>,
     ) -> Result<ObjectState, Error> {
@@ -172,19 +172,19 @@ impl Cluster {
             return Ok(ObjectState::Missing);
         }
         let state = self
-            .compare_with_manifest(network, manifests, object, listed_object)
+            .compare_with_manifest(network_name, manifests, key, listed_object)
             .await?;
 
         // Only a new or changed workload starts pods that admission could refuse.
         let existence = match state {
-            ObjectState::Missing if object.is_workload() => Existence::New,
-            ObjectState::Changed(_) if object.is_workload() => Existence::Existing,
+            ObjectState::Missing if key.is_workload() => Existence::New,
+            ObjectState::Changed(_) if key.is_workload() => Existence::Existing,
             _ => return Ok(state),
         };
 
         let is_namespace_changing = matches!(namespace_state, Some(ObjectState::Changed(_)));
-        let manifest = &manifests.by_key[object];
-        match self.pod_refusal_reason(object, manifest, existence).await? {
+        let manifest = &manifests.by_key[key];
+        match self.pod_refusal_reason(key, manifest, existence).await? {
             // The dry run saw the old Pod Security labels; the new ones may admit the pod.
             Some(reason) if is_namespace_changing && reason.contains(POD_SECURITY_VIOLATION) => {
                 Ok(state)
@@ -225,8 +225,9 @@ impl Cluster {
         network: &str,
         namespaces: &SearchedNamespaces<'_>,
     ) -> Result<FoundObjects<Value>, Error> {
-        let selector = format!("{MANAGED_BY} in ({MANAGER_NAME},{HELM}),{PART_OF}");
-        let list_params = &ListParams::default().labels(&selector);
+        let any_network_selector =
+            format!("{MANAGED_BY_LABEL} in ({MANAGER_NAME},{HELM}),{PART_OF_LABEL}");
+        let list_params = &ListParams::default().labels(&any_network_selector);
         let requests = namespaces
             .searched
             .iter()
@@ -237,17 +238,18 @@ impl Cluster {
             });
 
         let mut inventory = FoundObjects::default();
-        for (namespace, kind, items) in run_concurrently(requests).await {
+        for (namespace, kind, list_result) in run_concurrently(requests).await {
             let is_required =
                 namespaces.required.contains(namespace) && ESSENTIAL_KINDS.contains(&kind);
-            let items = match items {
+            let items = match list_result {
                 // The cluster lacks this kind.
                 Err(Error::NotFound(_)) => continue,
                 Err(Error::Forbidden(_)) if !is_required => {
                     inventory.unlistable_kinds.insert(kind);
                     continue;
                 }
-                items => items?,
+                Err(error) => return Err(error),
+                Ok(items) => items,
             };
 
             for item in items {
@@ -276,7 +278,7 @@ impl Cluster {
         namespace: &str,
     ) -> Result<Vec<Vec<u8>>, Error> {
         let path = resource_api("v1", "Secret", namespace).url_path;
-        let selector = format!("{MANAGED_BY}={MANAGER_NAME},{PART_OF}={network}");
+        let selector = format!("{MANAGED_BY_LABEL}={MANAGER_NAME},{PART_OF_LABEL}={network}");
         let list_params = ListParams::default().labels(&selector);
         let secrets: Vec<objects::DataObject> = self.list(path, &list_params).await?;
         Ok(secrets
@@ -301,24 +303,24 @@ impl Cluster {
     /// returned it; otherwise, it is fetched.
     async fn compare_with_manifest(
         &self,
-        network: &str,
+        network_name: &str,
         manifests: &Manifests,
-        object: &ObjectKey,
+        key: &ObjectKey,
         listed_object: Option<Value>,
     ) -> Result<ObjectState, Error> {
-        let manifest = &manifests.by_key[object];
-        let live = match listed_object {
-            Some(live) => Some(live),
-            None => match self.get_object(manifests, object).await {
-                Ok(live) => live,
+        let manifest = &manifests.by_key[key];
+        let live_object = match listed_object {
+            Some(live_object) => Some(live_object),
+            None => match self.get_object(manifests, key).await {
+                Ok(live_object) => live_object,
                 Err(error) => return state_from_error(error),
             },
         };
-        let Some(live) = live else {
-            return self.missing_object_state(manifests, object).await;
+        let Some(live_object) = live_object else {
+            return self.missing_object_state(manifests, key).await;
         };
 
-        let owner = find_owner(&live, manifest, network);
+        let owner = find_owner(&live_object, manifest, network_name);
         match owner {
             Owner::OtherNetwork(other_network) => {
                 return Ok(ObjectState::InOtherNetwork(other_network.to_owned()));
@@ -329,18 +331,18 @@ impl Cluster {
             }
             Owner::ThisNetwork | Owner::Unknown => {}
         }
-        let is_deleting = !live["metadata"]["deletionTimestamp"].is_null();
+        let is_deleting = !live_object["metadata"]["deletionTimestamp"].is_null();
         if is_deleting {
             return Ok(ObjectState::Deleting);
         }
-        if let Some(state) = secrets::controlled_secret_state(manifests, object, &live) {
+        if let Some(state) = secrets::controlled_secret_state(manifests, key, &live_object) {
             return Ok(state);
         }
 
-        let is_kept_current_by_tool = match tools::as_applied_by_tool(manifest, &live) {
+        let is_kept_current_by_tool = match tools::as_applied_by_tool(manifest, &live_object) {
             Some(AppliedManifest::Known(applied_manifest)) => {
                 let state = self
-                    .compare_by_dry_run(manifests, object, &applied_manifest, &live)
+                    .compare_by_dry_run(manifests, key, &applied_manifest, &live_object)
                     .await?;
                 matches!(state, ObjectState::Same | ObjectState::Unadopted)
             }
@@ -351,20 +353,23 @@ impl Cluster {
             return Ok(ObjectState::Same);
         }
 
-        let applier = tools::applying_tool(&live);
+        let applying_tool = tools::applying_tool(&live_object);
         let state = self
-            .compare_by_dry_run(manifests, object, manifest, &live)
+            .compare_by_dry_run(manifests, key, manifest, &live_object)
             .await?;
         Ok(match state {
             ObjectState::Changed(change) => ObjectState::Changed(ObjectChange {
                 // An object that another tool applies counts as unowned: applying it would undo a
                 // Kustomize overlay, or take over fields that Helm then refuses to change.
-                is_unowned: owner == Owner::Unknown || applier.is_some(),
-                applier,
-                last_writer: last_writer(&live).map(str::to_owned),
+                is_unowned: owner == Owner::Unknown || applying_tool.is_some(),
+                applying_tool,
+                last_writer: last_writer(&live_object).map(str::to_owned),
                 ..change
             }),
-            ObjectState::Rejected { reason, .. } => ObjectState::Rejected { reason, applier },
+            ObjectState::Rejected { reason, .. } => ObjectState::Rejected {
+                reason,
+                applying_tool,
+            },
             state => state,
         })
     }
@@ -406,7 +411,8 @@ impl Cluster {
         let mut changed_fields = diff::changed_fields(live, manifest);
         changed_fields.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
 
-        let is_managed_by_kubectl = field_managers(live).any(is_kubectl);
+        let is_managed_by_kubectl = field_managers(live).any(is_kubectl_apply);
+        // fabkube records no last applied manifest on a Secret, because it would expose the data.
         let needs_adoption =
             last_applied.is_null() && is_managed_by_kubectl && object.kind != "Secret";
         let unchanged_state = if needs_adoption {
@@ -424,7 +430,7 @@ impl Cluster {
             dry_run_manifest,
             outdated_claim_templates,
         } = keep_live_claim_templates(live, manifest);
-        let dry_run = match self
+        let dry_run_result = match self
             .server_side_apply(manifests, object, &dry_run_manifest, WriteMode::DryRun)
             .await
         {
@@ -438,18 +444,18 @@ impl Cluster {
             }
             result => result.map(Some),
         };
-        let patched_object = match dry_run {
-            Ok(patched_object) => patched_object,
+        let object_after_apply = match dry_run_result {
+            Ok(object_after_apply) => object_after_apply,
             Err(error) => return state_from_error(error),
         };
-        if let Some(patched_object) = &patched_object {
+        if let Some(object_after_apply) = &object_after_apply {
             // The dry run shows all changes except those of claim templates.
             if outdated_claim_templates.is_some() {
                 changed_fields.retain(|field| field.path.contains(CLAIM_TEMPLATES));
             } else {
                 changed_fields.clear();
             }
-            changed_fields.extend(diff::changed_fields(live, patched_object));
+            changed_fields.extend(diff::changed_fields(live, object_after_apply));
         }
 
         changed_fields.extend(removed_fields);
@@ -503,13 +509,13 @@ fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
         dry_run_manifest: manifest.clone(),
         outdated_claim_templates: None,
     };
-    let old_claims = live["spec"][CLAIM_TEMPLATES].as_array();
+    let live_claims = live["spec"][CLAIM_TEMPLATES].as_array();
     let new_claims = manifest["spec"][CLAIM_TEMPLATES].as_array();
-    let (Some(old_claims), Some(new_claims)) = (old_claims, new_claims) else {
+    let (Some(live_claims), Some(new_claims)) = (live_claims, new_claims) else {
         return input;
     };
-    let is_unchanged = old_claims.len() == new_claims.len()
-        && old_claims
+    let is_unchanged = live_claims.len() == new_claims.len()
+        && live_claims
             .iter()
             .zip(new_claims)
             .all(|(old, new)| is_same_claim(old, new));
@@ -517,17 +523,17 @@ fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
         return input;
     }
 
-    input.dry_run_manifest["spec"][CLAIM_TEMPLATES] = old_claims.clone().into();
+    input.dry_run_manifest["spec"][CLAIM_TEMPLATES] = live_claims.clone().into();
     // If the names differ, keep the live pod template too: the new one may mount missing claims.
-    let old_names: Vec<_> = old_claims
+    let live_names: Vec<_> = live_claims
         .iter()
         .map(|claim| name_of(claim).to_owned())
         .collect();
     let new_names: Vec<_> = new_claims.iter().map(name_of).collect();
-    if old_names != new_names {
+    if live_names != new_names {
         input.dry_run_manifest["spec"]["template"] = live["spec"]["template"].clone();
     }
-    input.outdated_claim_templates = Some(old_names);
+    input.outdated_claim_templates = Some(live_names);
     input
 }
 
@@ -537,7 +543,7 @@ fn fields_left_by_applies<'a>(live: &'a Value, manifest: &Value) -> Vec<diff::Fi
     // entry of a client-side apply is of no use, because it also has all defaults.
     field_managers(live)
         .filter(|entry| entry["operation"] == "Apply")
-        .filter(|entry| entry["manager"] == MANAGER_NAME || is_kubectl(entry))
+        .filter(|entry| entry["manager"] == MANAGER_NAME || is_kubectl_apply(entry))
         .flat_map(|entry| diff::leftover_fields(&entry["fieldsV1"], live, manifest))
         .collect()
 }
@@ -558,7 +564,7 @@ fn state_from_error(error: Error) -> Result<ObjectState, Error> {
         Error::Rejected(reason) | Error::Forbidden(reason) | Error::NotFound(reason) => {
             Ok(ObjectState::Rejected {
                 reason,
-                applier: None,
+                applying_tool: None,
             })
         }
         error => Err(error),

@@ -37,6 +37,13 @@ impl OutdatedJobs {
     }
 }
 
+/// Whether a Job belongs to the manifests that were applied last.
+#[derive(Clone, Copy, Debug)]
+pub enum JobStanding {
+    Current,
+    Outdated,
+}
+
 impl Cluster {
     /// Deletes the network's Jobs in these namespaces that `outdated` selects. Jobs that the user
     /// may not list or delete are skipped.
@@ -74,7 +81,7 @@ impl Cluster {
         &self,
         network: &str,
         this_job: &Key,
-    ) -> Result<bool, Error> {
+    ) -> Result<JobStanding, Error> {
         let namespace = &this_job.namespace;
         let backoff = Backoff::new(CURRENT_JOB_TIMEOUT);
         // List the Jobs before checking that this one is current, so that a newer Job cannot be
@@ -84,7 +91,7 @@ impl Cluster {
             if !backoff.wait_for_retry().await {
                 // This Job has not become the current one in time, so it is outdated.
                 self.delete_job(namespace, &this_job.name).await?;
-                return Ok(false);
+                return Ok(JobStanding::Outdated);
             }
         }
 
@@ -96,14 +103,16 @@ impl Cluster {
             self.delete_job(namespace, name).await?;
         }
 
+        // An earlier `kubectl apply` may have left an operator behind.
         let operator_name = names::operator(network);
         let deployments = resource_api("apps/v1", "Deployment", namespace);
         self.delete_if_exists(&deployments, &operator_name, DeleteParams::background())
             .await?;
+        // Without its first part, the operator's bundle counts as absent.
         let first_bundle_part = names::bundle_part(&operator_name, 0);
         self.delete_config_map(namespace, &first_bundle_part)
             .await?;
-        Ok(true)
+        Ok(JobStanding::Current)
     }
 
     /// The name of the Job in the manifests that were applied last; `None` if no ConfigMap in the
@@ -115,7 +124,7 @@ impl Cluster {
     ) -> Result<Option<String>, Error> {
         let config_maps = resource_api("v1", "ConfigMap", namespace);
         let config_map: Option<objects::DataObject> = self
-            .get_optional(&config_maps, &names::job_account(network))
+            .get_optional(&config_maps, &names::current_job_config_map(network))
             .await?;
         Ok(config_map.and_then(|mut map| map.data.remove("current")))
     }

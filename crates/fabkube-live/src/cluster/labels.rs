@@ -2,17 +2,17 @@
 
 use serde_json::Value;
 
-/// fabkube's name as a field manager, and as the value of the label [`MANAGED_BY`].
+/// fabkube's name as a field manager, and as the value of the label [`MANAGED_BY_LABEL`].
 pub(super) const MANAGER_NAME: &str = "fabkube";
 
-pub(super) const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
+pub(super) const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
 
 /// The label with the name of an object's network.
 pub(super) const NETWORK_LABEL: &str = "app.kubernetes.io/instance";
 
 /// A second label with the name of an object's network. It has the same value as [`NETWORK_LABEL`],
 /// unless a tool has replaced one of them.
-pub(super) const PART_OF: &str = "app.kubernetes.io/part-of";
+pub(super) const PART_OF_LABEL: &str = "app.kubernetes.io/part-of";
 
 /// The label with the name of a volume claim's network. fabkube adds it when it marks the claim or
 /// deletes its StatefulSet. Claim templates cannot change, so claims do not have it from the start.
@@ -25,7 +25,7 @@ pub(super) const BOOKKEEPING_COMPONENT: &str = fabkube_model::network::names::RE
 /// The label selector for the pods and flows of a network. It can miss objects from git, on which
 /// Argo CD can replace [`NETWORK_LABEL`].
 pub(super) fn network_selector(network: &str) -> String {
-    format!("{MANAGED_BY}={MANAGER_NAME},{NETWORK_LABEL}={network}")
+    format!("{MANAGED_BY_LABEL}={MANAGER_NAME},{NETWORK_LABEL}={network}")
 }
 
 /// The value of an object's label; empty if the object does not have that label.
@@ -51,7 +51,7 @@ pub(super) fn name_of(object: &Value) -> &str {
 }
 
 /// Whether an entry of `managedFields` comes from `kubectl apply`.
-pub(super) fn is_kubectl(entry: &Value) -> bool {
+pub(super) fn is_kubectl_apply(entry: &Value) -> bool {
     let manager = entry["manager"].as_str().unwrap_or_default();
     ["kubectl", "kubectl-client-side-apply"].contains(&manager) && entry["subresource"].is_null()
 }

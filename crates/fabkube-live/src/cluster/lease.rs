@@ -41,6 +41,11 @@ impl Lease {
             .unwrap_or_default()
     }
 
+    /// The Lease's UID; `None` if the Lease does not exist.
+    fn uid(&self) -> Option<&str> {
+        self.0["metadata"]["uid"].as_str()
+    }
+
     /// The Lease's `resourceVersion`; `None` if the Lease does not exist.
     fn version(&self) -> Option<&str> {
         self.0["metadata"]["resourceVersion"].as_str()
@@ -85,7 +90,7 @@ impl Cluster {
         };
         tokio::select! {
             biased;
-            error = self.keep_renewing(&held_namespaces, Instant::now()) => Err(error),
+            error = self.renew_until_lost(&held_namespaces, Instant::now()) => Err(error),
             result = acquire_and_work => result,
         }
     }
@@ -110,7 +115,7 @@ impl Cluster {
         };
         tokio::select! {
             biased;
-            error = self.keep_renewing(&held_namespaces, renewed_at) => Err(error),
+            error = self.renew_until_lost(&held_namespaces, renewed_at) => Err(error),
             result = work => Ok(result),
         }
     }
@@ -158,13 +163,12 @@ impl Cluster {
         let mut last_seen: Option<(Lease, Instant)> = None;
         loop {
             let lease = self.read_lease(namespace).await?;
-            let is_new_version = last_seen
+            let unchanged_for = last_seen
                 .as_ref()
-                .is_none_or(|(seen_lease, _)| seen_lease.version() != lease.version());
-            let is_expired = !is_new_version
-                && last_seen
-                    .as_ref()
-                    .is_some_and(|(_, seen_at)| seen_at.elapsed() > LEASE_DURATION);
+                .filter(|(seen_lease, _)| seen_lease.version() == lease.version())
+                .map(|(_, seen_at)| seen_at.elapsed());
+            let is_new_version = unchanged_for.is_none();
+            let is_expired = unchanged_for.is_some_and(|duration| duration > LEASE_DURATION);
             let is_available =
                 lease.holder().is_empty() || lease.holder() == self.lease_identity || is_expired;
 
@@ -194,7 +198,7 @@ impl Cluster {
 
     /// Keeps renewing the Leases of `held_namespaces`. Returns only if one is lost, with the
     /// reason.
-    async fn keep_renewing(
+    async fn renew_until_lost(
         &self,
         held_namespaces: &RefCell<Vec<&str>>,
         mut renewed_at: Instant,
@@ -215,6 +219,7 @@ impl Cluster {
         &self,
         held_namespaces: &RefCell<Vec<&str>>,
     ) -> Result<Instant, Error> {
+        // The retries have no time limit, because the caller enforces the deadline.
         let backoff = Backoff::new(Duration::MAX);
         loop {
             let started_at = Instant::now();
@@ -225,11 +230,10 @@ impl Cluster {
             });
             match timeout(ATTEMPT_DEADLINE, try_join_all(renewals)).await {
                 Ok(Ok(_)) => return Ok(started_at),
-                Ok(Err(lease_lost @ Error::LeaseTakenOver(_))) => return Err(lease_lost),
+                Ok(Err(error @ Error::LeaseTakenOver(_))) => return Err(error),
                 // Any other failure, or a timeout, is retried.
                 Ok(Err(_)) | Err(_) => {}
             }
-            // The caller enforces the deadline.
             backoff.wait_for_retry().await;
         }
     }
@@ -259,7 +263,7 @@ impl Cluster {
         let renew_time = format!("{date}T{hour:02}:{minute:02}:{second:02}.{microsecond:06}Z");
 
         // Without the UID, a delayed renewal would create a Lease that another run has released.
-        let uid = &live_lease.0["metadata"]["uid"];
+        let uid = live_lease.uid();
         let manifest = json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",

@@ -3,13 +3,16 @@
 use super::manifests::resource_api;
 use super::{Cluster, Error, objects};
 use fabkube_generate::desired::Key;
-use fabkube_model::network::Labels;
+use fabkube_model::network::{Labels, names};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};
 use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
+
+/// The most that `read_log` reads of a log.
+const MAX_LOG_BYTES: i64 = 1024 * 1024;
 
 /// How often `follow` looks for new pods.
 const POLL_PERIOD: Duration = Duration::from_secs(1);
@@ -42,7 +45,7 @@ struct ContainerRun {
     restarts: u32,
     /// When the container's previous run has crashed, in RFC 3339. `None` if it has not, or if the
     /// container has not been restarted yet, so that the current log is still that of the crash.
-    crashed_at: Option<String>,
+    previous_crash_time: Option<String>,
 }
 
 impl ContainerRun {
@@ -74,13 +77,14 @@ impl ContainerRun {
             uid: pod.metadata.uid.clone(),
             container: container.clone(),
             restarts: status.restart_count,
-            crashed_at: previous_crash.map(|crash| crash.finished_at.clone().unwrap_or_default()),
+            previous_crash_time: previous_crash
+                .map(|crash| crash.finished_at.clone().unwrap_or_default()),
         })
     }
 
     fn without_crash_time(self) -> Self {
         Self {
-            crashed_at: None,
+            previous_crash_time: None,
             ..self
         }
     }
@@ -109,19 +113,19 @@ impl Cluster {
             .cloned()
             .map(ContainerRun::without_crash_time)
             .collect();
-        let print_tasks = initial_runs
+        let initial_tasks = initial_runs
             .into_iter()
             .map(|run| self.print_log(run, request.tail, request));
         if !request.follow {
-            for print_task in print_tasks {
-                if print_task.await? == OutputState::Closed {
+            for task in initial_tasks {
+                if task.await? == OutputState::Closed {
                     break;
                 }
             }
             return Ok(seen_runs.len());
         }
 
-        let mut running_tasks: FuturesUnordered<_> = print_tasks.collect();
+        let mut running_tasks: FuturesUnordered<_> = initial_tasks.collect();
         loop {
             let mut next_poll = std::pin::pin!(async {
                 tokio::time::sleep(POLL_PERIOD).await;
@@ -166,7 +170,7 @@ impl Cluster {
             .collect();
         for namespace in namespaces {
             // Don't select by `managed-by`, which would miss the chaincode pods that peers start.
-            let list_params = ListParams::default().labels("app.kubernetes.io/component");
+            let list_params = ListParams::default().labels(names::COMPONENT_LABEL);
             let path = resource_api("v1", "Pod", namespace).url_path;
             for pod in self.list::<objects::Pod>(path, &list_params).await? {
                 let is_selected = selectors.iter().any(|selector| {
@@ -187,7 +191,8 @@ impl Cluster {
         tail: Option<u32>,
         log_request: &LogRequest<'_>,
     ) -> Result<OutputState, Error> {
-        if let Some(time) = &run.crashed_at {
+        let print_line = |line: &str| (log_request.print)(&run.pod, line);
+        if let Some(time) = &run.previous_crash_time {
             let mut crashed_run_lines = self
                 .read_run_log(&run, WhichRun::Previous, tail.map(i64::from))
                 .await;
@@ -197,7 +202,7 @@ impl Cluster {
 
             let print_result = crashed_run_lines
                 .iter()
-                .try_for_each(|line| (log_request.print)(&run.pod, line));
+                .try_for_each(|line| print_line(line));
             if print_result.is_err() {
                 return Ok(OutputState::Closed);
             }
@@ -219,9 +224,8 @@ impl Cluster {
         while let Ok(length) = stream.read_until(b'\n', &mut line).await
             && length > 0
         {
-            let print_result =
-                (log_request.print)(&run.pod, String::from_utf8_lossy(&line).trim_end());
-            if print_result.is_err() {
+            let text = String::from_utf8_lossy(&line);
+            if print_line(text.trim_end()).is_err() {
                 return Ok(OutputState::Closed);
             }
             line.clear();
@@ -240,7 +244,7 @@ fn is_warning_with_cause(line: &str) -> bool {
 
 /// The time limit for reading log lines that explain a problem. It is short, because they are
 /// optional, and their pod's machine may be the one that is down.
-const LOG_DEADLINE: Duration = Duration::from_secs(3);
+const LOG_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How many lines to read from the end of a log to explain a problem: enough for a panic with its
 /// stack traces.
@@ -260,6 +264,8 @@ const RESTART_NOTICE: &str = "starting the orderer again";
 /// Selects the lines that explain a crash from the end of a container's log: the first line of a Go
 /// panic or of a Node or Java exception, or else the last three lines.
 fn cause_of_crash(log: &[String]) -> Vec<String> {
+    const FALLBACK_LINE_COUNT: usize = 3;
+
     // Search only after the last restart: the cause of an earlier panic may be repaired.
     let restart_index = log.iter().rposition(|line| line.ends_with(RESTART_NOTICE));
     let last_run = &log[restart_index.unwrap_or(0)..];
@@ -268,10 +274,9 @@ fn cause_of_crash(log: &[String]) -> Vec<String> {
             .iter()
             .any(|prefix| line.starts_with(prefix))
     };
-    let fallback_line_count = 3;
     match last_run.iter().find(is_crash_line) {
         Some(crash_line) => vec![crash_line.clone()],
-        None => last_run[last_run.len().saturating_sub(fallback_line_count)..].to_vec(),
+        None => last_run[last_run.len().saturating_sub(FALLBACK_LINE_COUNT)..].to_vec(),
     }
 }
 
@@ -297,12 +302,12 @@ impl Cluster {
                 .unwrap_or_default(),
         );
         // The most recent crash comes first.
-        runs.sort_by(|left, right| right.crashed_at.cmp(&left.crashed_at));
+        runs.sort_by(|left, right| right.previous_crash_time.cmp(&left.previous_crash_time));
         // Try the current runs first: a crashed run stays current until its container restarts.
         let current_runs = runs.iter().map(|run| (run, WhichRun::Current));
-        let last_crashed_run = runs.first().map(|run| (run, WhichRun::Previous));
+        let previous_run_of_last_crash = runs.first().map(|run| (run, WhichRun::Previous));
 
-        for (run, which_run) in current_runs.chain(last_crashed_run) {
+        for (run, which_run) in current_runs.chain(previous_run_of_last_crash) {
             let mut lines = self.read_run_log(run, which_run, Some(TRACE_LINES)).await;
             let trace_start = lines
                 .iter()
@@ -351,7 +356,7 @@ impl Cluster {
         let log_params = LogParams {
             container: Some(container.to_owned()),
             tail_lines,
-            limit_bytes: Some(1024 * 1024),
+            limit_bytes: Some(MAX_LOG_BYTES),
             ..LogParams::default()
         };
         self.read_log_lines(&pod.namespace, &pod.name, &log_params)
@@ -369,7 +374,7 @@ impl Cluster {
             return Vec::new();
         };
         let Ok(Ok(text)) =
-            tokio::time::timeout(LOG_DEADLINE, self.client.request_text(request)).await
+            tokio::time::timeout(LOG_TIMEOUT, self.client.request_text(request)).await
         else {
             return Vec::new();
         };

@@ -118,13 +118,13 @@ impl Manifests {
         facts: &PlanFacts,
         retired_keys: &RetiredKeys,
     ) {
-        let secrets = facts.secrets_of(orderer);
+        let digests_by_secret = facts.secret_digests_of(orderer);
         for (object, manifest) in &mut self.by_key {
             if object.key.namespace != orderer.key.namespace {
                 continue;
             }
 
-            if object.kind == "Secret" && secrets.contains_key(&object.key.name) {
+            if object.kind == "Secret" && digests_by_secret.contains_key(&object.key.name) {
                 for (file, content) in retired_keys.files() {
                     if let Some(value) = manifest["data"].get_mut(file) {
                         *value = BASE64_STANDARD.encode(content).into();
@@ -135,7 +135,7 @@ impl Manifests {
                 // A changed annotation restarts the pod.
                 template["metadata"]["annotations"]["checksum/material"] = "restored".into();
                 // An orderer does not start with a certificate that its own MSP revokes.
-                if retired_keys.has_identity() {
+                if retired_keys.has_signing_key() {
                     unmount_crls(&mut template["spec"]["volumes"]);
                 }
             }
@@ -145,16 +145,17 @@ impl Manifests {
     /// The manifests of these StatefulSets with 0 replicas, of their own Secrets, and of all
     /// Secrets and ConfigMaps that their pods mount.
     pub(super) fn for_stopped_workloads(&self, workloads: &[&Key]) -> Self {
+        let is_stopped = |workload: &Key| workloads.contains(&workload);
         let mut mounted_objects = BTreeSet::new();
         let mut needed_manifests = BTreeMap::new();
         for (object, manifest) in &self.by_key {
-            if object.kind != "StatefulSet" || !workloads.contains(&&object.key) {
+            if object.kind != "StatefulSet" || !is_stopped(&object.key) {
                 continue;
             }
             let pod_spec = &manifest["spec"]["template"]["spec"];
             let volumes =
                 Vec::<objects::Volume>::deserialize(&pod_spec["volumes"]).unwrap_or_default();
-            for (kind, name) in objects::required_mounts(&volumes) {
+            for (kind, name) in objects::required_secrets_and_config_maps(&volumes) {
                 mounted_objects.insert(ObjectKey::new(kind, &object.key.namespace, &name));
             }
 
@@ -165,9 +166,11 @@ impl Manifests {
 
         for (object, manifest) in &self.by_key {
             // Include unmounted Secrets too: pods read some, such as CouchDB's, through `env`.
-            let owning_workload = Key::new(&object.key.namespace, label_value(manifest, "app"));
-            let is_workload_secret =
-                object.kind == "Secret" && workloads.contains(&&owning_workload);
+            let owning_workload = Key::new(
+                &object.key.namespace,
+                label_value(manifest, names::NODE_LABEL),
+            );
+            let is_workload_secret = object.kind == "Secret" && is_stopped(&owning_workload);
             if is_workload_secret || mounted_objects.contains(object) {
                 needed_manifests.insert(object.clone(), manifest.clone());
             }

@@ -33,7 +33,7 @@ pub use agents::EventKind;
 pub use backoff::Backoff;
 pub use exec::{Script, Stream};
 pub use inventory::{ComponentLabel, FoundObjects, SearchedNamespaces};
-pub use jobs::OutdatedJobs;
+pub use jobs::{JobStanding, OutdatedJobs};
 pub use logs::{LogRequest, PodSelector};
 pub use manifests::Manifests;
 pub use records::RestoreMarker;
@@ -65,7 +65,13 @@ use tokio::time::Instant;
 use tracing::debug;
 
 /// The time limit for each request to Kubernetes, and for each query to a Fabric node.
-pub const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
+pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The time limit for a kubeconfig's exec plug-in without a terminal.
+const LOGIN_DEADLINE: Duration = Duration::from_secs(20);
+
+/// The time limit for a kubeconfig's exec plug-in at a terminal.
+const INTERACTIVE_LOGIN_DEADLINE: Duration = Duration::from_secs(300);
 
 /// The maximum number of concurrent requests to the cluster, its pods or Fabric nodes.
 pub const CONCURRENCY: usize = 16;
@@ -226,7 +232,7 @@ pub struct Cluster {
     lease_identity: String,
     /// Whether the API server has ever answered. Until then, its address may simply be wrong, so a
     /// failed request is retried only once.
-    has_answered: Arc<AtomicBool>,
+    server_has_answered: Arc<AtomicBool>,
     /// How far this machine's clock is ahead of the API server's; negative if it is behind. Zero
     /// before [`Self::measure_clock_skew`].
     clock_skew: time::Duration,
@@ -289,7 +295,7 @@ impl Cluster {
             user,
             server,
             client,
-            has_answered: Arc::default(),
+            server_has_answered: Arc::default(),
             clock_skew: time::Duration::ZERO,
         }
     }
@@ -365,7 +371,8 @@ impl Cluster {
                 )
                 .await;
             // A server that has never answered gets only one retry.
-            let has_retries_left = is_first_attempt || self.has_answered.load(Ordering::Relaxed);
+            let has_retries_left =
+                is_first_attempt || self.server_has_answered.load(Ordering::Relaxed);
             let may_retry = has_retries_left && response.as_ref().is_err_and(is_retryable);
             if !may_retry || !backoff.wait_for_retry().await {
                 return response;
@@ -374,7 +381,7 @@ impl Cluster {
         }
     }
 
-    /// Waits up to [`REQUEST_DEADLINE`] for the answer to a request, and logs it as `description`.
+    /// Waits up to [`REQUEST_TIMEOUT`] for the answer to a request, and logs it as `description`.
     /// The log has no bodies, because they can contain keys.
     async fn with_deadline<T>(
         &self,
@@ -382,7 +389,7 @@ impl Cluster {
         request: impl Future<Output = kube::Result<T>>,
     ) -> Result<T, Error> {
         let started_at = Instant::now();
-        let response = tokio::time::timeout(REQUEST_DEADLINE, request).await;
+        let response = tokio::time::timeout(REQUEST_TIMEOUT, request).await;
 
         let outcome = match &response {
             Ok(Ok(_)) => "ok".to_owned(),
@@ -390,7 +397,7 @@ impl Cluster {
             Ok(Err(_)) => "no connection".to_owned(),
             Err(_) => "no answer".to_owned(),
         };
-        // A URL without parameters ends with `?`.
+        // kube ends a request's URL with `?` even if it has no parameters.
         let description = description.trim_end_matches('?');
         debug!(
             "{description}: {outcome} after {:.0?}",
@@ -399,26 +406,30 @@ impl Cluster {
 
         let has_answered = matches!(response, Ok(Ok(_) | Err(kube::Error::Api(_))));
         if has_answered {
-            self.has_answered.store(true, Ordering::Relaxed);
+            self.server_has_answered.store(true, Ordering::Relaxed);
         }
 
         match response {
             Ok(response) => response.map_err(|error| self.convert_error(error)),
-            Err(_) => Err(self.unreachable_error(format!("no answer within {REQUEST_DEADLINE:?}"))),
+            Err(_) => Err(self.unreachable_error(format!("no answer within {REQUEST_TIMEOUT:?}"))),
         }
     }
 
     fn convert_error(&self, error: kube::Error) -> Error {
+        const MAX_MESSAGE_CHARS: usize = 200;
+        const MAX_REJECTION_CHARS: usize = 500;
+
         let truncate = |text: &str, max_chars| text.chars().take(max_chars).collect::<String>();
         match error {
             kube::Error::Api(status) => match status.code {
                 401 => Error::Login(status.message),
                 403 => Error::Forbidden(status.message),
-                404 => Error::NotFound(truncate(status.message.trim(), 200)),
+                404 => Error::NotFound(truncate(status.message.trim(), MAX_MESSAGE_CHARS)),
                 409 => Error::Conflict(status.message),
-                400 | 422 => Error::Rejected(truncate(&status.message, 500)),
+                400 | 422 => Error::Rejected(truncate(&status.message, MAX_REJECTION_CHARS)),
                 code => {
-                    let message = format!("{} (status {code})", truncate(&status.message, 200));
+                    let reason = truncate(&status.message, MAX_MESSAGE_CHARS);
+                    let message = format!("{reason} (status {code})");
                     if matches!(code, 429 | 500..) {
                         Error::Unavailable(message)
                     } else {
@@ -472,8 +483,11 @@ fn without_credentials(url: &http::Uri) -> String {
 async fn log_in(config: Config) -> Result<Client, Error> {
     let is_interactive = std::io::stdin().is_terminal();
     // At a terminal, the exec plug-in may wait for the user to log in.
-    let deadline_factor = if is_interactive { 30 } else { 2 };
-    let time_limit = REQUEST_DEADLINE * deadline_factor;
+    let time_limit = if is_interactive {
+        INTERACTIVE_LOGIN_DEADLINE
+    } else {
+        LOGIN_DEADLINE
+    };
     let login_task = tokio::task::spawn_blocking(|| {
         Client::try_from(config).map_err(|error| match &error {
             kube::Error::Auth(error) => login_error(error),

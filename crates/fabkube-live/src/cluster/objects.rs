@@ -292,7 +292,10 @@ pub(super) struct Volume {
 }
 
 /// The kinds and names of the Secrets and ConfigMaps that these volumes require.
-pub(super) fn required_mounts(volumes: &[Volume]) -> BTreeSet<(&'static str, String)> {
+pub(super) fn required_secrets_and_config_maps(
+    volumes: &[Volume],
+) -> BTreeSet<(&'static str, String)> {
+    // The sources of a projected volume are parsed as volumes, because they have the same fields.
     let projected_volumes = volumes
         .iter()
         .flat_map(|volume| volume.projected.sources.iter().flatten());

@@ -1,7 +1,7 @@
 //! fabkube's bookkeeping in ConfigMaps: the record of each channel, the signatures of agents, and
 //! the markers of backups and restores.
 
-use super::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY, MANAGER_NAME, NETWORK_LABEL};
+use super::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL};
 use super::manifests::resource_api;
 use super::{Cluster, Error, objects, unexpected_error};
 use crate::reconcile::observed::{Claim, Revision};
@@ -23,7 +23,7 @@ const SIGNATURES_FILE: &str = "signatures.json";
 const DIGESTS_FILE: &str = "digests";
 /// The ConfigMap key, beside a record or digests, with the hashes of the genesis blocks of the
 /// project that wrote them, separated by spaces.
-const GENESIS_HASHES_FILE: &str = "first-blocks";
+const GENESIS_FINGERPRINTS_FILE: &str = "first-blocks";
 const STOPPED_FILE: &str = "stopped.json";
 const RESTORE_FILE: &str = "restore";
 
@@ -52,9 +52,9 @@ pub struct Bookkeeping {
     /// The StatefulSets that a backup has stopped, each with its revision after the stop. An entry
     /// has no meaning for any other revision.
     pub stopped_by_backup: BTreeMap<Key, Revision>,
-    /// The value of [`GENESIS_HASHES_FILE`] in each ConfigMap that has one, by the ConfigMap's
+    /// The value of [`GENESIS_FINGERPRINTS_FILE`] in each ConfigMap that has one, by the ConfigMap's
     /// name.
-    genesis_hashes: BTreeMap<String, String>,
+    fingerprints_by_config_map: BTreeMap<String, String>,
 }
 
 impl Bookkeeping {
@@ -71,7 +71,7 @@ impl Bookkeeping {
             return self;
         }
 
-        let hashes_in_use: BTreeSet<_> = claims
+        let fingerprints_in_use: BTreeSet<_> = claims
             .values()
             .filter_map(|claim| claim.mark.as_ref())
             .flat_map(|mark| &mark.genesis_fingerprints)
@@ -79,25 +79,25 @@ impl Bookkeeping {
             .map(String::as_str)
             .collect();
         let is_in_use = |config_map_name: &str| {
-            match self.genesis_hashes.get(config_map_name) {
-                Some(hashes) if !hashes.is_empty() => {
-                    split_genesis_hashes(hashes).any(|hash| hashes_in_use.contains(hash))
-                }
-                // Without hashes, nothing shows that the ConfigMap is from an abandoned network.
+            match self.fingerprints_by_config_map.get(config_map_name) {
+                Some(fingerprints) if !fingerprints.is_empty() => split_fingerprints(fingerprints)
+                    .any(|fingerprint| fingerprints_in_use.contains(fingerprint)),
+                // Without fingerprints, nothing shows that its network is abandoned.
                 _ => true,
             }
         };
 
-        self.records.retain(|(network, record)| {
-            is_in_use(&names::channel_record(network, &record.channel))
+        self.records.retain(|(network_name, record)| {
+            is_in_use(&names::record_config_map(network_name, &record.channel))
         });
-        self.digests.retain(|key, _| is_in_use(&key.name));
+        self.digests
+            .retain(|config_map, _| is_in_use(&config_map.name));
         self
     }
 }
 
-/// The hashes of a network's genesis blocks, as the value for [`GENESIS_HASHES_FILE`].
-fn joined_genesis_hashes(desired: &Desired) -> String {
+/// The hashes of a network's genesis blocks, as the value for [`GENESIS_FINGERPRINTS_FILE`].
+fn joined_fingerprints(desired: &Desired) -> String {
     let hashes: Vec<_> = desired
         .genesis_fingerprints
         .iter()
@@ -106,7 +106,7 @@ fn joined_genesis_hashes(desired: &Desired) -> String {
     hashes.join(" ")
 }
 
-fn split_genesis_hashes(joined_hashes: &str) -> impl Iterator<Item = &str> {
+fn split_fingerprints(joined_hashes: &str) -> impl Iterator<Item = &str> {
     joined_hashes.split(' ')
 }
 
@@ -129,7 +129,8 @@ impl Cluster {
     /// could undo revocations.
     pub async fn read_bookkeeping(&self, namespace: &str) -> Result<Bookkeeping, Error> {
         let selector = format!(
-            "{MANAGED_BY}={MANAGER_NAME},app.kubernetes.io/component={BOOKKEEPING_COMPONENT}"
+            "{MANAGED_BY_LABEL}={MANAGER_NAME},{}={BOOKKEEPING_COMPONENT}",
+            names::COMPONENT_LABEL
         );
         let path = resource_api("v1", "ConfigMap", namespace).url_path;
         let list_params = ListParams::default().labels(&selector);
@@ -139,10 +140,10 @@ impl Cluster {
             let key = Key::new(namespace, &config_map.metadata.name);
             let network = config_map.metadata.label(NETWORK_LABEL).to_owned();
             bookkeeping.networks.insert(network.clone());
-            if let Some(hashes) = config_map.data.get(GENESIS_HASHES_FILE) {
+            if let Some(fingerprints) = config_map.data.get(GENESIS_FINGERPRINTS_FILE) {
                 bookkeeping
-                    .genesis_hashes
-                    .insert(config_map.metadata.name.clone(), hashes.clone());
+                    .fingerprints_by_config_map
+                    .insert(config_map.metadata.name.clone(), fingerprints.clone());
             }
 
             if config_map.data.contains_key(SIGNATURES_FILE) {
@@ -181,10 +182,11 @@ impl Cluster {
     ) -> Result<(), Error> {
         let key = Key::new(
             namespace,
-            &names::channel_record(&desired.name, &record.channel),
+            &names::record_config_map(&desired.name, &record.channel),
         );
         let text = serde_json::to_string(record).map_err(unexpected_error)?;
-        let data = json!({RECORD_FILE: text, GENESIS_HASHES_FILE: joined_genesis_hashes(desired)});
+        let data =
+            json!({RECORD_FILE: text, GENESIS_FINGERPRINTS_FILE: joined_fingerprints(desired)});
         self.write_bookkeeping_data(&desired.name, &key, data).await
     }
 
@@ -208,33 +210,38 @@ impl Cluster {
         key: &Key,
         digests: &Digests,
     ) -> Result<(), Error> {
-        let data = json!({DIGESTS_FILE: digests.to_string(), GENESIS_HASHES_FILE: joined_genesis_hashes(desired)});
+        let data = json!({DIGESTS_FILE: digests.to_string(), GENESIS_FINGERPRINTS_FILE: joined_fingerprints(desired)});
         self.write_bookkeeping_data(&desired.name, key, data).await
     }
 
     /// Gives the genesis blocks of the files to the records and digests of their channels in a
-    /// namespace, if these have one of the `wrong_hashes`. All other content stays.
+    /// namespace, if these have one of the `wrong_fingerprints`. All other content stays.
     pub async fn correct_recorded_genesis_blocks(
         &self,
         desired: &Desired,
         namespace: &str,
-        wrong_hashes: &BTreeSet<String>,
+        wrong_fingerprints: &BTreeSet<String>,
     ) -> Result<(), Error> {
-        if wrong_hashes.is_empty() {
+        if wrong_fingerprints.is_empty() {
             return Ok(());
         }
 
-        let recorded_hashes = self.read_bookkeeping(namespace).await?.genesis_hashes;
+        let recorded_fingerprints = self
+            .read_bookkeeping(namespace)
+            .await?
+            .fingerprints_by_config_map;
         let config_maps = resource_api("v1", "ConfigMap", namespace);
-        let patch =
-            Patch::Merge(json!({"data": {GENESIS_HASHES_FILE: joined_genesis_hashes(desired)}}));
+        let patch = Patch::Merge(
+            json!({"data": {GENESIS_FINGERPRINTS_FILE: joined_fingerprints(desired)}}),
+        );
         for channel in &desired.channels {
             for config_map_name in [
-                names::channel_record(&desired.name, &channel.name),
+                names::record_config_map(&desired.name, &channel.name),
                 names::digests_config_map(&desired.name, &channel.name),
             ] {
-                if let Some(hashes) = recorded_hashes.get(&config_map_name)
-                    && split_genesis_hashes(hashes).any(|hash| wrong_hashes.contains(hash))
+                if let Some(fingerprints) = recorded_fingerprints.get(&config_map_name)
+                    && split_fingerprints(fingerprints)
+                        .any(|fingerprint| wrong_fingerprints.contains(fingerprint))
                 {
                     let request =
                         config_maps.patch(&config_map_name, &PatchParams::default(), &patch);
@@ -265,8 +272,8 @@ impl Cluster {
         mut data: Value,
     ) -> Result<(), Error> {
         data["format"] = FORMAT_VERSION.into();
-        let no_org = None;
-        let labels = names::labels(network, "fabkube", BOOKKEEPING_COMPONENT, no_org);
+        let app_name = "fabkube";
+        let labels = names::network_wide_labels(network, app_name, BOOKKEEPING_COMPONENT);
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
@@ -294,7 +301,7 @@ impl Cluster {
         // The record is deleted last, because only it tells the next run about the channel.
         self.delete_config_map(namespace, &names::signatures_config_map(network, channel))
             .await?;
-        self.delete_config_map(namespace, &names::channel_record(network, channel))
+        self.delete_config_map(namespace, &names::record_config_map(network, channel))
             .await
     }
 
@@ -322,7 +329,7 @@ impl Cluster {
 
     /// Deletes a network's history, digests, markers and records in a namespace.
     pub async fn delete_bookkeeping(&self, network: &str, namespace: &str) -> Result<(), Error> {
-        let digests_name_prefix = format!("{network}-record-");
+        let digests_name_prefix = names::channel_config_map_prefix(network);
         let bookkeeping = self.read_bookkeeping(namespace).await?;
         for key in bookkeeping.digests.keys() {
             if key.name.starts_with(&digests_name_prefix) {
@@ -348,23 +355,30 @@ impl Cluster {
         Ok(())
     }
 
-    /// Records in each namespace that a restore has begun, or with `None` that it has ended. Unlike
-    /// a Lease, this does not expire.
-    pub async fn set_or_clear_restore_marker(
+    /// Records in each namespace that a restore has begun. Unlike a Lease, this does not expire.
+    pub async fn set_restore_marker(
         &self,
         network: &str,
         namespaces: &BTreeSet<&str>,
-        marker: Option<&RestoreMarker>,
+        marker: &RestoreMarker,
     ) -> Result<(), Error> {
         for namespace in namespaces {
             let key = Key::new(namespace, &names::restore_marker(network));
-            match marker {
-                Some(marker) => {
-                    self.write_bookkeeping_config_map(network, &key, RESTORE_FILE, marker)
-                        .await?;
-                }
-                None => self.delete_config_map(namespace, &key.name).await?,
-            }
+            self.write_bookkeeping_config_map(network, &key, RESTORE_FILE, marker)
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Records in each namespace that the restore has ended.
+    pub async fn clear_restore_marker(
+        &self,
+        network: &str,
+        namespaces: &BTreeSet<&str>,
+    ) -> Result<(), Error> {
+        for namespace in namespaces {
+            self.delete_config_map(namespace, &names::restore_marker(network))
+                .await?;
         }
         Ok(())
     }

@@ -55,7 +55,7 @@ impl Cluster {
             last_run: jobs_newest_first
                 .first()
                 .and_then(|job| job.metadata.creation_timestamp),
-            jobs: unresolved_jobs,
+            unresolved_jobs,
         }))
     }
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The controller of a `live` object; `None` if it has none, or is not a Secret.
-pub(super) fn owning_controller(object: &ObjectKey, live: &Value) -> Option<Controller> {
+pub(super) fn controller_of_secret(object: &ObjectKey, live: &Value) -> Option<Controller> {
     if object.kind != "Secret" {
         return None;
     }
@@ -28,18 +28,18 @@ pub(super) fn owning_controller(object: &ObjectKey, live: &Value) -> Option<Cont
 pub(super) fn controlled_secret_state(
     manifests: &Manifests,
     object: &ObjectKey,
-    live: &Value,
+    live_secret: &Value,
 ) -> Option<ObjectState> {
-    let controller = owning_controller(object, live)?;
+    let controller = controller_of_secret(object, live_secret)?;
     let desired_secret = manifests.by_key.get(object)?;
-    if decoded_data(live) == decoded_data(desired_secret) {
+    if decoded_data(live_secret) == decoded_data(desired_secret) {
         return Some(ObjectState::Same);
     }
 
-    let secret = &object.key;
+    let secret_ref = &object.key;
     let readers = manifests.by_key.iter().filter(|(candidate, manifest)| {
-        candidate.key.namespace == secret.namespace
-            && refers_to_secret(&manifest["spec"], &secret.name)
+        candidate.key.namespace == secret_ref.namespace
+            && refers_to_secret(&manifest["spec"], &secret_ref.name)
     });
     Some(ObjectState::Stale(StaleSecret {
         controller,
@@ -60,10 +60,14 @@ fn decoded_data(secret: &Value) -> BTreeMap<&str, Vec<u8>> {
     let mut values = BTreeMap::new();
     for (key, text) in text_entries("data") {
         // Kubernetes accepts line breaks in base64.
-        let bytes = BASE64_STANDARD.decode(text.replace(['\r', '\n'], ""));
-        values.insert(key, bytes.unwrap_or_else(|_| text.into()));
+        let bytes = BASE64_STANDARD
+            .decode(text.replace(['\r', '\n'], ""))
+            .unwrap_or_else(|_invalid_base64| text.as_bytes().to_vec());
+        values.insert(key, bytes);
     }
-    values.extend(text_entries("stringData").map(|(key, text)| (key, text.into())));
+    for (key, text) in text_entries("stringData") {
+        values.insert(key, text.as_bytes().to_vec());
+    }
     values
 }
 
@@ -87,7 +91,7 @@ impl Cluster {
         let secrets = resource_api("v1", "Secret", &secret.namespace);
         let live: Option<Value> = self.get_optional(&secrets, &secret.name).await?;
         let object = ObjectKey::new("Secret", &secret.namespace, &secret.name);
-        Ok(live.and_then(|live| owning_controller(&object, &live)))
+        Ok(live.and_then(|live| controller_of_secret(&object, &live)))
     }
 
     /// The Secrets that [`Self::apply_stopped`] would have to change, but that another controller
@@ -105,12 +109,12 @@ impl Cluster {
 
         let mut controllers = BTreeMap::new();
         for secret in secrets {
-            let live = self
+            let live_secret = self
                 .get_object(&workload_manifests, secret)
                 .await?
                 .unwrap_or_default();
             if let Some(ObjectState::Stale(stale_secret)) =
-                controlled_secret_state(&workload_manifests, secret, &live)
+                controlled_secret_state(&workload_manifests, secret, &live_secret)
             {
                 controllers.insert(secret.key.clone(), stale_secret.controller);
             }

@@ -1,7 +1,8 @@
 //! Recognizes changes by Helm, overlays and autoscalers, so that plans do not report them.
 
 use super::labels::{
-    MANAGED_BY, MANAGER_NAME, NETWORK_LABEL, PART_OF, field_managers, is_kubectl, label_value,
+    MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL, field_managers, is_kubectl_apply,
+    label_value,
 };
 use super::manifests::LAST_APPLIED;
 use fabkube_model::network::names;
@@ -15,28 +16,28 @@ pub(super) const HELM: &str = "Helm";
 /// The tool that has applied an object according to its labels: `Helm` or `Kustomize`. `None` for
 /// any other tool.
 pub(super) fn applying_tool(live: &Value) -> Option<&'static str> {
-    match label_value(live, MANAGED_BY) {
+    match label_value(live, MANAGED_BY_LABEL) {
         HELM => Some(HELM),
         _ => (!label_value(live, names::RENDERED_LABEL).is_empty()).then_some("Kustomize"),
     }
 }
 
 /// The two label values that can be the name of an object's network, the more reliable one first.
-/// An overlay can replace [`PART_OF`]. If Argo CD tracks by label, [`NETWORK_LABEL`] is the name of
-/// its application, which can be that of another network, so both values are [`PART_OF`].
-pub(super) fn candidate_network_names(live: &Value) -> [&str; 2] {
-    let is_tracked_by_argo_label = field_managers(live)
+/// An overlay can replace [`PART_OF_LABEL`]. If Argo CD tracks by label, [`NETWORK_LABEL`] is the name of
+/// its application, which can be that of another network, so both values are [`PART_OF_LABEL`].
+pub(super) fn candidate_network_names(live_object: &Value) -> [&str; 2] {
+    let is_tracked_by_argo_label = field_managers(live_object)
         .any(|entry| entry["manager"] == "argocd-controller")
-        && live["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
+        && live_object["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
     // Argo CD's label tracking overwrites the network label with the name of the Application.
     let preferred_label = if is_tracked_by_argo_label {
-        PART_OF
+        PART_OF_LABEL
     } else {
         NETWORK_LABEL
     };
     [
-        label_value(live, preferred_label),
-        label_value(live, PART_OF),
+        label_value(live_object, preferred_label),
+        label_value(live_object, PART_OF_LABEL),
     ]
 }
 
@@ -44,7 +45,7 @@ pub(super) fn candidate_network_names(live: &Value) -> [&str; 2] {
 /// objects, except those that the manifests tell it to keep.
 pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
     let owners = candidate_network_names(live);
-    match label_value(live, MANAGED_BY) {
+    match label_value(live, MANAGED_BY_LABEL) {
         MANAGER_NAME => owners.contains(&network),
         HELM => owners.iter().all(|owner| *owner == network) && has_keep_annotations(live),
         _ => false,
@@ -53,9 +54,9 @@ pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
 
 /// Whether `helm uninstall` would delete this object of a network.
 pub(super) fn is_in_helm_release(live: &Value, network: &str) -> bool {
-    label_value(live, MANAGED_BY) == HELM
+    label_value(live, MANAGED_BY_LABEL) == HELM
         && label_value(live, NETWORK_LABEL) == network
-        && label_value(live, PART_OF) == network
+        && label_value(live, PART_OF_LABEL) == network
         && !has_keep_annotations(live)
 }
 
@@ -92,7 +93,7 @@ pub(super) fn is_manual_copy(live: &Value) -> bool {
     }
 
     // Without an applied manifest, the only evidence is who has set fabkube's label.
-    let label_field = format!("f:{MANAGED_BY}");
+    let label_field = format!("f:{MANAGED_BY_LABEL}");
     let label_managers: Vec<_> = field_managers(live)
         .filter(|entry| entry["fieldsV1"]["f:metadata"]["f:labels"][&label_field].is_object())
         .collect();
@@ -102,7 +103,7 @@ pub(super) fn is_manual_copy(live: &Value) -> bool {
 /// Whether an entry of `managedFields` comes from `kubectl create`, `expose`, `label` or the like.
 fn is_imperative_kubectl(entry: &Value) -> bool {
     let manager = entry["manager"].as_str().unwrap_or_default();
-    manager.starts_with("kubectl-") && !is_kubectl(entry)
+    manager.starts_with("kubectl-") && !is_kubectl_apply(entry)
 }
 
 /// The manifest that kubectl, Argo CD or fabkube has last applied to an object, from its
@@ -126,14 +127,14 @@ pub(super) enum AppliedManifest {
 
 /// The manifest as another tool has applied it to the `live` object. `None` unless a tool has
 /// replaced a label of the object, or applied an overlay of exactly this manifest.
-pub(super) fn as_applied_by_tool(manifest: &Value, live: &Value) -> Option<AppliedManifest> {
+pub(super) fn as_applied_by_tool(manifest: &Value, live_object: &Value) -> Option<AppliedManifest> {
     // Argo CD can overwrite the network label with the name of its Application.
-    let live_network = label_value(live, NETWORK_LABEL);
+    let live_network = label_value(live_object, NETWORK_LABEL);
     let is_relabelled =
         !live_network.is_empty() && live_network != label_value(manifest, NETWORK_LABEL);
-    let replaced_label = match applying_tool(live) {
-        Some(HELM) => MANAGED_BY,
-        Some(_overlay_tool) => return applied_overlay(manifest, live),
+    let overwritten_label = match applying_tool(live_object) {
+        Some(HELM) => MANAGED_BY_LABEL,
+        Some(_overlay_tool) => return applied_overlay(manifest, live_object),
         None if is_relabelled => NETWORK_LABEL,
         None => return None,
     };
@@ -143,8 +144,8 @@ pub(super) fn as_applied_by_tool(manifest: &Value, live: &Value) -> Option<Appli
         .pointer_mut("/metadata/labels")?
         .as_object_mut()?;
     labels.insert(
-        replaced_label.to_owned(),
-        label_value(live, replaced_label).into(),
+        overwritten_label.to_owned(),
+        label_value(live_object, overwritten_label).into(),
     );
     Some(AppliedManifest::Known(applied_manifest))
 }
@@ -175,11 +176,11 @@ fn manifest_checksum(object: &Value) -> Option<&str> {
 pub(super) fn with_autoscaled_replicas<'a>(manifest: &'a Value, live: &Value) -> Cow<'a, Value> {
     let has_autoscaler = field_managers(live).any(|entry| {
         let manager = entry["manager"].as_str().unwrap_or_default();
-        entry["subresource"] == "scale"
-            && manager != MANAGER_NAME
-            && !manager.starts_with("kubectl")
+        let is_fabkube_or_kubectl = manager == MANAGER_NAME || manager.starts_with("kubectl");
+        entry["subresource"] == "scale" && !is_fabkube_or_kubectl
     });
 
+    // The manifest still decides whether the Deployment runs at all.
     let is_scaled_above_zero = |object: &Value| {
         object["spec"]["replicas"]
             .as_u64()
@@ -203,7 +204,7 @@ mod tests {
 
     #[test]
     fn fabkube_deletes_what_helm_keeps() {
-        let labels = json!({MANAGED_BY: HELM, NETWORK_LABEL: "net", PART_OF: "net"});
+        let labels = json!({MANAGED_BY_LABEL: HELM, NETWORK_LABEL: "net", PART_OF_LABEL: "net"});
         let mut live = json!({"metadata": {"labels": labels}});
         assert!(is_in_helm_release(&live, "net") && !is_deletable(&live, "net"));
         for (key, text) in names::KEEP_ANNOTATIONS {
@@ -216,7 +217,7 @@ mod tests {
     #[test]
     fn the_name_of_an_application_is_not_that_of_a_network() {
         let mut live = json!({"metadata": {
-            "labels": {MANAGED_BY: MANAGER_NAME, NETWORK_LABEL: "a", PART_OF: "b"},
+            "labels": {MANAGED_BY_LABEL: MANAGER_NAME, NETWORK_LABEL: "a", PART_OF_LABEL: "b"},
             "managedFields": [{"manager": "argocd-controller"}],
         }});
         assert!(is_deletable(&live, "b") && !is_deletable(&live, "a"));

@@ -2,7 +2,7 @@
 //! begins, so clients can reconnect after a restart.
 
 use super::manifests::resource_api;
-use super::{Cluster, REQUEST_DEADLINE, objects};
+use super::{Cluster, REQUEST_TIMEOUT, objects};
 use fabkube_model::network::Upstream;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -58,7 +58,7 @@ impl Cluster {
         let _ = client.set_nodelay(true);
         let mut hello_bytes = Vec::new();
         let read_hello = read_server_name(&mut client, &mut hello_bytes);
-        let server_name = match tokio::time::timeout(REQUEST_DEADLINE, read_hello).await {
+        let server_name = match tokio::time::timeout(REQUEST_TIMEOUT, read_hello).await {
             Ok(Some(name)) => name,
             Ok(None) | Err(_) => String::new(),
         };
@@ -83,7 +83,7 @@ impl Cluster {
 
         let pod = &upstream.pod;
         let dialer = self.port_forward_dialer(&upstream.namespace, pod.clone(), upstream.port);
-        let mut server = tokio::time::timeout(REQUEST_DEADLINE, dialer.dial())
+        let mut server = tokio::time::timeout(REQUEST_TIMEOUT, dialer.dial())
             .await
             .map_err(|_| format!("no answer from the pod `{pod}`"))?
             .map_err(|error| error.to_string())?;
@@ -129,8 +129,8 @@ async fn read_server_name(client: &mut TcpStream, buffer: &mut Vec<u8>) -> Optio
         while !new_bytes.is_empty() {
             acceptor.read_tls(&mut new_bytes).ok()?;
         }
-        if let Some(hello) = acceptor.accept().ok()? {
-            return hello.client_hello().server_name().map(str::to_owned);
+        if let Some(accepted) = acceptor.accept().ok()? {
+            return accepted.client_hello().server_name().map(str::to_owned);
         }
     }
 }

@@ -19,6 +19,9 @@ use std::time::Duration;
 /// `/volume`.
 pub const VOLUME_HELPER: &str = "volume";
 
+/// Leaves room for a random suffix within the 63 characters of a host name.
+const MAX_HELPER_NAME_PREFIX_LENGTH: usize = 50;
+
 /// The script of a helper pod. It ends after `$0` seconds without another process, so that a killed
 /// run does not hold a volume.
 const EXIT_WHEN_IDLE_SCRIPT: &str = r"trap exit TERM; n=0; while [ $n -lt $0 ]; do sleep 1; set -- /proc/[0-9]*; n=$(($# > 1 ? 0 : n + 1)); done";
@@ -90,7 +93,7 @@ impl StatefulSet {
 
     /// The keys of the claims that the StatefulSet's first `pods` pods have for
     /// [`Self::data_volumes`].
-    pub fn claims(&self, pods: usize) -> impl Iterator<Item = Key> {
+    pub fn claim_keys(&self, pods: usize) -> impl Iterator<Item = Key> {
         (0..pods).flat_map(move |pod| {
             self.data_volumes()
                 .map(move |volume| self.claim(volume, pod))
@@ -115,6 +118,8 @@ impl StatefulSet {
     /// Turns the placement of the pods into a preference, for helpers whose claim belongs to no
     /// node. They must also start if the node's machine is lost, or cannot mount that claim.
     pub(crate) fn relax_placement(&mut self) {
+        const MAX_WEIGHT: u32 = 100;
+
         let Some(Value::Object(pod_spec)) = self.object.pointer_mut("/spec/template/spec") else {
             return;
         };
@@ -133,7 +138,7 @@ impl StatefulSet {
 
         let preferences: Vec<_> = required_terms
             .iter()
-            .map(|term| json!({"weight": 100, "preference": term}))
+            .map(|term| json!({"weight": MAX_WEIGHT, "preference": term}))
             .collect();
         let node_affinity = json!({"preferredDuringSchedulingIgnoredDuringExecution": preferences});
         pod_spec.insert(
@@ -265,8 +270,7 @@ impl Cluster {
         idle_timeout: Duration,
     ) -> Result<Key, Error> {
         let namespace = &stateful_set.key.namespace;
-        let no_volumes_to_resize = &[];
-        let claims = self.claims(namespace, no_volumes_to_resize).await?;
+        let claims = self.claims(namespace).await?;
         if !claims.contains_key(&Key::new(namespace, claim)) {
             return Err(Error::NotFound(format!(
                 "the claim `{namespace}/{claim}` was not found"
@@ -274,7 +278,7 @@ impl Cluster {
         }
 
         // Choose the name here: with `generateName`, a retried request would start a second pod.
-        let name_prefix: String = claim.chars().take(50).collect();
+        let name_prefix: String = claim.chars().take(MAX_HELPER_NAME_PREFIX_LENGTH).collect();
         let random_suffix = OsRng.next_u32();
         let pod = Key::new(namespace, &format!("{name_prefix}-{random_suffix:08x}"));
         let manifest = stateful_set

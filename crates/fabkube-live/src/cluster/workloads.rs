@@ -1,6 +1,6 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
-use super::labels::{MANAGED_BY, MANAGER_NAME, NETWORK_LABEL, name_of, network_selector};
+use super::labels::{MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, name_of, network_selector};
 use super::manifests::resource_api;
 use super::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
 use super::{CONCURRENCY, Cluster, Error, VOLUME_HELPER};
@@ -133,7 +133,7 @@ impl Cluster {
         let mut pods = Vec::new();
         let mut still_serves_old_image = false;
         for live_pod in namespace_pods {
-            // Skip pods that linger after their replacement: evicted, or stuck on a dead machine.
+            // Pods can linger after their replacement, if they are evicted or on a dead machine.
             let is_abandoned = is_deployment
                 && live_pod.metadata.deletion_timestamp.is_some()
                 && live_pod.is_machine_down();
@@ -161,7 +161,7 @@ impl Cluster {
         }
 
         let mut workload = to_observed_workload(live_workload, pods);
-        workload.is_changing |= still_serves_old_image;
+        workload.is_rolling_out |= still_serves_old_image;
         if workload.pods.is_empty() {
             workload.pod_creation_failure = self.creation_failure(namespace, live_workload).await;
         }
@@ -190,34 +190,42 @@ impl Cluster {
         &self,
         namespace: &str,
         live_pod: &objects::Pod,
-        pod: &mut ObservedPod,
+        observed_pod: &mut ObservedPod,
     ) {
-        if let PodState::Crashing { container, .. } = &pod.state {
-            let key = Key::new(namespace, &pod.name);
-            pod.details.extend(self.crash_lines(&key, container).await);
+        if let PodState::Crashing { container, .. } = &observed_pod.state {
+            let key = Key::new(namespace, &observed_pod.name);
+            observed_pod
+                .details
+                .extend(self.crash_lines(&key, container).await);
         }
 
         // Before Kubernetes 1.32, `ImagePullBackOff` omits the pull error, so read it from Events.
-        if matches!(pod.state, PodState::NoImage { .. }) {
-            let selector = format!("involvedObject.uid={},reason=Failed", pod.uid);
-            let events = self.list_events(namespace, &pod.name, &selector).await;
+        if matches!(observed_pod.state, PodState::NoImage { .. }) {
+            let selector = format!("involvedObject.uid={},reason=Failed", observed_pod.uid);
+            let events = self
+                .list_events(namespace, &observed_pod.name, &selector)
+                .await;
             let pull_failure = events
                 .into_iter()
                 .rfind(|event| event.message.starts_with("Failed to pull"));
             if let Some(event) = pull_failure {
-                pod.details = vec![event.message];
+                observed_pod.details = vec![event.message];
             }
         }
 
-        if matches!(pod.state, PodState::Starting | PodState::NotReady)
-            && pod.details.is_empty()
-            && let Some(warning) = self.last_warning_event(namespace, &pod.name).await
+        if matches!(observed_pod.state, PodState::Starting | PodState::NotReady)
+            && observed_pod.details.is_empty()
+            && let Some(warning) = self.last_warning_event(namespace, &observed_pod.name).await
         {
-            pod.details.push(warning);
+            observed_pod.details.push(warning);
         }
 
-        if matches!(pod.state, PodState::Unschedulable | PodState::Starting) {
-            self.add_claim_details(namespace, live_pod, pod).await;
+        if matches!(
+            observed_pod.state,
+            PodState::Unschedulable | PodState::Starting
+        ) {
+            self.add_claim_details(namespace, live_pod, observed_pod)
+                .await;
         }
     }
 
@@ -227,16 +235,17 @@ impl Cluster {
         &self,
         namespace: &str,
         live_pod: &objects::Pod,
-        pod: &mut ObservedPod,
+        observed_pod: &mut ObservedPod,
     ) {
         // The scheduler's message can be stale, so discard it and check the claims themselves.
-        if pod.mentions(&["unbound immediate PersistentVolumeClaims"]) {
-            pod.state = PodState::Starting;
-            pod.details = Vec::new();
+        if observed_pod.details_mention_any(&["unbound immediate PersistentVolumeClaims"]) {
+            observed_pod.state = PodState::Starting;
+            observed_pod.details = Vec::new();
         }
 
         let mut unbound_claims = Vec::new();
         for claim_name in live_pod.claim_names() {
+            // Agents may list claims, but not get them.
             let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
             let list_params = ListParams::default().fields(&format!("metadata.name={claim_name}"));
             let claims: Vec<PersistentVolumeClaim> =
@@ -254,14 +263,14 @@ impl Cluster {
             };
             if is_permanent_claim_failure(event) {
                 unbound_claims.push(claim_name.to_owned());
-                pod.details = vec![event.message.clone()];
-            } else if pod.details.is_empty() {
-                pod.details.push(event.message.clone());
+                observed_pod.details = vec![event.message.clone()];
+            } else if observed_pod.details.is_empty() {
+                observed_pod.details.push(event.message.clone());
             }
         }
 
         if !unbound_claims.is_empty() {
-            pod.state = PodState::UnboundClaims {
+            observed_pod.state = PodState::UnboundClaims {
                 claims: unbound_claims,
             };
         }
@@ -324,8 +333,8 @@ fn is_permanent_claim_failure(event: &Event) -> bool {
 }
 
 fn is_managed_by_fabkube(workload: &objects::Workload) -> bool {
-    workload.metadata.label(MANAGED_BY) == MANAGER_NAME
-        || workload.spec.template.metadata.label(MANAGED_BY) == MANAGER_NAME
+    workload.metadata.label(MANAGED_BY_LABEL) == MANAGER_NAME
+        || workload.spec.template.metadata.label(MANAGED_BY_LABEL) == MANAGER_NAME
 }
 
 fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) -> ObservedWorkload {
@@ -345,15 +354,15 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
         .get(NETWORK_LABEL)
         .map_or(metadata.label(NETWORK_LABEL), String::as_str);
     // A StatefulSet's rollout is tracked per pod instead, in `ObservedPod::is_outdated`.
-    let is_rolling_out = workload.is_deployment()
+    let is_replacing_pods = workload.is_deployment()
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
 
     ObservedWorkload {
         setting_digests: workload.setting_digests(),
-        mounts: objects::required_mounts(&spec.template.spec.volumes),
+        mounts: objects::required_secrets_and_config_maps(&spec.template.spec.volumes),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
         package_id: package_id_variable.map(|variable| variable.value.clone()),
-        is_changing: status.observed_generation < metadata.generation || is_rolling_out,
+        is_rolling_out: status.observed_generation < metadata.generation || is_replacing_pods,
         network: network.to_owned(),
         is_node: matches!(metadata.label(names::COMPONENT_LABEL), "peer" | "orderer"),
         image: main_container
@@ -406,7 +415,7 @@ fn to_observed_pod(
     };
     let pod_revision = pod.metadata.labels.get("controller-revision-hash");
     ObservedPod {
-        crashing_run_as_user,
+        crashing_container_user_id: crashing_run_as_user,
         name: pod.metadata.name.clone(),
         uid: pod.metadata.uid.clone(),
         state,
@@ -513,7 +522,7 @@ mod tests {
         let pod: objects::Pod = serde_json::from_value(pod).unwrap();
         let expected = [("Secret", "a".to_owned()), ("ConfigMap", "c".to_owned())];
         assert_eq!(
-            objects::required_mounts(&pod.spec.volumes),
+            objects::required_secrets_and_config_maps(&pod.spec.volumes),
             BTreeSet::from(expected)
         );
     }
@@ -572,7 +581,7 @@ mod tests {
     #[test]
     fn helm_workloads_count_only_with_pods_of_fabkube() {
         let counts = |pods: &str| {
-            let of = |manager| json!({"labels": {MANAGED_BY: manager}});
+            let of = |manager| json!({"labels": {MANAGED_BY_LABEL: manager}});
             let set = json!({"metadata": of("Helm"), "spec": {"template": {"metadata": of(pods)}}});
             is_managed_by_fabkube(&serde_json::from_value(set).unwrap())
         };

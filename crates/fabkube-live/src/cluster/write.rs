@@ -1,11 +1,11 @@
 //! Changes and deletes objects.
 
 use super::labels::{
-    CLAIM_OWNER_LABEL, MANAGER_NAME, NETWORK_LABEL, is_kubectl, label_value, network_selector,
+    CLAIM_OWNER_LABEL, MANAGER_NAME, NETWORK_LABEL, is_kubectl_apply, label_value, network_selector,
 };
 use super::manifests::{Manifests, resource_api, with_last_applied_annotation};
 use super::tools::with_autoscaled_replicas;
-use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects, secrets};
+use super::{Backoff, Cluster, Error, REQUEST_TIMEOUT, objects, secrets};
 use fabkube_generate::desired::{Key, ObjectKey};
 use fabkube_model::network::names;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
@@ -26,24 +26,22 @@ impl Cluster {
     /// Creates or updates an object with a server-side apply, and takes over the fields that
     /// `kubectl apply` owns. Does nothing if `manifests` lacks the object, or if it is a Secret
     /// that another controller owns.
-    pub async fn apply(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
-        let Some(manifest) = manifests.by_key.get(object) else {
+    pub async fn apply(&self, manifests: &Manifests, key: &ObjectKey) -> Result<(), Error> {
+        let Some(manifest) = manifests.by_key.get(key) else {
             return Ok(());
         };
-        let live = self
-            .get_object(manifests, object)
-            .await?
-            .unwrap_or_default();
-        let is_controlled_secret = secrets::owning_controller(object, &live).is_some();
-        if is_controlled_secret {
+        let live_object = self.get_object(manifests, key).await?.unwrap_or_default();
+        let is_secret_of_other_controller =
+            secrets::controller_of_secret(key, &live_object).is_some();
+        if is_secret_of_other_controller {
             return Ok(());
         }
 
-        self.take_over_kubectl_fields(manifests, object, &live)
+        self.take_over_kubectl_fields(manifests, key, &live_object)
             .await?;
 
-        let manifest = with_autoscaled_replicas(manifest, &live);
-        self.server_side_apply(manifests, object, &manifest, WriteMode::Write)
+        let manifest = with_autoscaled_replicas(manifest, &live_object);
+        self.server_side_apply(manifests, key, &manifest, WriteMode::Write)
             .await?;
         Ok(())
     }
@@ -53,14 +51,17 @@ impl Cluster {
         &self,
         manifests: &Manifests,
         object: &ObjectKey,
-        live: &Value,
+        live_object: &Value,
     ) -> Result<(), Error> {
-        let Some(managers) = managers_after_adoption(live) else {
+        let Some(managed_fields) = managed_fields_after_takeover(live_object) else {
             return Ok(());
         };
 
-        let version = &live["metadata"]["resourceVersion"];
-        let patch = json!({"metadata": {"managedFields": managers, "resourceVersion": version}});
+        // With `resourceVersion`, the patch fails if the object has changed since it was read.
+        let version = &live_object["metadata"]["resourceVersion"];
+        let patch = json!({
+            "metadata": {"managedFields": managed_fields, "resourceVersion": version},
+        });
         let request = manifests.api_for(object).patch(
             &object.key.name,
             &PatchParams::default(),
@@ -131,7 +132,7 @@ impl Cluster {
         let api = manifests.api_for(object);
         self.delete_if_exists(&api, &object.key.name, DeleteParams::orphan())
             .await?;
-        let backoff = Backoff::new(REQUEST_DEADLINE);
+        let backoff = Backoff::new(REQUEST_TIMEOUT);
         while self.get_object(manifests, object).await?.is_some() {
             if !backoff.wait_for_retry().await {
                 return Err(Error::Conflict(format!(
@@ -162,21 +163,24 @@ impl Cluster {
 
     /// Gives the claims of a StatefulSet the label [`CLAIM_OWNER_LABEL`], because they outlive it.
     async fn label_claims_with_network(&self, stateful_set: &ObjectKey) -> Result<(), Error> {
-        let no_manifests = Manifests::default();
-        let Some(live) = self.get_object(&no_manifests, stateful_set).await? else {
+        let Key { namespace, name } = &stateful_set.key;
+        let stateful_set_api = resource_api("apps/v1", "StatefulSet", namespace);
+        let Some(live_stateful_set) = self.get_optional::<Value>(&stateful_set_api, name).await?
+        else {
             return Ok(());
         };
-        let network = label_value(&live["spec"]["template"], NETWORK_LABEL);
+        let network = label_value(&live_stateful_set["spec"]["template"], NETWORK_LABEL);
         let patch = json!({"metadata": {"labels": {CLAIM_OWNER_LABEL: network}}});
-        let claim_api = resource_api("v1", "PersistentVolumeClaim", &stateful_set.key.namespace);
+        let claim_api = resource_api("v1", "PersistentVolumeClaim", namespace);
 
-        let list_params = ListParams::default().labels(&format!("app={}", stateful_set.key.name));
+        let list_params = ListParams::default().labels(&format!("app={name}"));
         let claims: Vec<objects::PersistentVolumeClaim> =
             self.list(claim_api.url_path.clone(), &list_params).await?;
         for claim in claims {
-            let name = &claim.metadata.name;
-            if stateful_set.key.owns_claim(name) {
-                let request = claim_api.patch(name, &PatchParams::default(), &Patch::Merge(&patch));
+            let claim_name = &claim.metadata.name;
+            if stateful_set.key.owns_claim(claim_name) {
+                let request =
+                    claim_api.patch(claim_name, &PatchParams::default(), &Patch::Merge(&patch));
                 self.send::<IgnoredAny>(request).await?;
             }
         }
@@ -209,8 +213,8 @@ impl Cluster {
             ..PatchParams::default()
         };
         let patch = Patch::Merge(json!({"spec": {"resources": {"requests": {"storage": size}}}}));
-        let claims = resource_api("v1", "PersistentVolumeClaim", &claim.namespace);
-        let request = claims.patch(&claim.name, &options, &patch);
+        let claim_api = resource_api("v1", "PersistentVolumeClaim", &claim.namespace);
+        let request = claim_api.patch(&claim.name, &options, &patch);
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
@@ -223,6 +227,7 @@ impl Cluster {
         for namespace in namespaces {
             let job_selectors = [
                 network_selector(network),
+                // Other tools may replace the standard labels, so Jobs also have their own.
                 format!("{}={network}", names::JOB_LABEL),
             ];
             for selector in job_selectors {
@@ -316,7 +321,7 @@ fn is_pod_of(workload: &ObjectKey, pod: &str) -> bool {
 /// An object's `managedFields`, with the fields of kubectl transferred to fabkube; `None` if
 /// kubectl owns none. Without this transfer, fields that the files no longer have would stay
 /// (client-go `util/csaupgrade`).
-fn managers_after_adoption(live: &Value) -> Option<Vec<Value>> {
+fn managed_fields_after_takeover(live_object: &Value) -> Option<Vec<Value>> {
     fn merge_fields(target: &mut Value, source: &Value) {
         let (Some(target), Some(source)) = (target.as_object_mut(), source.as_object()) else {
             return;
@@ -326,8 +331,8 @@ fn managers_after_adoption(live: &Value) -> Option<Vec<Value>> {
         }
     }
 
-    let entries = live["metadata"]["managedFields"].as_array()?;
-    if !entries.iter().any(is_kubectl) {
+    let entries = live_object["metadata"]["managedFields"].as_array()?;
+    if !entries.iter().any(is_kubectl_apply) {
         return None;
     }
 
@@ -336,7 +341,7 @@ fn managers_after_adoption(live: &Value) -> Option<Vec<Value>> {
     let (adopted_entries, mut kept_entries): (Vec<_>, Vec<_>) = entries
         .iter()
         .cloned()
-        .partition(|entry| is_kubectl(entry) || is_fabkube_apply(entry));
+        .partition(|entry| is_kubectl_apply(entry) || is_fabkube_apply(entry));
 
     let mut adopted_fields = json!({});
     for entry in &adopted_entries {
@@ -345,7 +350,7 @@ fn managers_after_adoption(live: &Value) -> Option<Vec<Value>> {
     kept_entries.push(json!({
         "manager": MANAGER_NAME,
         "operation": "Apply",
-        "apiVersion": live["apiVersion"],
+        "apiVersion": live_object["apiVersion"],
         "fieldsType": "FieldsV1",
         "fieldsV1": adopted_fields,
     }));
@@ -398,14 +403,15 @@ mod tests {
             entry(MANAGER_NAME, "Apply", "f:b"),
         ];
         let managers =
-            managers_after_adoption(&json!({"metadata": {"managedFields": entries}})).unwrap();
+            managed_fields_after_takeover(&json!({"metadata": {"managedFields": entries}}))
+                .unwrap();
         assert_eq!(managers[0], other);
         assert_eq!(
             managers[1]["fieldsV1"],
             json!({"f:spec": {"f:a": {}, "f:b": {}}})
         );
         assert_eq!(
-            managers_after_adoption(&json!({"metadata": {"managedFields": managers}})),
+            managed_fields_after_takeover(&json!({"metadata": {"managedFields": managers}})),
             None
         );
     }

@@ -117,7 +117,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             self.state
                 .set_outcome(RunOutcome::Waiting, "a proposal needs more signatures");
             return Err(Error::WaitingForOthers(
-                plan.into(),
+                Box::new(plan),
                 self.waiting_proposals.clone(),
             ));
         }
@@ -138,22 +138,22 @@ impl<U: UserInterface> ApplyRun<'_, U> {
 
     /// Shows a proposal of another company, and signs it with consent.
     async fn review_and_sign(&mut self, proposal: SignableUpdate) -> Result<(), Error> {
-        let Self {
-            target,
-            state,
-            user,
-            ..
-        } = self;
+        let target = &self.target;
         let observed = target.observe_own_network().await?;
         let handler = ProposalHandler::new(&target.live, &target.deployment, &observed);
-        let Some(review) = proposals::review(&handler, &proposal, *user).await? else {
+        let Some(review) = proposals::review(&handler, &proposal, self.user).await? else {
             return Ok(());
         };
 
-        user.confirm(Question::Proposal(&review)).await?;
-        let waiting_proposal =
-            proposals::sign_and_submit_or_save(target, &handler, proposal, &state.journal, *user)
-                .await?;
+        self.user.confirm(Question::Proposal(&review)).await?;
+        let waiting_proposal = proposals::sign_and_submit_or_save(
+            target,
+            &handler,
+            proposal,
+            &self.state.journal,
+            self.user,
+        )
+        .await?;
         if let Some(waiting_proposal) = waiting_proposal {
             self.waiting_proposals.push(waiting_proposal);
         }
@@ -166,7 +166,8 @@ impl<U: UserInterface> ApplyRun<'_, U> {
     async fn apply_stage(&mut self) -> Result<Vec<Problem>, Error> {
         let user = self.user;
         let (mut plan, chaincodes_to_build) = self.target.plan().await?;
-        if plan.is_empty() && self.target.is_replacing_ca() {
+        let can_skip_to_next_stage = plan.is_empty() && self.target.is_replacing_ca();
+        if can_skip_to_next_stage {
             return Ok(plan.foreign_rights_problems);
         }
 
@@ -190,17 +191,17 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             plan = match self.state.converge(target, plan, &consent, user).await? {
                 Ending::Done => return Ok(self.state.plan().foreign_rights_problems.clone()),
                 Ending::Unconfirmed(changed_plan) => changed_plan,
-                Ending::WaitsForOtherOrgs(plan) => {
+                Ending::WaitsForOtherOrgs(waiting_plan) => {
                     proposals::write_for_other_orgs(
                         target,
-                        &plan,
+                        &waiting_plan,
                         &mut self.waiting_proposals,
                         &self.state.journal,
                         user,
                     )
                     .await?;
                     return Err(Error::WaitingForOthers(
-                        plan.into(),
+                        waiting_plan.into(),
                         self.waiting_proposals.clone(),
                     ));
                 }
@@ -220,8 +221,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         }
 
         // If a destructive step revokes another company's rights, these warnings explain why.
-        let has_destructive_steps = !plan.hazard_ids().is_empty();
-        if has_destructive_steps && !plan.foreign_rights_problems.is_empty() {
+        if plan.has_destructive_steps() && !plan.foreign_rights_problems.is_empty() {
             let mut warnings = Problems::new();
             warnings.extend(plan.foreign_rights_problems.iter().cloned());
             self.user.show(Message::Warnings(&warnings));

@@ -68,20 +68,17 @@ impl BackupSession {
             backup_key => backup_key?,
         };
 
-        let mut location = network.agents.backups.store.clone();
-        if let settings::BackupLocation::Folder { path } = &mut location {
-            *path = options.project.environment_path(&path);
-        }
-        let mut store = match &location {
+        let mut store = match &network.agents.backups.location {
             settings::BackupLocation::Folder { path } => {
+                let path = options.project.environment_path(path);
                 let may_create_folder = access == BackupAccess::Create;
                 if may_create_folder || path.exists() {
-                    BackupStore::open_folder(&options.project.user_path(path))?
+                    BackupStore::open_folder(&options.project.user_path(&path))?
                 } else {
                     BackupStore::empty()
                 }
             }
-            _ => BackupStore::open(&location, &input.desired, &cluster).await?,
+            location => BackupStore::open(location, &input.desired, &cluster).await?,
         };
         store.key = backup_key;
 
@@ -113,7 +110,7 @@ impl BackupSession {
 
         check_backup_key(self.live()?, &self.store).await?;
         let index = create_backup(self.live()?, &self.input, &self.store, name, user).await?;
-        if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.store {
+        if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.location {
             user.note(&format!(
                 "note: it is only in `{}`, and not in git; keep a copy of that whole folder on another \
                  machine",
@@ -140,6 +137,7 @@ impl BackupSession {
         let project = &self.options.project;
         let key = discarding_warnings(|problems| {
             let key = commands::generate_backup_key(project, &self.network, problems)?;
+            // These warnings are new, so they are shown before they are discarded.
             user.show(Message::Warnings(problems));
             Ok(key)
         })?;
@@ -333,6 +331,7 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
     records.retain(|(network, record)| {
         *network == live.desired.name || record.belongs_to(&live.desired)
     });
+    // In this order, the key of a newer record overwrites that of an older one.
     records.sort_by_key(|(_, record)| record.revision);
     let mut latest_key_by_channel = BTreeMap::new();
     for (_, record) in records {
@@ -346,15 +345,15 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
         .as_ref()
         .map(BackupKey::recipient)
         .unwrap_or_default();
-    let Some(recorded_public_key) = latest_key_by_channel
+    let Some(previous_public_key) = latest_key_by_channel
         .values()
-        .find(|recorded_public_key| **recorded_public_key != current_public_key)
+        .find(|previous_public_key| **previous_public_key != current_public_key)
     else {
         return Ok(());
     };
 
     let message = format!(
-        "the key for backups has changed from {recorded_public_key} to {current_public_key}"
+        "the key for backups has changed from {previous_public_key} to {current_public_key}"
     );
     let help = advice!(
         "if you have replaced it, confirm that with {}; otherwise, find out who has changed \
@@ -369,13 +368,13 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
 /// Does the work of the backup CronJob: saves a backup with the keys in `secret_ref`, and deletes the
 /// scheduled backups of its series except the newest `keep_count`.
 pub async fn run_scheduled_backup(
-    loaded: &LoadedAgent,
+    agent: &LoadedAgent,
     secret_ref: &Key,
     location: &settings::BackupLocation,
     keep_count: usize,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
-    let LoadedAgent { input, live, .. } = loaded;
+    let LoadedAgent { input, live, .. } = agent;
     let mut secret_data = live.cluster.read_secret(secret_ref).await?;
     let recipient = secret_data.remove(settings::RECIPIENT).unwrap_or_default();
     let hmac_key = secret_data.remove(settings::HMAC_KEY).unwrap_or_default();
@@ -400,6 +399,7 @@ pub async fn run_scheduled_backup(
             let prune_result = prune_backups(live, &store, &prefix, keep_count, user)
                 .await
                 .or_else(|error| handle_prune_error(error, &name, user));
+            // Flaws of the new backup take precedence over a failure to prune.
             check_no_flaws(&index)?;
             prune_result
         }
@@ -455,10 +455,8 @@ async fn prune_backups(
 ) -> Result<(), Error> {
     let namespaces = live.scope().managed_namespaces();
     let prune_and_free = async {
-        let current_series_origin = store.origin(live).await?;
-        let pruned = store
-            .prune(prefix, keep_count, &current_series_origin)
-            .await?;
+        let own_origin = store.origin(live).await?;
+        let pruned = store.prune(prefix, keep_count, &own_origin).await?;
         if !pruned.deleted.is_empty() {
             VolumeRun::new(live, store, user.timeout(), &user.copy_progress())
                 .free_unused_parts_or_warn()
@@ -476,10 +474,11 @@ async fn prune_backups(
         user.note(&format!("deleted `{name}`"));
     }
     if !pruned.other_series.is_empty() {
+        let max_listed = 3;
         user.show(Message::Advice(&advice!(
             "note: `keep` counts only the current series of backups; the others ({}) stay until you \
              run {}",
-            list_at_most(3, pruned.other_series.iter()),
+            list_at_most(max_listed, pruned.other_series.iter()),
             command::on_cluster("backup delete NAME")
         )));
     }

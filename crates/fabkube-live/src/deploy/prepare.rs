@@ -196,6 +196,7 @@ fn prepare_from_build(
     let key_store = &stores.keys;
     let key_request = crypto::KeyRequest::new(network, key_store, &stores.old_lock);
     let wallets = crypto::read_wallets(&key_request, problems)?;
+    // The store is opened again, so that only the keys that are already on disk are checked.
     crypto::warn_of_unsealed_keys(
         &Store::open_for_private_keys(&options.project.crypto_dir())?,
         problems,
@@ -205,7 +206,7 @@ fn prepare_from_build(
     let bundle = build.bundle(&wallets, problems)?;
     let desired = &bundle.desired;
     let channel_facts = bundle.channel_facts(problems)?;
-    let backup_key = match &bundle.facts.backup_key {
+    let backup_recipient = match &bundle.facts.backup_key {
         Some(key) => Some(key.clone()),
         None => crypto::backup_recipient(key_store)?,
     };
@@ -224,13 +225,13 @@ fn prepare_from_build(
         ),
     };
 
-    let mut signers = signer_msp_ids(network, &wallets, selected_org);
+    let mut signing_msp_ids = signer_msp_ids(network, &wallets, selected_org);
     let mut administrators = crypto::read_administrators(&key_request, problems)?;
     administrators.extend(crypto::former_administrators(network, key_store)?);
     if selected_org.is_none() {
         // An org that the files no longer have may have to sign its own removal.
         let removed_org_admins = crypto::administrators_of_removed_orgs(&key_request);
-        signers.extend(
+        signing_msp_ids.extend(
             removed_org_admins
                 .iter()
                 .map(|admin| admin.msp_id().to_owned()),
@@ -238,12 +239,12 @@ fn prepare_from_build(
         administrators.extend(removed_org_admins);
     }
 
-    let additional_admins = valid_additional_admins(network, &wallets, &signers);
+    let additional_admins = valid_additional_admins(network, &wallets, &signing_msp_ids);
     let selected_org_name = selected_org.map(|org| desired.orgs[org.id.index()].name.clone());
     let limits = RunLimits {
         mode,
         orgs: selected_org_name.map(|name| BTreeSet::from([name])),
-        signers,
+        signer_msp_ids: signing_msp_ids,
         additional_admins: additional_admins
             .iter()
             .map(|admin| admin.identity().mspid)
@@ -256,7 +257,7 @@ fn prepare_from_build(
         limits,
         project: ProjectFacts::new(network, &wallets),
         settings: setting_digests,
-        backup_key,
+        backup_key: backup_recipient,
     };
     let input = PlanInput::for_cli(&bundle, channel_facts, cli_run);
 
@@ -298,6 +299,7 @@ fn channel_creation_refusals(
     for channel in &desired.channels {
         let is_shared = !channel.external_msp_ids.is_empty();
         let may_create = !is_shared || options.may_create_shared_channels;
+        // If another company creates the channel, the faults of our profile do not block it.
         if may_create && let Some(refusal) = &build.faults[&channel.name].refusal {
             refusals.insert(channel.name.clone(), refusal.clone());
         }
@@ -388,7 +390,7 @@ pub(super) fn channels_without_saved_block(
     project: &Project,
     network: &Network,
 ) -> Result<Vec<String>, Stop> {
-    let store = Store::open(&project.artifacts_store())?;
+    let store = Store::open(&project.blocks_dir())?;
     let mut names = Vec::new();
     for channel in &network.channels {
         let block_file = format!("{}.block", channel.name);
@@ -401,7 +403,7 @@ pub(super) fn channels_without_saved_block(
 
 /// Saves a channel's genesis block as `CHANNEL.block` in the project's `channel-artifacts/`.
 pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
-    let store = Store::open(&project.artifacts_store())?;
+    let store = Store::open(&project.blocks_dir())?;
     store.add(
         Path::new(&format!("{channel}.block")),
         block,

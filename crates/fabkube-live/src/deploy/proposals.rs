@@ -143,7 +143,7 @@ fn own_signers_among(
     channel_name: &str,
 ) -> BTreeSet<String> {
     let mut own_signers: BTreeSet<_> = msp_ids
-        .intersection(&target.live.limits.signers)
+        .intersection(&target.live.limits.signer_msp_ids)
         .cloned()
         .collect();
     // Exclude external MSP IDs: another company's orderers can have the same ID as ours.

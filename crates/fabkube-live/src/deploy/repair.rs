@@ -87,8 +87,8 @@ async fn repair_until_healthy(
             continue;
         }
 
-        let follow_up = Box::pin(state.converge_without_consent(target, user));
-        let Some(result) = run_until(user.interrupted(), follow_up).await else {
+        let convergence = Box::pin(state.converge_without_consent(target, user));
+        let Some(result) = run_until(user.interrupted(), convergence).await else {
             return Ok(RepairEnding::Interrupted);
         };
         match result? {
@@ -113,10 +113,10 @@ fn damage_to_cure(
     suspected_node: Option<&Key>,
 ) -> Vec<Damage> {
     let mut damage = plan.damage.clone();
-    damage.retain(|item| match selected_node {
-        Some(node) => item.concerns(node),
-        None => item.is_certain(),
-    });
+    match selected_node {
+        Some(node) => damage.retain(|damage| damage.concerns(node)),
+        None => damage.retain(Damage::is_certain),
+    }
 
     if damage.is_empty()
         && let Some(node) = suspected_node
@@ -141,12 +141,13 @@ async fn confirm_repair(
         .iter()
         .map(|cure| cure.to_step(&target.live.desired))
         .collect();
-    let is_replaced_by_cures = |step: &Step| !cure_steps.is_empty() && step.action.is_repair();
+    let has_cures = !cure_steps.is_empty();
+    let is_replaced_by_cures = |step: &Step| has_cures && step.action.is_repair();
     let other_steps: Vec<_> = plan
         .changes()
         .filter(|step| !is_replaced_by_cures(step))
         .collect();
-    if cure_steps.is_empty() && other_steps.is_empty() {
+    if !has_cures && other_steps.is_empty() {
         return Ok(());
     }
 
@@ -172,7 +173,7 @@ async fn apply_cures(
     let progress = user.copy_progress();
     let mut overall_outcome = RepairOutcome::Repaired;
     for cure in cures {
-        let cured_node = &cure.nodes_to_stop()[0].key;
+        let cured_node = &cure.main_node().key;
         let volume_run = VolumeRun::new(&target.live, &unused_store, user.timeout(), &progress);
         let outcome = volume_run
             .apply_cure(cure, cures, &state.journal, user.interrupted())
@@ -188,6 +189,7 @@ async fn apply_cures(
         let step = cure.to_step(&target.live.desired);
         state.journal.add(&step.title, &step.subject);
         user.note(&format!("done: {}", step.label()));
+        // `live` is shared only while a chaincode is called, so this always succeeds.
         if let Some(live) = Rc::get_mut(&mut target.live) {
             live.emptied_databases.insert(cured_node.clone());
         }

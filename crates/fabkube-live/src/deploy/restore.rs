@@ -40,8 +40,9 @@ impl BackupSession {
         }
         let adjustments = index.restore_adjustments(input, &retired_keys)?;
 
-        let progress = user.copy_progress();
-        let new_volume_run = || VolumeRun::new(live, &self.store, user.timeout(), &progress);
+        let progress_display = user.copy_progress();
+        let new_volume_run =
+            || VolumeRun::new(live, &self.store, user.timeout(), &progress_display);
         let observed = new_volume_run().observe_objects().await?;
         let nodes_added_later = backup::nodes_added_since(&input.desired, &observed, &index);
         let targets = backup::restore_targets(input, &index, &nodes_added_later)?;
@@ -70,7 +71,8 @@ impl BackupSession {
                 .get(&stateful_set.key)
                 .is_some_and(|workload| workload.image != stateful_set.image)
         });
-        // Avoid updating manifests, which needs the nodes' private keys and more RBAC permissions.
+        // Manifests are updated only if necessary, because that needs the nodes' private keys and
+        // more RBAC permissions.
         let must_update_manifests = !adjustments.retired_keys.is_empty() || has_changed_image;
         let needs_full_build =
             deploys_missing_workloads || must_update_manifests || adjustments.accepts_old_keys;
@@ -93,18 +95,18 @@ impl BackupSession {
         let data_loss = describe_data_loss(&input.desired, &index, &targets);
         user.confirm(Question::DataLoss(&data_loss)).await?;
 
-        let manifests_for_missing = match &full_build {
+        let manifests_to_deploy = match &full_build {
             Some(full_build) if deploys_missing_workloads => Some(&full_build.deployment.manifests),
             _ => None,
         };
         let restoration = Restoration {
             index: &index,
             targets: &targets,
-            missing: MissingStatefulSets {
+            missing_stateful_sets: MissingStatefulSets {
                 keys: missing_workloads,
-                manifests_to_deploy: manifests_for_missing,
+                manifests_to_deploy,
             },
-            manifests: &updated_manifests,
+            updated_manifests: &updated_manifests,
             accepts_old_keys: adjustments.accepts_old_keys,
             unusable_copies,
         };
@@ -112,7 +114,7 @@ impl BackupSession {
         let restored_subset = new_volume_run()
             .restore(&restoration, &journal, user.interrupted())
             .await?;
-        drop(progress);
+        drop(progress_display);
         user.note(&format!("restored `{name}`"));
         warn_of_forgotten_revocations(&index, &restored_subset.targets, user);
 
@@ -121,8 +123,8 @@ impl BackupSession {
         {
             // The project may hold an old backup key just for this restore, so don't record it.
             full_build.input.facts.backup_key = None;
-            let target = DeployTarget::new(full_build, live.cluster.clone());
-            return replace_old_keys(&target, user).await;
+            let deploy_target = DeployTarget::new(full_build, live.cluster.clone());
+            return replace_old_keys(&deploy_target, user).await;
         }
 
         self.wait_for_catch_up(live, &restored_subset, user).await?;
@@ -203,7 +205,7 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
             ));
             Ok(())
         }
-        ending => Err(Error::NotConverged(ending.into(), user.timeout())),
+        ending => Err(Error::NotConverged(Box::new(ending), user.timeout())),
     }
 }
 

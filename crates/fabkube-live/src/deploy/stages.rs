@@ -69,12 +69,14 @@ impl DeployTarget {
                 .difference(&retired_cas)
                 .cloned()
                 .collect();
-            match fabkube_generate::crypto::stage_in_cluster(&secret, &current_cas, &retired_cas) {
+            match fabkube_generate::crypto::rotation_in_cluster(&secret, &current_cas, &retired_cas)
+            {
                 Some(rotation) => rotations.insert(lock_key, rotation),
                 None => rotations.remove(&lock_key),
             };
         }
 
+        // The records of the channels may show a later stage than the Secrets do.
         if !rotations.is_empty() {
             let inventory = self.live.read_inventory().await?;
             rotations = rotations
@@ -91,13 +93,13 @@ impl DeployTarget {
     /// Advances the CA replacements of the orgs in the earliest stage, and rebuilds the target.
     /// Returns `false` if no org that this run may change has a stage left.
     pub(super) fn advance_ca_stage(&mut self) -> Result<bool, Error> {
-        let Some(finished_stage) = earliest_stage(self) else {
+        let Some(current_stage) = earliest_stage(self) else {
             return Ok(false);
         };
 
         let mut rotations = self.ca_rotations.clone();
         for (lock_key, _) in managed_orgs_with_lock_keys(self) {
-            match finished_stage {
+            match current_stage {
                 RotationStage::Trust => {
                     if let Some(rotation) = rotations.get_mut(&lock_key) {
                         rotation.stage = RotationStage::Switch;
@@ -125,7 +127,7 @@ impl DeployTarget {
         };
         let affected_identities: Vec<_> = managed_orgs_with_lock_keys(self)
             .filter(|(_, org)| org.is_replacing_ca())
-            .flat_map(|(_, org)| &org.users)
+            .flat_map(|(_, org)| &org.users_of_retired_cas)
             .collect();
         let max_listed = 20;
         user.note(&format!(

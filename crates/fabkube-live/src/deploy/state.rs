@@ -66,7 +66,7 @@ impl CommandState {
             consent,
             timeout: user.timeout(),
             started_at: Instant::now(),
-            report: &user.loop_progress(),
+            on_event: &user.loop_progress(),
         };
 
         self.run_state = RunState::new(plan);
@@ -90,7 +90,7 @@ impl CommandState {
         target: &DeployTarget,
         user: &impl UserInterface,
     ) -> Result<Ending, Error> {
-        let no_consent = Consent::Only(BTreeSet::new());
+        let no_consent = Consent::OnlyHazards(BTreeSet::new());
         let ending = self
             .converge(target, Plan::default(), &no_consent, user)
             .await?;
@@ -104,7 +104,7 @@ impl CommandState {
             "update your files if they are outdated, and finish with {}",
             command::apply()
         );
-        Ok(Ending::Refused(Plan::refused([problem.help(help)])))
+        Ok(Ending::Refused(Plan::from_refusals([problem.help(help)])))
     }
 
     /// Writes the command's history entry, and returns its result. After a success, also

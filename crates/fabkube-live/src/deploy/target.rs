@@ -72,11 +72,11 @@ impl DeployTarget {
 
         if let Some(Stores { additions, .. }) = &self.unsaved_stores {
             for key_dir in &additions.keys {
-                plan.steps.push(preparation_step("generate keys", key_dir));
+                plan.steps.push(generation_step("generate keys", key_dir));
             }
             for block_file in &additions.blocks {
                 plan.steps
-                    .push(preparation_step("generate genesis block", block_file));
+                    .push(generation_step("generate genesis block", block_file));
             }
         }
 
@@ -142,7 +142,7 @@ impl DeployTarget {
             let runs_current_image = observed.workloads.get(&key).is_some_and(|workload| {
                 workload.image == server.image.reference
                     && workload.is_ready()
-                    && !workload.is_changing
+                    && !workload.is_rolling_out
             });
             managed_workloads.contains(&key) && !runs_current_image
         })
@@ -163,10 +163,10 @@ impl DeployTarget {
         let Live {
             cluster, desired, ..
         } = &*self.live;
-        let needs_context = self.network.kube_context.is_none()
+        let should_pin_context = self.network.kube_context.is_none()
             && cluster.context != IN_CLUSTER
             && !image::is_local_cluster(&cluster.context);
-        if !needs_context {
+        if !should_pin_context {
             return;
         }
 
@@ -195,7 +195,7 @@ impl DeployTarget {
 
 /// The plan step that generates a genesis block or keys. `path` is that of the block, or of a
 /// folder in `crypto-config`.
-fn preparation_step(title: &str, path: &str) -> Step {
+fn generation_step(title: &str, path: &str) -> Step {
     let mut segments_from_end = Path::new(path)
         .iter()
         .rev()

@@ -114,7 +114,7 @@ pub async fn load_agent(
             .ok_or(version_mismatch)?;
         let mut wallet = Wallet {
             ca_fingerprints: org.ca_fingerprints.clone(),
-            tls_roots: certificates.tls_roots.clone().into_bytes(),
+            tls_roots_pem: certificates.tls_roots.clone().into_bytes(),
             ..Wallet::default()
         };
         let keys_dir = Path::new(KEYS_MOUNT_PATH).join(&org.msp_secret.name);
@@ -134,7 +134,7 @@ pub async fn load_agent(
 
     let run = AgentRun {
         bundle_key,
-        signers: administrators
+        signer_msp_ids: administrators
             .iter()
             .map(|admin| admin.msp_id().to_owned())
             .collect(),
@@ -289,7 +289,7 @@ impl AgentLoop {
             let message = format!("a CA of `{}` is being replaced", org.name);
             let problem =
                 Problem::new(Code::NoConsent, message).help(advice!("run {}", command::apply()));
-            return Some(Ending::Refused(Plan::refused([problem])));
+            return Some(Ending::Refused(Plan::from_refusals([problem])));
         }
 
         let retry_delay = |ending: &Ending| match ending {
@@ -346,19 +346,18 @@ impl AgentLoop {
             consent: &Consent::All,
             timeout,
             started_at: Instant::now(),
-            report: &|event| self.report_event(event),
+            on_event: &|event| self.report_event(event),
         };
 
         let mut state = RunState::default();
         let mut forbidden_since: Option<Instant> = None;
         while !run.time_left(&state).is_zero() {
             let result = run.converge(&mut state).await;
-            forbidden_since = match &result {
-                Err(cluster::Error::Forbidden(_)) => {
-                    forbidden_since.or_else(|| Some(Instant::now()))
-                }
-                _ => None,
-            };
+            if matches!(result, Err(cluster::Error::Forbidden(_))) {
+                forbidden_since.get_or_insert_with(Instant::now);
+            } else {
+                forbidden_since = None;
+            }
             let is_forbidden_too_long =
                 forbidden_since.is_some_and(|since| since.elapsed() > RETRY_TIME_LIMIT);
 
@@ -377,11 +376,11 @@ impl AgentLoop {
                     Some(pause) => pause,
                     None => return ending,
                 },
-                // The Role can be applied after the pod starts, but not this late, so give up.
+                // A Role may be applied just after the pod starts, but by now it must be missing.
                 Err(cluster::Error::Forbidden(reason)) if is_forbidden_too_long => {
                     let help = "apply the manifests again, which contain this pod's Role";
                     let problem = Problem::new(Code::ObjectRejected, reason).help(help);
-                    return Ending::Refused(Plan::refused([problem]));
+                    return Ending::Refused(Plan::from_refusals([problem]));
                 }
                 Err(error) => {
                     self.log_if_stalled(EventReason::Waiting, vec![error.to_string()]);
@@ -390,7 +389,7 @@ impl AgentLoop {
             };
             sleep(pause).await;
         }
-        state.timed_out()
+        state.timeout_ending()
     }
 
     fn report_event(&self, event: RunEvent<'_>) {
@@ -414,10 +413,10 @@ impl AgentLoop {
                 }
                 self.log_once(EventReason::Retrying, message);
             }
-            RunEvent::Fault(finding) => {
-                let max_listed = 3;
-                let subjects = list_at_most(max_listed, finding.subjects.iter());
-                let help = finding.help.without_options();
+            RunEvent::PodFault(finding) => {
+                const MAX_LISTED_SUBJECTS: usize = 3;
+                let subjects = list_at_most(MAX_LISTED_SUBJECTS, finding.subjects.iter());
+                let help = finding.help.text_without_options();
                 let message = format!("{subjects}: {}; {help}", finding.message);
                 self.log_once(EventReason::PodFailure, message);
             }
@@ -452,7 +451,11 @@ impl AgentLoop {
         let problems: Vec<_> = plan
             .problems()
             .map(|problem| {
-                let help = problem.help.clone().unwrap_or_default().without_options();
+                let help = problem
+                    .help
+                    .clone()
+                    .unwrap_or_default()
+                    .text_without_options();
                 format!("{}: {}; {help}", problem.code, problem.message)
             })
             .collect();
@@ -548,7 +551,7 @@ impl AgentLoop {
             }
             for LogLine { reason, message } in self.unsent_events.take() {
                 // The operator's Deployment has the name of its bundle.
-                if let Some(deployment) = live.scope().agent_bundle() {
+                if let Some(deployment) = live.scope().agent_bundle_key() {
                     // A lost Event does not matter, because the log has the same line.
                     let _ = live
                         .cluster

@@ -29,7 +29,7 @@ const TRIAL_CALLS: u64 = 5;
 const LAST_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A timeout that never passes, for the wait that [`Bench::wait_until_stalled`] ends instead.
-const UNLIMITED: Duration = Duration::from_secs(365 * 24 * 3600);
+const NO_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// One run of a benchmark, which calls a chaincode under a given load and measures the calls.
 pub struct Bench<'a> {
@@ -41,9 +41,9 @@ pub struct Bench<'a> {
     gateway: Mutex<Gateway>,
     /// The number of calls that have started.
     started_calls: Cell<u64>,
-    start: Cell<Instant>,
+    started_at: Cell<Instant>,
     /// The time after which no call starts.
-    end: Cell<Instant>,
+    deadline: Cell<Instant>,
     last_commit_at: Cell<Instant>,
     tally: RefCell<Tally>,
 }
@@ -79,8 +79,9 @@ impl<'a> Bench<'a> {
                 connected_at: created_at,
             }),
             started_calls: Cell::new(0),
-            start: Cell::new(created_at),
-            end: Cell::new(created_at),
+            // These times are placeholders until the run begins.
+            started_at: Cell::new(created_at),
+            deadline: Cell::new(created_at),
             last_commit_at: Cell::new(created_at),
             tally: RefCell::default(),
         };
@@ -115,8 +116,8 @@ impl<'a> Bench<'a> {
         let metrics_before = self.peer_metrics().await;
 
         let start = Instant::now();
-        self.start.set(start);
-        self.end.set(start + self.load.duration);
+        self.started_at.set(start);
+        self.deadline.set(start + self.load.duration);
         match self.load.pace {
             Pace::Clients(client_count) => {
                 let clients: FuturesUnordered<_> =
@@ -145,7 +146,7 @@ impl<'a> Bench<'a> {
 
     /// Stops the benchmark from starting more calls. Calls that have started continue.
     pub fn stop(&self) {
-        self.end.set(Instant::now());
+        self.deadline.set(Instant::now());
     }
 
     /// The outcomes of the calls so far.
@@ -161,7 +162,7 @@ impl<'a> Bench<'a> {
 
     /// Acts as one client, which makes one call after another until the benchmark ends.
     async fn run_client(&self) {
-        while Instant::now() < self.end.get() {
+        while Instant::now() < self.deadline.get() {
             let result = self.call(Instant::now()).await;
             // Without a pause, refused clients would take the peer's CPU from the others.
             if result
@@ -176,8 +177,8 @@ impl<'a> Bench<'a> {
     /// which a call was due, so a delay cannot hide slow calls.
     async fn run_at_rate(&self, interval: Duration) {
         let mut calls = FuturesUnordered::new();
-        let mut due_at = self.start.get();
-        while due_at < self.end.get() {
+        let mut due_at = self.started_at.get();
+        while due_at < self.deadline.get() {
             tokio::select! {
                 () = sleep_until(due_at) => {
                     calls.push(self.call(due_at));
@@ -222,9 +223,9 @@ impl<'a> Bench<'a> {
             };
             until_submitted = due_at.elapsed();
             match self.wait_for_commit(&transaction).await {
-                Ok(observed_commit) => commit = Some(observed_commit),
-                Err(commit_error) => {
-                    let first_error = submit_error.or(commit_error);
+                Ok(Some(observed_commit)) => commit = Some(observed_commit),
+                failed_wait => {
+                    let first_error = submit_error.or(failed_wait.err());
                     self.tally
                         .borrow_mut()
                         .count_unseen_commit(&transaction.id, first_error);
@@ -240,7 +241,7 @@ impl<'a> Bench<'a> {
         };
         self.tally
             .borrow_mut()
-            .count_completed(times, commit, self.start.get().elapsed());
+            .count_completed(times, commit, self.started_at.get().elapsed());
         Ok(())
     }
 
@@ -269,16 +270,16 @@ impl<'a> Bench<'a> {
     }
 
     /// Waits for a commit, at another peer if this one fails, for as long as the network commits
-    /// other calls: an overloaded network can be minutes behind. Fails with `None` if a working
+    /// other calls: an overloaded network can be minutes behind. Returns `None` if a working
     /// peer does not have the transaction.
     async fn wait_for_commit(
         &self,
         transaction: &EndorsedTransaction,
-    ) -> Result<Commit, Option<Error>> {
+    ) -> Result<Option<Commit>, Error> {
         let mut gateway = self.gateway.lock().await.clone();
         let poll_commit_status = async {
             loop {
-                let peer = gateway.peer.clone().with_timeout(UNLIMITED);
+                let peer = gateway.peer.clone().with_timeout(NO_TIMEOUT);
                 match peer.commit_status(transaction).await {
                     Ok(commit) => return commit,
                     Err(error) => {
@@ -293,7 +294,7 @@ impl<'a> Bench<'a> {
         tokio::select! {
             commit = poll_commit_status => {
                 self.last_commit_at.set(Instant::now());
-                return Ok(commit);
+                return Ok(Some(commit));
             }
             () = self.wait_until_stalled() => {}
         }
@@ -302,10 +303,9 @@ impl<'a> Bench<'a> {
         self.reconnect(&gateway).await;
         let peer = self.gateway.lock().await.peer.clone();
         match timeout(LAST_CHECK_TIMEOUT, peer.commit_status(transaction)).await {
-            Ok(Ok(commit)) => Ok(commit),
-            Ok(Err(error)) => Err(Some(error)),
+            Ok(result) => result.map(Some),
             // The peer works, but has not committed the transaction.
-            Err(_timed_out) => Err(None),
+            Err(_timed_out) => Ok(None),
         }
     }
 

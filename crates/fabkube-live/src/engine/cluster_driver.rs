@@ -33,20 +33,20 @@ impl Driver for ClusterDriver<'_> {
     ) -> Result<Observed, cluster::Error> {
         let observed = self
             .live
-            .observe_for_plan_with_objects(self.deployment, cached_objects)
+            .observe_for_plan_reusing_objects(self.deployment, cached_objects)
             .await?;
 
         let desired = &self.input.desired;
-        let running_node = desired.nodes.iter().find(|node| {
+        let responding_node = desired.nodes.iter().find(|node| {
             observed
                 .nodes
                 .get(&node.key)
                 .is_some_and(|observed_node| observed_node.ledgers.is_ok())
         });
-        let has_deployed_channels = !observed.inventory.digests.is_empty();
+        let has_deployed_channels = !observed.inventory.channel_digests.is_empty();
         // Check the cluster's DNS domain once, unless a deployed channel already proves it right.
         let is_domain_unproven = !has_deployed_channels && self.needs_domain_check.get();
-        if is_domain_unproven && let Some(node) = running_node {
+        if is_domain_unproven && let Some(node) = responding_node {
             self.needs_domain_check.set(false);
             self.live
                 .cluster
@@ -90,6 +90,7 @@ impl Driver for ClusterDriver<'_> {
             self.journal.begin(self.live).await;
             work.await
         };
+        // The outer result is that of the Leases, and the inner one that of the work.
         cluster
             .with_leases(&namespaces, wait_limit, on_wait, journaled_work)
             .await?

@@ -37,13 +37,13 @@ pub enum RunEvent<'a> {
     /// No step can run now, for these reasons.
     Waiting(Vec<&'a str>),
     /// A pod cannot run. Each such finding is reported once.
-    Fault(&'a Finding),
+    PodFault(&'a Finding),
 }
 
 /// One run of the loop that observes, plans and executes. An agent continues the same run after an
 /// ending that may resolve with time.
-pub(crate) struct Run<'a, O> {
-    pub driver: &'a O,
+pub(crate) struct Run<'a, D> {
+    pub driver: &'a D,
     /// The user's consent, against which each new plan is checked.
     pub consent: &'a Consent,
     /// The time limit of the run. It starts again whenever a lagging node catches up.
@@ -51,12 +51,12 @@ pub(crate) struct Run<'a, O> {
     /// When the run began.
     pub started_at: Instant,
     /// Receives the events of the run.
-    pub report: &'a dyn Fn(RunEvent<'_>),
+    pub on_event: &'a dyn Fn(RunEvent<'_>),
 }
 
 /// Whether this run is the only writer. Without the Lease, it only observes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Lease {
+enum LeaseState {
     Held,
     NotHeld,
 }
@@ -68,7 +68,7 @@ enum Transition {
     ReleaseLease,
 }
 
-impl<O: Driver> Run<'_, O> {
+impl<D: Driver> Run<'_, D> {
     /// Makes the network equal to the files. `state` begins with the plan that the user has
     /// seen.
     ///
@@ -83,7 +83,8 @@ impl<O: Driver> Run<'_, O> {
         let mut transition = if needs_lease_at_once {
             Transition::TakeLease
         } else {
-            self.run_rounds_with_timeout(state, Lease::NotHeld).await?
+            self.run_rounds_with_timeout(state, LeaseState::NotHeld)
+                .await?
         };
         loop {
             transition = match transition {
@@ -94,13 +95,14 @@ impl<O: Driver> Run<'_, O> {
                     } else {
                         self.time_left(state)
                     };
-                    let on_wait = |holder: &str| (self.report)(RunEvent::WaitingForLease(holder));
-                    let work = Box::pin(self.run_rounds_with_timeout(state, Lease::Held));
+                    let on_wait = |holder: &str| (self.on_event)(RunEvent::WaitingForLease(holder));
+                    let work = Box::pin(self.run_rounds_with_timeout(state, LeaseState::Held));
                     self.driver.with_leases(wait_limit, on_wait, work).await?
                 }
                 Transition::ReleaseLease => {
                     sleep(PAUSE_AFTER_RELEASE).await;
-                    self.run_rounds_with_timeout(state, Lease::NotHeld).await?
+                    self.run_rounds_with_timeout(state, LeaseState::NotHeld)
+                        .await?
                 }
             };
         }
@@ -117,7 +119,7 @@ impl<O: Driver> Run<'_, O> {
                         reason: error.to_string(),
                     });
                 }
-                (self.report)(RunEvent::Done(&[step]));
+                (self.on_event)(RunEvent::Done(&[step]));
             }
         }
         None
@@ -127,13 +129,13 @@ impl<O: Driver> Run<'_, O> {
     async fn run_rounds_with_timeout(
         &self,
         state: &mut RunState,
-        lease: Lease,
+        lease: LeaseState,
     ) -> Result<Transition, cluster::Error> {
         loop {
             match timeout(self.time_left(state), self.run_rounds(state, lease)).await {
                 Ok(result) => return result,
                 Err(_) if self.time_left(state).is_zero() => {
-                    return Ok(Transition::End(state.timed_out()));
+                    return Ok(Transition::End(state.timeout_ending()));
                 }
                 // The deadline was extended because a lagging node made progress, so keep going.
                 Err(_) => {}
@@ -148,7 +150,7 @@ impl<O: Driver> Run<'_, O> {
     async fn run_rounds(
         &self,
         state: &mut RunState,
-        lease: Lease,
+        lease: LeaseState,
     ) -> Result<Transition, cluster::Error> {
         let input = self.driver.input();
         let mut running_steps = RunningSteps::new(self.driver);
@@ -160,9 +162,9 @@ impl<O: Driver> Run<'_, O> {
                 .await?;
             let plan = plan(input, &observed);
             log_plan(&plan);
-            (self.report)(RunEvent::Planned(&observed, &plan));
+            (self.on_event)(RunEvent::Planned(&observed, &plan));
 
-            if let Some(ending) = state.note_plan(plan, self.consent) {
+            if let Some(ending) = state.record_plan_or_end(plan, self.consent) {
                 return Ok(Transition::End(ending));
             }
             if state.plan.is_empty() {
@@ -176,14 +178,15 @@ impl<O: Driver> Run<'_, O> {
             }
 
             self.track_lags_and_pod_faults(state, &observed);
-            if state.plan.has_ready_steps() && lease == Lease::NotHeld {
+            if state.plan.has_ready_steps() && lease == LeaseState::NotHeld {
                 return Ok(Transition::TakeLease);
             }
 
             cached_objects = reusable_objects(&observed, &state.plan);
             running_steps.start(state.plan.ready_steps(), &Rc::new(observed));
             let ended_steps = running_steps.collect_ended_steps().await;
-            let any_step_succeeded = self.record_and_report_attempts(&ended_steps, state);
+            self.record_and_report_attempts(&ended_steps, state);
+            let any_step_succeeded = ended_steps.iter().any(|(_, result)| result.is_ok());
             if any_step_succeeded || !running_steps.is_empty() {
                 continue;
             }
@@ -197,7 +200,7 @@ impl<O: Driver> Run<'_, O> {
                 .network_waits()
                 .map(|(_, reason)| reason)
                 .collect();
-            (self.report)(RunEvent::Waiting(wait_reasons));
+            (self.on_event)(RunEvent::Waiting(wait_reasons));
             sleep(retry::delay(state.idle_time(self.elapsed()))).await;
         }
     }
@@ -207,15 +210,16 @@ impl<O: Driver> Run<'_, O> {
         state.note_lags(input.scope(), observed, self.elapsed());
 
         let status = Status::new(input.scope(), &input.project, observed, clock::now());
-        let faults_to_report = state.note_pods(input.scope(), status.problems, self.elapsed());
+        let faults_to_report =
+            state.note_pod_findings(input.scope(), status.problems, self.elapsed());
         for fault in faults_to_report {
-            (self.report)(RunEvent::Fault(&fault));
+            (self.on_event)(RunEvent::PodFault(&fault));
         }
     }
 
     /// What to do after a round without progress. `None` means to keep waiting.
-    fn transition_while_idle(&self, state: &RunState, lease: Lease) -> Option<Transition> {
-        let is_agent_with_lease = lease == Lease::Held && self.is_agent();
+    fn transition_while_idle(&self, state: &RunState, lease: LeaseState) -> Option<Transition> {
+        let is_agent_with_lease = lease == LeaseState::Held && self.is_agent();
         // An agent keeps other agents from restarting their nodes until its own is back.
         if is_agent_with_lease && state.awaits_restart(self.elapsed()) {
             return None;
@@ -226,9 +230,8 @@ impl<O: Driver> Run<'_, O> {
         is_agent_with_lease.then_some(Transition::ReleaseLease)
     }
 
-    /// Notes the results of ended steps in `state`, and reports them. Returns whether any step
-    /// has succeeded.
-    fn record_and_report_attempts(&self, ended_steps: &[EndedStep], state: &mut RunState) -> bool {
+    /// Notes the results of ended steps in `state`, and reports them.
+    fn record_and_report_attempts(&self, ended_steps: &[EndedStep], state: &mut RunState) {
         let mut succeeded_steps = Vec::new();
         for (step, result) in ended_steps {
             let attempt = match result {
@@ -239,11 +242,10 @@ impl<O: Driver> Run<'_, O> {
             state.note_attempt(step, attempt, self.elapsed());
             match result {
                 Ok(()) => succeeded_steps.push(step),
-                Err(error) => (self.report)(RunEvent::Failed(step, error.to_string())),
+                Err(error) => (self.on_event)(RunEvent::Failed(step, error.to_string())),
             }
         }
-        (self.report)(RunEvent::Done(&succeeded_steps));
-        !succeeded_steps.is_empty()
+        (self.on_event)(RunEvent::Done(&succeeded_steps));
     }
 
     fn is_agent(&self) -> bool {

@@ -114,9 +114,7 @@ impl Live {
 
         // Skip other companies' namespaces, where this project has only redirecting Services.
         let mut ownable_namespaces = scope.project_namespaces();
-        let no_component = "";
-        ownable_namespaces
-            .retain(|namespace| self.project.can_own(desired, namespace, no_component));
+        ownable_namespaces.retain(|namespace| self.project.can_own_namespace(desired, namespace));
         self.add_claims(&ownable_namespaces, inventory, &mut teardown)
             .await?;
 
@@ -167,23 +165,25 @@ impl Live {
             .flat_map(|record| &record.nodes)
             .collect();
 
-        let no_volumes_to_resize = &[];
         for namespace in namespaces {
-            for (key, claim) in self.cluster.claims(namespace, no_volumes_to_resize).await? {
+            for (claim_key, claim) in self.cluster.claims(namespace).await? {
                 // Never delete the claim that stores backups, even if it has the network's labels.
-                if self.project.backup_claim.as_ref() == Some(&key.name) {
+                if self.project.backup_claim.as_ref() == Some(&claim_key.name) {
                     continue;
                 }
                 let workload = Key::new(namespace, &claim.workload_name);
-                let is_named_after_workload = workload.owns_claim(&key.name);
+                let is_named_after_workload = workload.owns_claim(&claim_key.name);
                 let belongs_to_network = claim.network == self.desired.name
                     || (is_named_after_workload && workloads.contains(&workload));
                 if belongs_to_network {
                     let kind = "PersistentVolumeClaim".to_owned();
-                    teardown.claims.push(ObjectKey { kind, key });
+                    teardown.claims.push(ObjectKey {
+                        kind,
+                        key: claim_key,
+                    });
                 } else if is_named_after_workload && recorded_nodes.contains(&claim.workload_name) {
                     // A record does not prove ownership, because others may be able to edit it.
-                    teardown.unproven_claims.push(key);
+                    teardown.unproven_claims.push(claim_key);
                 }
             }
         }
@@ -240,6 +240,7 @@ impl Live {
             objects.extend(teardown.objects.iter().cloned());
             self.delete_all(objects.iter()).await?;
 
+            // A user's copies have the network's labels, but are never deleted, so their pods stay.
             let kept_workloads = &teardown.copied_objects;
             for namespace in &namespaces {
                 cluster

@@ -83,6 +83,7 @@ fn parse_function_names(metadata: &[u8]) -> Vec<String> {
 
     let mut function_names = Vec::new();
     for (contract_name, contract) in &contracts {
+        // The contract APIs of Go and Node.js mark the default contract in different places.
         let is_default = contracts.len() == 1
             || contract["default"] == true
             || contract["contractInstance"]["default"] == true;

@@ -30,12 +30,13 @@ impl Caller {
             result => result.map_err(at_node(node))?,
         };
 
-        let endorser_msp_ids = transaction.endorsers().map_err(at_node(node))?;
+        let endorser_msp_ids = transaction.endorser_msp_ids().map_err(at_node(node))?;
         let endorser_msp_ids: Vec<_> = endorser_msp_ids.iter().map(String::as_str).collect();
         match self
             .read_endorsement_rule(peer, &invocation.chaincode)
             .await
         {
+            // Fabric's discovery can choose peers of the right orgs that still fail the rule.
             Some(rule) if is_wrong_endorser_choice(&rule, &endorser_msp_ids) => {
                 let layouts = self.layouts_for_rule(&rule, invocation, &endorser_msp_ids);
                 if layouts.is_empty() {
@@ -57,7 +58,7 @@ impl Caller {
         let mut candidate_msp_ids: Vec<_> = self
             .channel_nodes(Role::Peer)
             .into_iter()
-            .map(|candidate| candidate.msp_id.as_str())
+            .map(|peer| peer.msp_id.as_str())
             .collect();
         if !invocation.transient.is_empty() {
             // Only the orgs that have already seen the transient data may get it.
@@ -77,7 +78,7 @@ impl Caller {
         chaincode: &str,
         transaction: &EndorsedTransaction,
     ) -> Result<(), Error> {
-        let endorser_msp_ids = transaction.endorsers()?;
+        let endorser_msp_ids = transaction.endorser_msp_ids()?;
         let endorser_msp_ids: Vec<_> = endorser_msp_ids.iter().map(String::as_str).collect();
         match self.read_endorsement_rule(peer, chaincode).await {
             Some(rule) if is_wrong_endorser_choice(&rule, &endorser_msp_ids) => {
@@ -128,6 +129,7 @@ impl Caller {
                     Error::Unsupported(reason.to_owned()),
                 ));
             }
+            // Falling back to another layout would show the transient data to more peers.
             layouts.truncate(1);
         }
         self.endorse_any_layout(gateway, &layouts, proposal).await
@@ -141,10 +143,11 @@ impl Caller {
         layouts: &[Vec<EndorserGroup>],
         proposal: &Proposal,
     ) -> Result<EndorsedTransaction, NodeFailure> {
-        let mut endorsements = Ok(Vec::new());
+        // Without any layout, `assemble_transaction` reports that no peer has endorsed.
+        let mut last_attempt = Ok(Vec::new());
         for layout in layouts {
-            endorsements = self.endorse_layout(gateway, layout, proposal).await;
-            let is_final = match &endorsements {
+            last_attempt = self.endorse_layout(gateway, layout, proposal).await;
+            let is_final = match &last_attempt {
                 Ok(_) => true,
                 // Other endorsers would get the same error from the chaincode.
                 Err(failure) => matches!(failure.error, Error::Chaincode(_)),
@@ -153,8 +156,9 @@ impl Caller {
                 break;
             }
         }
+        let responses = last_attempt?;
         proposal
-            .assemble_transaction(&*self.user, &endorsements?)
+            .assemble_transaction(&*self.user, &responses)
             .map_err(at_node(gateway.node))
     }
 
@@ -201,6 +205,7 @@ impl Caller {
                 .map_err(at_node(node))?;
             match peer.with_timeout(gateway.timeout).endorse(proposal).await {
                 Ok(endorsement) => return Ok(endorsement),
+                // Another peer would run the same chaincode, so its error is final.
                 Err(error @ Error::Chaincode(_)) => return Err(NodeFailure::new(node, error)),
                 Err(error) => last_failure = Some(NodeFailure::new(node, error)),
             }

@@ -6,6 +6,7 @@ use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
 use crate::reconcile::progress::Ending;
 use fabkube_model::words::list_at_most;
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use time::OffsetDateTime;
 use tracing::warn;
@@ -22,7 +23,7 @@ const MAX_REASON_CHARS: usize = 1000;
 /// Collects the changes of one run, and writes them as an entry of the network's history.
 pub(crate) struct Journal {
     command: RunKind,
-    commit: Option<String>,
+    git_commit: Option<String>,
     /// The subjects of the steps that have succeeded, by their title, in order.
     changes: RefCell<Vec<(String, Vec<String>)>>,
     /// The entry that was written last; `None` before the first write.
@@ -35,7 +36,7 @@ impl Journal {
     pub(crate) fn new(command: RunKind, commit: Option<String>) -> Self {
         Self {
             command,
-            commit,
+            git_commit: commit,
             changes: RefCell::default(),
             last_entry: RefCell::default(),
         }
@@ -114,9 +115,8 @@ impl Journal {
     /// Writes the entry, unless it says the same already. After [`RunOutcome::Done`], a new one
     /// begins. A failure is only logged: the network matters more than its history.
     pub(super) async fn write(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
-        let is_still_done =
-            self.last_outcome() == Some(RunOutcome::Done) && outcome == RunOutcome::Done;
-        if is_still_done {
+        let is_already_recorded_as_done = self.last_outcome() == Some(RunOutcome::Done);
+        if outcome == RunOutcome::Done && is_already_recorded_as_done {
             return;
         }
 
@@ -129,7 +129,7 @@ impl Journal {
             time: entry_to_update.map_or_else(OffsetDateTime::now_utc, |old_entry| old_entry.time),
             command: self.command,
             who: live.cluster.user.clone(),
-            commit: self.commit.clone(),
+            commit: self.git_commit.clone(),
             changes: self.change_lines(),
             outcome,
             reason: reason.map(|reason| reason.chars().take(MAX_REASON_CHARS).collect()),
@@ -144,10 +144,10 @@ impl Journal {
             outcome: RunOutcome::Unfinished,
             ..entry.clone()
         }));
-        let write =
+        let history_write =
             live.cluster
                 .write_history(&live.desired.name, live.scope().record_namespace(), &entry);
-        match tokio::time::timeout(WRITE_DEADLINE, write).await {
+        match tokio::time::timeout(WRITE_DEADLINE, history_write).await {
             Ok(Ok(())) => {
                 if outcome == RunOutcome::Done {
                     self.changes.borrow_mut().clear();
@@ -209,7 +209,7 @@ pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
         }
         Ending::Unconfirmed(_) => (RunOutcome::Blocked, "a new step needs consent".to_owned()),
         Ending::WaitsForOtherOrgs(plan) => {
-            let awaited_orgs: std::collections::BTreeSet<_> = plan
+            let awaited_orgs: BTreeSet<_> = plan
                 .steps
                 .iter()
                 .flat_map(|step| &step.awaited_orgs)

@@ -12,6 +12,7 @@ use fabric_client::peer::PeerClient;
 use fabric_proto::common::Block;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -87,27 +88,27 @@ impl Caller {
 
     /// Fetches one block of the channel. Fails if no node of the user's org delivers it.
     pub async fn block(&self, position: BlockPosition) -> Result<Block, NodeFailure> {
-        let SourceNode { node, blocks, .. } = self.best_source(Some(position)).await?;
+        let SourceNode { node, blocks, .. } = self.node_with_highest_ledger(Some(position)).await?;
         blocks.get(position).await.map_err(at_node(node))
     }
 
     /// The number of blocks in the channel.
     pub async fn height(&self) -> Result<u64, NodeFailure> {
-        Ok(self.best_source(None).await?.height)
+        Ok(self.node_with_highest_ledger(None).await?.height)
     }
 
     /// Passes on each block in a range once, in order, and waits for those that do not exist yet.
     /// Continues at another node if one fails, and gives up after two minutes without any.
     pub async fn follow_blocks<E: From<NodeFailure>>(
         &self,
-        mut remaining_blocks: std::ops::Range<u64>,
+        mut remaining_blocks: Range<u64>,
         mut on_block: impl AsyncFnMut(Block) -> Result<(), E>,
     ) -> Result<(), E> {
         let mut last_answer_at = Instant::now();
         // The block that the last source lacked, which the next source must have.
         let mut missing_block = None;
         while !remaining_blocks.is_empty() {
-            let source = match self.best_source(missing_block).await {
+            let source = match self.node_with_highest_ledger(missing_block).await {
                 Ok(source) => source,
                 Err(failure) => {
                     let is_block_unavailable = missing_block.is_some();
@@ -155,7 +156,7 @@ impl Caller {
 
     /// The org's node with the highest ledger, among those that answer promptly and have the
     /// `needed_block`. A peer that has started from a snapshot lacks older blocks.
-    pub(super) async fn best_source(
+    pub(super) async fn node_with_highest_ledger(
         &self,
         needed_block: Option<BlockPosition>,
     ) -> Result<SourceNode<'_>, NodeFailure> {
@@ -180,8 +181,8 @@ impl Caller {
             match answers.next().await {
                 Some(Ok(source)) => break source,
                 Some(Err(failure)) => {
-                    // Any other error replaces `NotFound`, because a node that does not answer may
-                    // have what the others lack.
+                    // `NotFound` is the least telling error: a node that fails differently may
+                    // have the channel or the block.
                     if matches!(failure_to_report.error, Error::NotFound(_)) {
                         failure_to_report = failure;
                     }
@@ -209,22 +210,22 @@ impl Caller {
         node: &'a DesiredNode,
         needed_block: Option<BlockPosition>,
     ) -> fabric_client::Result<SourceNode<'a>> {
-        let (height_result, blocks, peer) = match node.role {
+        let (height_result, block_client, peer) = match node.role {
             Role::Peer => {
                 let peer = self.live.peer_client(node, &self.user)?;
                 let height_result = peer.height(&self.channel).await;
                 (height_result, peer.blocks(&self.channel), Some(peer))
             }
             Role::Orderer => {
-                let blocks = self
+                let block_client = self
                     .live
                     .orderer_client(node, &self.user)?
                     .blocks(&self.channel);
-                let height_result = blocks
+                let height_result = block_client
                     .get(BlockPosition::Newest)
                     .await
                     .map(|block| block.number().saturating_add(1));
-                (height_result, blocks, None)
+                (height_result, block_client, None)
             }
         };
         let height = height_result.map_err(|error| match error {
@@ -232,13 +233,13 @@ impl Caller {
             error => error,
         })?;
 
-        if let Some(position) = needed_block
-            && let Err(Error::NotFound(_)) = blocks.get(position).await
+        if let Some(needed_position) = needed_block
+            && let Err(Error::NotFound(_)) = block_client.get(needed_position).await
         {
-            let newest_block = height.saturating_sub(1);
-            return Err(Error::NotFound(match position {
-                BlockPosition::Number(number) if number > newest_block => format!(
-                    "block {number} does not exist: the newest block of `{}` is {newest_block}",
+            let newest_number = height.saturating_sub(1);
+            return Err(Error::NotFound(match needed_position {
+                BlockPosition::Number(number) if number > newest_number => format!(
+                    "block {number} does not exist: the newest block of `{}` is {newest_number}",
                     self.channel
                 ),
                 _ => "it has started from a snapshot, and lacks older blocks; ask the orderers \
@@ -250,7 +251,7 @@ impl Caller {
             node,
             height,
             peer,
-            blocks,
+            blocks: block_client,
         })
     }
 }

@@ -63,7 +63,7 @@ fn render_gauges(scope: RunScope<'_>, observed: &Observed, plan: &Plan) -> Strin
         .iter()
         .filter(|step| step.effect != Effect::None)
         .count();
-    let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
+    let now_seconds = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
     let unlabelled = |value: u64| Sample {
         labels: String::new(),
         value,
@@ -101,7 +101,7 @@ fn render_gauges(scope: RunScope<'_>, observed: &Observed, plan: &Plan) -> Strin
     write_gauge(
         "last_plan_timestamp_seconds",
         "When the network was last observed.",
-        &[unlabelled(now)],
+        &[unlabelled(now_seconds)],
     );
     text
 }

@@ -36,7 +36,7 @@ pub use ledger::Caller;
 pub use peers::Peers;
 pub use transactions::{Reply, TransactionOutcome};
 
-use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};
+use crate::cluster::{self, Cluster, Manifests, REQUEST_TIMEOUT};
 use crate::reconcile::action::Step;
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, PlanInput, RunLimits, RunScope};
@@ -144,7 +144,7 @@ struct Session {
     /// The connection to a peer, as its org's administrator. `None` until the first call.
     peer: Option<PeerClient>,
     /// The connections to an orderer, by the name of the org whose administrator calls it.
-    orderers: BTreeMap<String, OrdererClient>,
+    orderer_clients_by_org: BTreeMap<String, OrdererClient>,
     /// The Fabric version that the node has reported. `None` until it has answered.
     version: Option<String>,
     /// Whether the node presents another TLS key than the files have. `None` until that is known.
@@ -262,6 +262,7 @@ impl Live {
         let desired = &self.desired;
         let scope = self.scope();
         let managed_namespaces = scope.managed_namespaces();
+        // The agent of each org's namespace reads its own copy of the record.
         let mut namespaces: BTreeSet<_> = scope
             .managed_orgs()
             .map(|org| org.msp_secret.namespace.as_str())
@@ -317,7 +318,7 @@ impl Live {
         };
         let admin = self.admin(admin_org).map_err(Error::Credentials)?;
         self.with_session(node, |session| {
-            match session.orderers.entry(admin_org.clone()) {
+            match session.orderer_clients_by_org.entry(admin_org.clone()) {
                 btree_map::Entry::Occupied(entry) => Ok(entry.get().clone()),
                 btree_map::Entry::Vacant(entry) => {
                     Ok(entry.insert(self.orderer_client(node, admin)?).clone())
@@ -327,7 +328,7 @@ impl Live {
     }
 
     /// A node's blocks of a channel, as an administrator reads them.
-    fn blocks(&self, node: &DesiredNode, channel: &str) -> Result<BlockStream> {
+    fn block_stream(&self, node: &DesiredNode, channel: &str) -> Result<BlockStream> {
         match node.role {
             Role::Peer => Ok(self.peer_as_admin(node)?.blocks(channel)),
             Role::Orderer => Ok(self.orderer_client_as_admin(node, channel)?.blocks(channel)),
@@ -340,7 +341,7 @@ impl Live {
             return self.peer_as_admin(node)?.config(channel).await;
         }
         let block = self
-            .blocks(node, channel)?
+            .block_stream(node, channel)?
             .get(BlockPosition::Config)
             .await?;
         Ok(block.config()?)
@@ -397,7 +398,7 @@ impl Live {
         let (_, wallet) = self
             .org_with_wallet(&node.org)
             .map_err(Error::Credentials)?;
-        let roots = &wallet.tls_roots;
+        let roots = &wallet.tls_roots_pem;
         let tls = match port.security {
             Security::Plain => None,
             Security::Tls => {
@@ -429,7 +430,7 @@ impl Live {
             dialer,
             host: node.host.clone(),
             tls,
-            timeout: REQUEST_DEADLINE,
+            timeout: REQUEST_TIMEOUT,
         })
     }
 }

@@ -67,7 +67,7 @@ impl Peers {
     ) -> Result<(&DesiredNode, PeerClient), NodeFailure> {
         let source = self
             .caller
-            .best_source(needed_block.map(BlockPosition::Number))
+            .node_with_highest_ledger(needed_block.map(BlockPosition::Number))
             .await?;
         let Some(peer) = source.peer else {
             // The source is an orderer.

@@ -24,8 +24,8 @@ const SLOW_STEP_GRACE_PERIOD: Duration = Duration::from_secs(3);
 pub(super) type EndedStep = (Step, Result<(), Error>);
 
 /// The steps that have started, and whose results the loop has not collected yet.
-pub(super) struct RunningSteps<'a, O> {
-    driver: &'a O,
+pub(super) struct RunningSteps<'a, D> {
+    driver: &'a D,
     tasks: FuturesUnordered<LocalBoxFuture<'a, (StepId, Result<(), Error>)>>,
     /// The started steps, by ID. Each stays here until [`Self::collect_ended_steps`] returns it, so
     /// that an observation that began before the step ended cannot start it again.
@@ -36,8 +36,8 @@ pub(super) struct RunningSteps<'a, O> {
     slow_slots: Rc<Semaphore>,
 }
 
-impl<'a, O: Driver> RunningSteps<'a, O> {
-    pub(super) fn new(driver: &'a O) -> Self {
+impl<'a, D: Driver> RunningSteps<'a, D> {
+    pub(super) fn new(driver: &'a D) -> Self {
         Self {
             driver,
             tasks: FuturesUnordered::new(),
@@ -63,6 +63,7 @@ impl<'a, O: Driver> RunningSteps<'a, O> {
                 .values()
                 .any(|running_step| conflicts_with(step, running_step))
         };
+        // Collecting first lets only the steps of earlier rounds block the new ones.
         let startable_steps: Vec<_> = ready_steps
             .filter(|step| !is_blocked(step))
             .cloned()
@@ -74,7 +75,7 @@ impl<'a, O: Driver> RunningSteps<'a, O> {
             }
             self.steps.insert(id.clone(), step.clone());
 
-            let slots = if step.action.kind().is_slow() {
+            let semaphore = if step.action.kind().is_slow() {
                 Rc::clone(&self.slow_slots)
             } else {
                 Rc::clone(&self.quick_slots)
@@ -82,7 +83,7 @@ impl<'a, O: Driver> RunningSteps<'a, O> {
             let driver = self.driver;
             let observed = Rc::clone(observed);
             self.tasks.push(Box::pin(async move {
-                let _slot = slots.acquire().await;
+                let _permit = semaphore.acquire().await;
                 let result = execute_with_time_limit(driver, &step, &observed).await;
                 (id, result)
             }));

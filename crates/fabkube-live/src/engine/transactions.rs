@@ -53,11 +53,12 @@ impl Caller {
         let proposal = invocation.sign(&*self.user).map_err(at_node(node))?;
 
         // Unlike an evaluation, an endorsement shows whether the call tries to write.
-        let reply = match peer.endorse(&proposal).await {
+        match peer.endorse(&proposal).await {
             Ok(endorsed) => Ok(Reply {
                 write_count: endorsed.effects().unwrap_or_default().writes.len(),
                 result: endorsed.result,
             }),
+            // The chaincode itself has failed or is too slow, so no other peer is tried.
             Err(error @ (Error::Chaincode(_) | Error::Crashed(_) | Error::Timeout(_))) => {
                 Err(error)
             }
@@ -70,8 +71,8 @@ impl Caller {
                 Err(Error::Unsupported(_)) => Err(endorse_error),
                 Err(gateway_error) => Err(gateway_error),
             },
-        };
-        reply.map_err(at_node(node))
+        }
+        .map_err(at_node(node))
     }
 
     /// Sends one transaction, and waits for its commit. An error means that no orderer has accepted
@@ -154,7 +155,7 @@ impl Caller {
         let no_needed_block = None;
         let SourceNode {
             node, height, peer, ..
-        } = self.best_source(no_needed_block).await?;
+        } = self.node_with_highest_ledger(no_needed_block).await?;
         let peer = peer.ok_or_else(|| {
             NodeFailure::new(
                 node,
@@ -180,7 +181,7 @@ impl Caller {
         let timeout = gateway.timeout;
         loop {
             let time_left = deadline.saturating_duration_since(Instant::now());
-            let request_timeout = time_left.clamp(POLL_PERIOD, crate::cluster::REQUEST_DEADLINE);
+            let request_timeout = time_left.clamp(POLL_PERIOD, crate::cluster::REQUEST_TIMEOUT);
             let peer = gateway.peer.clone().with_timeout(request_timeout);
             // After a reconnect, the gateway may be a peer that is behind the first one.
             let start_block = initial_height.min(gateway.height);

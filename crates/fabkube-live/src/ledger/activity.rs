@@ -90,6 +90,7 @@ impl ChannelActivity {
     /// Adds up `groups`, which are in ledger order. Senders choose the time of their transactions,
     /// so times after `now`, in seconds since 1970, count as `now`.
     pub(super) fn new(groups: &[TransactionGroup], now: i64) -> Self {
+        // Clients choose the timestamps of their transactions, which can thus have any value.
         let clamped_time = |group: &TransactionGroup| group.time.clamp(0, now.max(0));
         let start_time = groups.first().map_or(0, clamped_time);
         let end_time = groups.iter().map(clamped_time).max().unwrap_or(0);
@@ -126,15 +127,15 @@ impl ChannelActivity {
             }
         }
 
-        cap_names_without_valid_transactions(&mut activity.orgs);
-        cap_names_without_valid_transactions(&mut activity.chaincodes);
+        limit_invalid_only_entries(&mut activity.orgs);
+        limit_invalid_only_entries(&mut activity.chaincodes);
         activity
     }
 }
 
 /// Keeps only the first few names without a valid transaction, because invalid transactions can
 /// invent any number of names.
-fn cap_names_without_valid_transactions(counts: &mut BTreeMap<String, Count>) {
+fn limit_invalid_only_entries(counts: &mut BTreeMap<String, Count>) {
     let mut invalid_only_names = 0;
     counts.retain(|_, count| {
         if count.valid > 0 {

@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// How far the search for a conflict goes back, in blocks.
-const SEARCH_DEPTH: u64 = 1000;
+const MAX_SEARCHED_BLOCKS: u64 = 1000;
 
 /// The size in bytes above which fetched blocks are saved to the index.
 const MAX_BATCH_BYTES: usize = 16 << 20;
@@ -33,7 +33,7 @@ const MAX_BATCH_AGE: Duration = Duration::from_secs(2);
 pub const TX_ID_LENGTH: usize = 64;
 
 /// Parses the place of a transaction, written as `BLOCK.POSITION`; `None` for any other text.
-pub fn parse_height(text: &str) -> Option<Height> {
+pub fn parse_tx_height(text: &str) -> Option<Height> {
     let (block, index) = text.split_once('.')?;
     Some(Height {
         block: block.parse().ok()?,
@@ -103,25 +103,25 @@ impl<S: BlockSource> LedgerBrowser<S> {
     /// Fails with [`Error::NotFound`] if no transaction matches, or several do.
     pub async fn find_transaction(
         &self,
-        reference: &str,
+        id_or_height: &str,
         progress: &dyn Progress,
     ) -> Result<TransactionDetails, Error> {
-        if let Some(height) = parse_height(reference) {
-            return self.transaction_at(height, progress).await;
+        if let Some(tx_height) = parse_tx_height(id_or_height) {
+            return self.transaction_at(tx_height, progress).await;
         }
-        let is_full_id = reference.len() >= TX_ID_LENGTH;
+        let is_full_id = id_or_height.len() >= TX_ID_LENGTH;
         if is_full_id {
-            return match self.locate_transaction(reference).await? {
-                Some(located) => self.describe(located, progress).await,
-                None => Err(self.unknown_transaction_error(reference).await),
+            return match self.locate_transaction(id_or_height).await? {
+                Some(located) => self.describe_transaction(located, progress).await,
+                None => Err(self.unknown_transaction_error(id_or_height).await),
             };
         }
 
         let candidates = self
-            .with_index(progress, |index| index.find_by_id_prefix(reference))
+            .with_index(progress, |index| index.find_by_id_prefix(id_or_height))
             .await?;
         match candidates.as_slice() {
-            [] => Err(self.unknown_transaction_error(reference).await),
+            [] => Err(self.unknown_transaction_error(id_or_height).await),
             [summary] => self.transaction_at(summary.height, progress).await,
             _ => {
                 let max_id_chars = 16;
@@ -130,7 +130,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
                     .map(|summary| format!("{:.max_id_chars$}", summary.id));
                 let max_listed = 3;
                 Err(Error::NotFound(format!(
-                    "several transactions begin with `{reference}`: {}",
+                    "several transactions begin with `{id_or_height}`: {}",
                     list_at_most(max_listed, short_ids)
                 )))
             }
@@ -175,10 +175,10 @@ impl<S: BlockSource> LedgerBrowser<S> {
             let message = format!("block {} has no transaction {}", height.block, height.index);
             return Err(Error::NotFound(message));
         };
-        self.describe(located, progress).await
+        self.describe_transaction(located, progress).await
     }
 
-    async fn describe(
+    async fn describe_transaction(
         &self,
         located: LocatedTransaction,
         progress: &dyn Progress,
@@ -229,7 +229,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             ValidationCode::DUPLICATE_TXID => {
                 let original = self.locate_transaction(&transaction.id).await?;
                 if let Some(explanation) = &mut details.explanation {
-                    explanation.winner =
+                    explanation.invalidated_by =
                         original.map(|original| Summary::new(&original.transaction));
                 }
             }
@@ -241,17 +241,20 @@ impl<S: BlockSource> LedgerBrowser<S> {
     async fn explain_conflict(
         &self,
         block: Block,
-        loser: &BlockTransaction,
+        invalid_transaction: &BlockTransaction,
     ) -> Result<Explanation, Error> {
-        let mut search = ConflictSearch::new(loser);
+        let mut search = ConflictSearch::new(invalid_transaction);
         let transactions = run_blocking(move || block.transactions()).await;
         if let Some(explanation) = search.search_block(&transactions) {
             return Ok(explanation);
         }
 
-        let oldest_block = loser.height.block.saturating_sub(SEARCH_DEPTH);
+        let oldest_number = invalid_transaction
+            .height
+            .block
+            .saturating_sub(MAX_SEARCHED_BLOCKS);
         let mut searched_block_count = 0;
-        for number in (oldest_block..loser.height.block).rev() {
+        for number in (oldest_number..invalid_transaction.height.block).rev() {
             if search.has_ruled_out_all_reads() {
                 break;
             }
@@ -292,9 +295,10 @@ impl<S: BlockSource> LedgerBrowser<S> {
         // A peer that joined from a snapshot may lack the config block. Use the peer's current
         // config instead, unless it has changed since that block.
         let current_config = self.source.config().await?;
-        let newest_block = self.source.height().await?.saturating_sub(1);
-        let is_in_force = self.last_config_number(newest_block).await? == Some(config_block_number);
-        Ok(is_in_force.then_some(current_config))
+        let newest_block_number = self.source.height().await?.saturating_sub(1);
+        let is_config_unchanged =
+            self.last_config_number(newest_block_number).await? == Some(config_block_number);
+        Ok(is_config_unchanged.then_some(current_config))
     }
 
     async fn last_config_number(&self, number: u64) -> Result<Option<u64>, Error> {
@@ -401,21 +405,22 @@ impl<S: BlockSource> LedgerBrowser<S> {
         indexed_blocks: &Range<u64>,
         height: u64,
     ) -> Result<(), Error> {
-        let last_common_number = indexed_blocks.end.min(height).saturating_sub(1);
-        let last_common_block = self.source.block(last_common_number).await?;
-        // An index can only grow at its end, so it must be rebuilt to include older blocks.
+        let last_common_block_number = indexed_blocks.end.min(height).saturating_sub(1);
+        let last_common_block = self.source.block(last_common_block_number).await?;
+        // An index can only grow at its end, so older blocks need the rebuild that `BrokenChain`
+        // triggers.
         let peers_have_older_blocks = indexed_blocks.start > 0
             && matches!(
                 self.source.block(indexed_blocks.start - 1).await,
                 Ok(Some(_))
             );
         if peers_have_older_blocks {
-            return Err(Error::BrokenChain(last_common_number));
+            return Err(Error::BrokenChain(last_common_block_number));
         }
 
         match last_common_block {
             Some(block) if index.has_block(&block)? => Ok(()),
-            _ => Err(Error::BrokenChain(last_common_number)),
+            _ => Err(Error::BrokenChain(last_common_block_number)),
         }
     }
 

@@ -17,24 +17,24 @@ const MAX_SEARCHED_RANGES: usize = 100;
 
 /// A search for the cause of `MVCC_READ_CONFLICT` or `PHANTOM_READ_CONFLICT`.
 pub(super) struct ConflictSearch<'a> {
-    loser: &'a BlockTransaction,
+    invalidated_transaction: &'a BlockTransaction,
     /// The reads that can still be the cause, with their versions.
     suspect_reads: BTreeMap<&'a StateKey, Option<Height>>,
     suspect_ranges: &'a [RangeRead],
 }
 
 impl<'a> ConflictSearch<'a> {
-    /// Starts a search for the write that has invalidated the transaction `loser`.
-    pub(super) fn new(loser: &'a BlockTransaction) -> Self {
+    /// Starts a search for the write that has invalidated a transaction.
+    pub(super) fn new(invalidated_transaction: &'a BlockTransaction) -> Self {
         let mut search = Self {
-            loser,
+            invalidated_transaction,
             suspect_reads: BTreeMap::new(),
             suspect_ranges: &[],
         };
-        if loser.code == ValidationCode::PHANTOM_READ_CONFLICT {
-            search.suspect_ranges = &loser.effects.ranges;
+        if invalidated_transaction.code == ValidationCode::PHANTOM_READ_CONFLICT {
+            search.suspect_ranges = &invalidated_transaction.effects.ranges;
         } else {
-            for read in &loser.effects.reads {
+            for read in &invalidated_transaction.effects.reads {
                 search.suspect_reads.insert(&read.key, read.version);
             }
         }
@@ -55,8 +55,8 @@ impl<'a> ConflictSearch<'a> {
     ) -> Option<Explanation> {
         for transaction in transactions.iter().rev() {
             let is_valid = transaction.code == ValidationCode::VALID;
-            let precedes_loser = transaction.height < self.loser.height;
-            if !is_valid || !precedes_loser {
+            let is_earlier = transaction.height < self.invalidated_transaction.height;
+            if !is_valid || !is_earlier {
                 continue;
             }
             for write in &transaction.effects.writes {
@@ -66,7 +66,7 @@ impl<'a> ConflictSearch<'a> {
                 if let Some(explanation) = explanation {
                     return Some(Explanation {
                         key: Some(LedgerKey::new(&write.key)),
-                        winner: Some(Summary::new(transaction)),
+                        invalidated_by: Some(Summary::new(transaction)),
                         ..explanation
                     });
                 }
@@ -82,7 +82,9 @@ impl<'a> ConflictSearch<'a> {
             (Some(read_version), _) => read_version < write_height,
             (None, ValueUpdate::Put(_)) => true,
             // Within a block, even the deletion of a missing key is a conflict.
-            (None, ValueUpdate::Delete) => write_height.block == self.loser.height.block,
+            (None, ValueUpdate::Delete) => {
+                write_height.block == self.invalidated_transaction.height.block
+            }
             // A metadata write does not show whether the key exists, so check older writes.
             (None, ValueUpdate::MetadataOnly) => return None,
         };
@@ -97,7 +99,8 @@ impl<'a> ConflictSearch<'a> {
             (None, _) => "created",
             (Some(_), _) => "changed",
         };
-        let key_name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
+        let key_name =
+            LedgerKey::new(&write.key).name_relative_to(&self.invalidated_transaction.chaincode);
         Some(Explanation::new(
             format!(
                 "it read `{key_name}`, and another transaction {verb} that key before the commit"
@@ -113,7 +116,7 @@ impl<'a> ConflictSearch<'a> {
                 .as_ref()
                 .is_some_and(|keys| !keys.contains(&write.key.key))
         };
-        let changes_results = |range: &RangeRead| match write.update {
+        let affects_results = |range: &RangeRead| match write.update {
             ValueUpdate::Put(_) => true,
             // Neither update can add a key, so it matters only if the query returned the key.
             ValueUpdate::Delete | ValueUpdate::MetadataOnly => !is_missing_from_results(range),
@@ -122,7 +125,7 @@ impl<'a> ConflictSearch<'a> {
             .suspect_ranges
             .iter()
             .take(MAX_SEARCHED_RANGES)
-            .find(|range| range.contains(&write.key) && changes_results(range))?;
+            .find(|range| range.contains(&write.key) && affects_results(range))?;
 
         let verb = if write.update == ValueUpdate::Delete {
             "deleted"
@@ -132,7 +135,8 @@ impl<'a> ConflictSearch<'a> {
             "wrote"
         };
 
-        let key_name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
+        let key_name =
+            LedgerKey::new(&write.key).name_relative_to(&self.invalidated_transaction.chaincode);
         Some(Explanation::new(
             format!(
                 "it read {}, and another transaction {verb} `{key_name}` before the commit",

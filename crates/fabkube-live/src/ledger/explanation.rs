@@ -16,7 +16,8 @@ pub struct Explanation {
     pub key: Option<LedgerKey>,
     /// The earlier transaction that made this one invalid: it changed the key or the key's policy,
     /// or has the same ID.
-    pub winner: Option<Summary>,
+    #[serde(rename = "winner")]
+    pub invalidated_by: Option<Summary>,
     /// The endorsement policy that is not met.
     pub policy: Option<String>,
     /// The principals of the unmet policy whose endorsements are missing.

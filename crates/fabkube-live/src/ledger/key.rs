@@ -35,6 +35,7 @@ impl LedgerKey {
         } else {
             String::from_utf8_lossy(&state_key.key).into_owned()
         };
+        // Fabric encodes a composite key as `\0TYPE\0ATTRIBUTE\0...\0`.
         let composite_parts = text
             .strip_prefix('\0')
             .and_then(|rest| rest.strip_suffix('\0'))
@@ -122,13 +123,13 @@ impl KeySelection {
 
         let mut prefixes = if self.collection.is_some() {
             // The text is either a key, which is stored as its hash, or the beginning of a hash.
-            let mut hashes = vec![Sha256::digest(&self.key_text).to_vec()];
+            let mut hash_prefixes = vec![Sha256::digest(&self.key_text).to_vec()];
             if let Ok(hash_prefix) = hex::decode(self.key_text.trim_start_matches("sha256:"))
                 && hash_prefix.len() >= MIN_HASH_PREFIX_BYTES
             {
-                hashes.push(hash_prefix);
+                hash_prefixes.push(hash_prefix);
             }
-            hashes
+            hash_prefixes
         } else {
             vec![self.composite_prefix(), self.key_text.clone().into_bytes()]
         };

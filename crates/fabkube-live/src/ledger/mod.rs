@@ -18,7 +18,7 @@ mod transaction;
 mod value;
 
 pub use activity::{BlockActivity, ChannelActivity, Count};
-pub use browser::{LedgerBrowser, TX_ID_LENGTH, parse_height};
+pub use browser::{LedgerBrowser, TX_ID_LENGTH, parse_tx_height};
 pub use disagreement::{Disagreement, PeerAnswer};
 pub use explanation::Explanation;
 pub use index::{KeyChange, LedgerIndex, StateEntry};

@@ -116,7 +116,7 @@ fn explain_key_policy(
         let message = format!("the endorsement policy of `{key_name}` changed in the same block");
         return Ok(Some(Explanation {
             key: Some(ledger_key),
-            winner: Some(index.summary(policy_change.height)?),
+            invalidated_by: Some(index.summary(policy_change.height)?),
             ..Explanation::new(message, "repeat the call")
         }));
     }
@@ -137,7 +137,7 @@ fn explain_key_policy(
 fn explain_inherited_policy(
     key: &StateKey,
     transaction: &BlockTransaction,
-    endorsers: &[&str],
+    endorser_msp_ids: &[&str],
     config: &Config,
     index: &LedgerIndex,
 ) -> Result<Option<Explanation>, Error> {
@@ -164,7 +164,7 @@ fn explain_inherited_policy(
         }
     };
 
-    Ok(rule.and_then(|rule| explain_unmet_rule(endorsers, &owner_label, &rule)))
+    Ok(rule.and_then(|rule| explain_unmet_rule(endorser_msp_ids, &owner_label, &rule)))
 }
 
 /// Explains which endorsements `rule` lacks; `None` if it is satisfied. `endorsers` has the MSP ID

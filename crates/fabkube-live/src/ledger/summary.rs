@@ -103,7 +103,7 @@ pub struct Summary {
 
 impl Summary {
     pub fn new(transaction: &BlockTransaction) -> Self {
-        let function = transaction.arguments.first();
+        let function_name = transaction.arguments.first();
         Self {
             id: truncate_redacted(&transaction.id, MAX_NAME_CHARS),
             height: transaction.height,
@@ -116,7 +116,7 @@ impl Summary {
             is_config: transaction.is_config,
             is_unreadable: transaction.is_unreadable,
             chaincode: truncate_redacted(&transaction.chaincode, MAX_NAME_CHARS),
-            function: function.map_or(String::new(), |name| {
+            function: function_name.map_or(String::new(), |name| {
                 Value::new(name).truncated(MAX_FUNCTION_CHARS)
             }),
         }

@@ -90,8 +90,7 @@ impl TransactionDetails {
         // Peers add a read of the chaincode's definition to each call. Hide that read.
         let chaincode_reads = effects.reads.iter().filter(|read| {
             let is_lifecycle_key = matches!(read.key.chaincode.as_str(), "_lifecycle" | "lscc");
-            let is_added_by_peer = is_lifecycle_key && read.key.chaincode != transaction.chaincode;
-            !is_added_by_peer
+            read.key.chaincode == transaction.chaincode || !is_lifecycle_key
         });
         let arguments_after_function = transaction.arguments.iter().skip(1);
         let is_invalid = transaction.code != ValidationCode::VALID;
@@ -117,6 +116,7 @@ impl TransactionDetails {
                 name: event.event_name.clone(),
                 payload: Value::new(&event.payload),
             }),
+            // The ledger browser fills these in, because they need the previous configuration.
             changes: Vec::new(),
         }
     }

@@ -70,7 +70,7 @@ pub enum Action {
         mark: VolumeMark,
         /// The genesis blocks of the old mark, if the ledgers have disproved them. Records with
         /// these blocks are corrected too.
-        wrong_genesis_hashes: BTreeSet<String>,
+        wrong_fingerprints: BTreeSet<String>,
     },
     /// A step that is shown in a plan, but that the loop does not run: new keys, genesis blocks and
     /// images before the run, or a cure of `repair`.
@@ -294,7 +294,7 @@ impl ActionKind {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StepId {
     Object(ObjectKey),
-    Volume(Key),
+    GrowVolume(Key),
     Start(Key),
     Restart(Key),
     Digests(Key),
@@ -390,9 +390,10 @@ pub struct Step {
     pub hazards: Vec<Hazard>,
     /// The groups of the organizations that the step adds to its channel.
     #[serde(skip)]
-    pub new_members: Vec<SettingKey>,
+    pub added_org_groups: Vec<SettingKey>,
     /// Whether client requests can fail or stall while the step runs.
-    pub interrupts: bool,
+    #[serde(rename = "interrupts")]
+    pub interrupts_clients: bool,
     /// An MSP ID for each administrator who signs the step in this run.
     pub signers: Vec<String>,
     /// The MSP IDs of the organizations outside this run that the step waits for, usually those of
@@ -452,8 +453,8 @@ impl Step {
             reason: String::new(),
             details: Vec::new(),
             hazards: Vec::new(),
-            new_members: Vec::new(),
-            interrupts: false,
+            added_org_groups: Vec::new(),
+            interrupts_clients: false,
             signers: Vec::new(),
             awaited_orgs: Vec::new(),
             wait: None,
@@ -468,7 +469,7 @@ impl Step {
         let wait = Wait::Network(format!("{}: {reason}", subject.to_string()));
         Self::new(Action::Wait, Effect::Wait, "wait", subject)
             .with_reason(reason)
-            .with_wait(Some(wait))
+            .with_wait_if_unset(Some(wait))
     }
 
     /// Sets the step's reason.
@@ -480,7 +481,7 @@ impl Step {
     }
 
     /// Makes the step wait for `wait`, unless that is `None` or the step already has a wait.
-    pub(super) fn with_wait(self, wait: Option<Wait>) -> Self {
+    pub(super) fn with_wait_if_unset(self, wait: Option<Wait>) -> Self {
         Self {
             wait: self.wait.or(wait),
             ..self
@@ -489,12 +490,12 @@ impl Step {
 
     /// Makes the step wait for other steps, unless it already has a wait.
     pub(super) fn deferred(self) -> Self {
-        self.with_wait(Some(Wait::EarlierSteps))
+        self.with_wait_if_unset(Some(Wait::EarlierSteps))
     }
 
     /// Makes the step wait for other steps if `is_early`, unless it already has a wait.
     pub(super) fn deferred_if(self, is_early: bool) -> Self {
-        self.with_wait(is_early.then_some(Wait::EarlierSteps))
+        self.with_wait_if_unset(is_early.then_some(Wait::EarlierSteps))
     }
 
     /// Adds a hazard, so that the step needs consent.
@@ -525,7 +526,7 @@ impl Step {
             Action::Apply(object) | Action::Recreate(object) | Action::Delete(object) => {
                 StepId::Object(object)
             }
-            Action::GrowVolume { claim, .. } => StepId::Volume(claim),
+            Action::GrowVolume { claim, .. } => StepId::GrowVolume(claim),
             Action::Start { workload, .. } => StepId::Start(workload),
             Action::Restart { node, .. } => StepId::Restart(node),
             Action::Join { node, channel, .. } => StepId::Join { node, channel },

@@ -12,7 +12,7 @@ pub enum Consent {
     /// Every change. The plan of an agent already holds back what it may not do.
     All,
     /// Any change, as long as all [`Plan::hazard_ids`] are in this set.
-    Only(BTreeSet<HazardId>),
+    OnlyHazards(BTreeSet<HazardId>),
     /// A plan that the user has seen, and the harmless steps that follow from it.
     Shown {
         plan: Box<Plan>,
@@ -30,7 +30,9 @@ impl Consent {
     pub(super) fn covers(&self, plan: &Plan, created_channels: &BTreeSet<String>) -> bool {
         let (shown_plan, allows_destructive) = match self {
             Self::All => return true,
-            Self::Only(hazards) => return plan.hazard_ids().is_subset(hazards),
+            Self::OnlyHazards(accepted_hazards) => {
+                return plan.hazard_ids().is_subset(accepted_hazards);
+            }
             Self::Nothing => return !plan.steps.iter().any(Step::is_change),
             Self::Shown {
                 plan: shown_plan,
@@ -54,6 +56,7 @@ impl Consent {
                 .iter()
                 .all(|hazard| shown_hazards.contains(&hazard.id));
             if edits_shown_channel {
+                // Some updates of a channel can only be planned after the shown ones have run.
                 are_hazards_shown || allows_destructive
             } else {
                 are_hazards_shown
@@ -71,7 +74,7 @@ impl Consent {
 }
 
 /// The new channels that a plan starts now, at nodes that have shown that they lack them.
-pub(super) fn starting_channels(plan: &Plan) -> impl Iterator<Item = &String> {
+pub(super) fn channels_being_created(plan: &Plan) -> impl Iterator<Item = &String> {
     plan.ready_steps().filter_map(|step| match &step.action {
         Action::Join { channel, .. } | Action::CreateChannel { channel } => {
             plan.new_channels.get(channel)
@@ -92,7 +95,7 @@ fn edited_channel(step: &Step) -> Option<&String> {
 
 /// The channel and the group of each organization that a step admits.
 fn admissions(step: &Step) -> impl Iterator<Item = (&String, &SettingKey)> {
-    step.new_members
+    step.added_org_groups
         .iter()
         .filter_map(move |member| Some((edited_channel(step)?, member)))
 }

@@ -36,23 +36,27 @@ fn may_have_granted(
     channel: &str,
     right: &ForeignRight,
 ) -> bool {
-    let Some((setting, digest)) = &right.fixable_setting else {
+    let Some(setting) = &right.fixable_setting else {
         return right.may_be_from_old_definition;
     };
 
     let inventory = &observed.inventory;
     let config_map_name = names::digests_config_map(&desired.name, channel);
-    let setting = setting.to_string();
+    let setting_name = setting.key.to_string();
     let recorded_digests = inventory
         .records
         .get(channel)
-        .and_then(|record| record.values.get(&setting))
+        .and_then(|record| record.value_digests.get(&setting_name))
         .map(Vec::as_slice)
         .unwrap_or_default();
-    let was_deployed = recorded_digests.contains(digest)
-        || inventory.digests.iter().any(|(config_map, digests)| {
-            config_map.name == config_map_name && digests.has_value(&setting, Some(digest))
-        });
+    let was_deployed = recorded_digests.contains(&setting.digest)
+        || inventory
+            .channel_digests
+            .iter()
+            .any(|(config_map, digests)| {
+                config_map.name == config_map_name
+                    && digests.has_value(&setting_name, Some(&setting.digest))
+            });
     if was_deployed {
         return true;
     }

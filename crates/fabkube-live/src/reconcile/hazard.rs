@@ -15,12 +15,12 @@ pub enum Harm {
     /// The update may make the channel unusable. `reason` is one of the
     /// [`fabkube_generate::channel::Comparison::breakage_risks`].
     MayBreakChannel { reason: String },
-    /// Overwrites the value `what`, which both the files and somebody else have changed.
-    OverwritesChange { what: String },
-    /// Overwrites the value `what`, although no record says who has set it.
-    OverwritesUnrecorded { what: String },
-    /// Adds the member or consenter `what`, although no record shows that it was never removed.
-    AdmitsUnrecorded { what: String },
+    /// Overwrites the value `setting`, which both the files and somebody else have changed.
+    OverwritesChange { setting: String },
+    /// Overwrites the value `setting`, although no record says who has set it.
+    OverwritesUnrecorded { setting: String },
+    /// Adds the member or consenter `setting`, although no record shows that it was never removed.
+    AdmitsUnrecorded { setting: String },
     /// A rollback for which Fabric calls `Init`, or that changes collections.
     Downgrade {
         chaincode: String,
@@ -34,8 +34,11 @@ pub enum Harm {
         collection: String,
         readers: BTreeSet<String>,
     },
-    /// Makes `number` revoked certificates of an organization valid again.
-    UndoesRevocations { msp_id: String, number: usize },
+    /// Makes `certificate_count` revoked certificates of an organization valid again.
+    DropsRecordedRevocations {
+        msp_id: String,
+        certificate_count: usize,
+    },
     /// Replaces the public key for which new backups are encrypted.
     ChangesBackupKey,
     /// Deletes a node's ledgers of these channels.
@@ -76,7 +79,7 @@ pub struct HazardId(String);
 impl Harm {
     /// The hazard of one change with this harm. `change` goes into the ID, and tells the change
     /// from all others with the same harm: its place, and the values before and after it.
-    pub(super) fn into_hazard(self, change: &[&str]) -> Hazard {
+    pub(super) fn identified_by(self, change: &[&str]) -> Hazard {
         let digest = digest(change.join("\0").as_bytes());
         Hazard {
             id: HazardId(format!("{}-{digest:.12}", self.id_prefix())),
@@ -91,9 +94,8 @@ impl Harm {
             Self::Setting(SettingHazard::AddsRoot(_)) => "add-root",
             Self::Setting(SettingHazard::DropsRoot(_)) => "drop-root",
             Self::Setting(SettingHazard::ChangesCapabilities) => "capabilities",
-            Self::Setting(SettingHazard::UndoesRevocation(_)) | Self::UndoesRevocations { .. } => {
-                "undo-revocation"
-            }
+            Self::Setting(SettingHazard::UndoesRevocation(_))
+            | Self::DropsRecordedRevocations { .. } => "undo-revocation",
             Self::OverwritesChange { .. } | Self::OverwritesUnrecorded { .. } => "overwrite",
             Self::AdmitsUnrecorded { .. } => "admit",
             Self::MayBreakChannel { .. } => "break-channel",
@@ -129,17 +131,17 @@ impl fmt::Display for Harm {
         match self {
             Self::Setting(hazard) => hazard.fmt(f),
             Self::MayBreakChannel { reason } => f.write_str(reason),
-            Self::OverwritesChange { what } => {
-                write!(f, "overwrites somebody else's change of `{what}`")
+            Self::OverwritesChange { setting } => {
+                write!(f, "overwrites somebody else's change of `{setting}`")
             }
-            Self::OverwritesUnrecorded { what } => {
-                write!(f, "overwrites `{what}`, which fabkube has no record of")
+            Self::OverwritesUnrecorded { setting } => {
+                write!(f, "overwrites `{setting}`, which fabkube has no record of")
             }
-            Self::AdmitsUnrecorded { what } => {
+            Self::AdmitsUnrecorded { setting } => {
                 write!(
                     f,
-                    "adds `{what}`, which may have been removed on purpose: fabkube has no record \
-                     of this channel"
+                    "adds `{setting}`, which may have been removed on purpose: fabkube has no \
+                     record of this channel"
                 )
             }
             Self::Downgrade {
@@ -169,8 +171,11 @@ impl fmt::Display for Harm {
                     "gives {readers} all private data of `{collection}`, also older data"
                 )
             }
-            Self::UndoesRevocations { msp_id, number } => {
-                let certificates = count(*number, "revoked certificate");
+            Self::DropsRecordedRevocations {
+                msp_id,
+                certificate_count,
+            } => {
+                let certificates = count(*certificate_count, "revoked certificate");
                 write!(f, "makes {certificates} of `{msp_id}` valid again")
             }
             Self::DeletesLedgers { channels } => {

@@ -41,7 +41,7 @@ pub(crate) struct AgentRun<'a> {
     /// The checksum of the bundle.
     pub bundle_checksum: &'a str,
     /// The MSP IDs of the administrators whose keys the pod mounts.
-    pub signers: BTreeSet<String>,
+    pub signer_msp_ids: BTreeSet<String>,
     pub task: &'a AgentTask,
 }
 
@@ -51,7 +51,7 @@ pub enum AgentTask {
     /// The pod brings the orgs in its bundle's namespace in line with the files.
     Converge {
         /// The chaincodes that may change, by name; `None` for all.
-        chaincodes: Option<BTreeSet<String>>,
+        only_chaincodes: Option<BTreeSet<String>>,
     },
     /// The pod saves a backup of the whole network.
     Backup,
@@ -82,13 +82,13 @@ impl PlanInput {
     ) -> Self {
         let Bundle { desired, facts, .. } = &agent_bundle.bundle;
         let base_limits = RunLimits {
-            signers: run.signers,
+            signer_msp_ids: run.signer_msp_ids,
             bundle_checksum: run.bundle_checksum.to_owned(),
             ..RunLimits::default()
         };
         let limits = match run.task {
             AgentTask::Backup => base_limits,
-            AgentTask::Converge { chaincodes } => {
+            AgentTask::Converge { only_chaincodes } => {
                 let orgs_in_agent_namespace = desired
                     .orgs
                     .iter()
@@ -100,7 +100,7 @@ impl PlanInput {
                         bundle: run.bundle_key.clone(),
                     },
                     orgs: Some(orgs_in_agent_namespace),
-                    chaincodes: chaincodes.clone(),
+                    chaincodes: only_chaincodes.clone(),
                     ..base_limits
                 }
             }

@@ -28,6 +28,8 @@ pub(super) fn outdated_files_problem(input: &PlanInput, inventory: &Inventory) -
     let scope = input.scope();
     let is_agent = scope.is_agent();
     let outdated_org = scope.managed_orgs().find(|org| {
+        // Agents are stricter: unlike a user's run, they can neither get consent to undo a
+        // revocation, nor adopt the stage that a CA replacement has reached in the cluster.
         if is_agent {
             let revocations = input.facts.revocations_of(org);
             inventory.is_further_in_ca_replacement(org)
@@ -65,7 +67,7 @@ impl Inventory {
     fn retirement(&self, ca: &str) -> Option<Retirement> {
         self.records
             .values()
-            .filter_map(|record| record.former_cas.get(ca))
+            .filter_map(|record| record.retired_cas.get(ca))
             .max()
             .copied()
     }
@@ -99,6 +101,11 @@ impl Inventory {
             return false;
         }
 
+        let contains_org_ca = |fingerprints: &BTreeSet<String>| {
+            org.ca_fingerprints
+                .iter()
+                .any(|fingerprint| fingerprints.contains(fingerprint))
+        };
         let is_from_retired_ca = |revocation: &String| {
             org.retired_cas
                 .values()
@@ -106,11 +113,7 @@ impl Inventory {
         };
         self.records
             .values()
-            .filter(|record| {
-                org.ca_fingerprints
-                    .iter()
-                    .any(|ca| record.authorities.contains(ca))
-            })
+            .filter(|record| contains_org_ca(&record.ca_fingerprints))
             .filter_map(|record| record.revoked.get(&org.msp_id))
             .flat_map(|recorded_revocations| recorded_revocations.difference(known_revocations))
             .any(|revocation| !is_from_retired_ca(revocation))
@@ -131,15 +134,16 @@ impl Observed {
         }
 
         let inventory = &self.inventory;
-        let Some(secret_cas) = self.ca_fingerprints.get(&org.msp_secret) else {
+        let Some(secret_cas) = self.ca_fingerprints_by_secret.get(&org.msp_secret) else {
             return false;
         };
-        let latest_retirement = secret_cas
+        let furthest_retirement = secret_cas
             .iter()
             .filter_map(|ca| inventory.retirement(ca))
             .max();
-        let has_outdated_cas = match latest_retirement {
+        let has_outdated_cas = match furthest_retirement {
             Some(Retirement::Dropped) => true,
+            // An unused CA is still trusted, so the Secret is outdated only if it lacks a CA.
             Some(Retirement::Unused) => !org.ca_fingerprints.is_subset(secret_cas),
             None => false,
         };
@@ -161,26 +165,26 @@ impl Observed {
     /// such a key until its turn.
     fn has_revoked_secret(&self, node: &DesiredNode) -> bool {
         let holder = Key::new(&node.key.namespace, &node.common_name);
-        let Some(certificates) = self.activity.certificates.get(&holder) else {
+        let Some(secret_certs) = self.activity.certificates.get(&holder) else {
             return false;
         };
-        let revokes_certificate = |revocation: &String| {
-            certificates
+        let names_secret_cert = |revoked_name: &String| {
+            secret_certs
                 .iter()
-                .any(|certificate| Revocations::name_matches(revocation, certificate))
+                .any(|certificate| Revocations::name_has_serial_of(revoked_name, certificate))
         };
 
         self.inventory.records.values().any(|record| {
             let is_node_recorded = record.key_digests.contains_key(&node.key.name);
-            let secret_has_recorded_key = certificates
+            let secret_has_recorded_key = secret_certs
                 .iter()
                 .any(|certificate| record.has_key(node, &certificate.key_fingerprint));
-            let node_has_other_keys = is_node_recorded && !secret_has_recorded_key;
-            node_has_other_keys
+            let has_node_replaced_key = is_node_recorded && !secret_has_recorded_key;
+            has_node_replaced_key
                 && record
                     .revoked
                     .get(&node.msp_id)
-                    .is_some_and(|revocations| revocations.iter().any(revokes_certificate))
+                    .is_some_and(|revoked_names| revoked_names.iter().any(names_secret_cert))
         })
     }
 

@@ -97,7 +97,7 @@ pub(super) fn fetch_genesis_command(channel: &str, file: &str) -> command::Sugge
         command::shell_quoted(channel),
         command::shell_quoted(format!("channel-artifacts/{file}"))
     ))
-    .without_option("-C")
+    .without_user_option("-C")
 }
 
 /// The help for a cluster that has another network: keep that network, or delete its ledgers.
@@ -124,7 +124,7 @@ impl Observed {
     /// from the marks of volumes with the same genesis blocks. After an edit of its `Domain`, an
     /// org has no CA yet, which is no sign of another network.
     pub(crate) fn desired_with_cas_from_marks(&self, desired: &Desired) -> Desired {
-        let marked_cas: Vec<_> = self
+        let cas_from_marks: Vec<_> = self
             .inventory
             .claims
             .values()
@@ -136,8 +136,9 @@ impl Observed {
 
         let mut desired_with_cas = desired.clone();
         for org in &mut desired_with_cas.orgs {
+            // An org has no CA yet after an edit of its `Domain`.
             if org.ca_fingerprints.is_empty() {
-                org.ca_fingerprints.extend(marked_cas.clone());
+                org.ca_fingerprints.extend(cas_from_marks.clone());
             }
         }
         desired_with_cas
@@ -153,7 +154,7 @@ impl Observed {
         let mut matching_nodes = Vec::new();
         let mut foreign_marks = Vec::new();
         for node in &desired.nodes {
-            if let Some(claim) = claims.get(&node.key.claim_for_template("data"))
+            if let Some(claim) = claims.get(&node.key.data_claim())
                 && let Some(mark) = &claim.mark
                 && let Some(desired_mark) = desired.volume_mark(node)
             {
@@ -193,23 +194,23 @@ impl Observed {
     }
 
     /// The owner of the volume of `node`, whose `mark` differs from the files, unlike those of
-    /// `matching_nodes`.
+    /// `nodes_with_own_volume`.
     fn foreign_volume_owner(
         &self,
         desired: &Desired,
         node: &DesiredNode,
         mark: &VolumeMark,
-        matching_nodes: &[&Key],
+        nodes_with_own_volume: &[&Key],
     ) -> VolumeOwner {
         // A foreign volume is a stray if other volumes belong to this network. Volumes in other
         // namespaces count only if the mark shares a genesis block with the files, because each
         // namespace's Job marks its volumes independently.
         let counts_other_namespaces = shares_genesis_block(mark, desired);
-        let is_stray = matching_nodes.iter().any(|matching_node| {
-            counts_other_namespaces || matching_node.namespace == node.key.namespace
+        let is_stray = nodes_with_own_volume.iter().any(|other_node| {
+            counts_other_namespaces || other_node.namespace == node.key.namespace
         });
         let volume = ForeignVolume {
-            claim: node.key.claim_for_template("data"),
+            claim: node.key.data_claim(),
             stray_node: is_stray.then(|| node.key.clone()),
         };
         if self.is_marked_with_other_genesis(desired, node) {
@@ -223,7 +224,7 @@ impl Observed {
     fn is_marked_with_other_genesis(&self, desired: &Desired, node: &DesiredNode) -> bool {
         self.inventory
             .claims
-            .get(&node.key.claim_for_template("data"))
+            .get(&node.key.data_claim())
             .and_then(|claim| claim.mark.as_ref())
             .zip(desired.volume_mark(node))
             .is_some_and(|(mark, desired_mark)| {
@@ -255,19 +256,18 @@ impl Observed {
     /// shown another genesis block for a channel of the files.
     pub(super) fn ledger_verdict<'a>(&self, input: &'a PlanInput) -> LedgerVerdict<'a> {
         let desired = &input.desired;
-        let mut doubtful_nodes: Vec<_> = desired
+        let mut suspect_nodes: Vec<_> = desired
             .nodes
             .iter()
             .filter(|node| self.is_marked_with_other_genesis(desired, node))
             .collect();
 
-        let has_only_other_channels = doubtful_nodes
-            .iter()
-            .filter_map(|node| self.ledgers(node))
-            .any(|ledgers| {
+        let has_only_other_channels = |node: &DesiredNode| {
+            self.ledgers(node).is_some_and(|ledgers| {
                 !ledgers.is_empty() && ledgers.keys().all(|name| desired.channel(name).is_none())
-            });
-        if has_only_other_channels {
+            })
+        };
+        if suspect_nodes.iter().copied().any(has_only_other_channels) {
             return LedgerVerdict::OtherNetwork;
         }
 
@@ -279,7 +279,7 @@ impl Observed {
                 has_grown_past_genesis || self.is_marked_with_other_genesis(desired, node)
             })
         };
-        if doubtful_nodes.is_empty() || desired.nodes.iter().any(proves_ownership) {
+        if suspect_nodes.is_empty() || desired.nodes.iter().any(proves_ownership) {
             return LedgerVerdict::ThisNetwork;
         }
 
@@ -288,11 +288,11 @@ impl Observed {
             self.ledgers(node)
                 .is_none_or(|ledgers| ledgers.keys().any(has_known_genesis))
         };
-        doubtful_nodes.retain(|node| may_still_prove_ownership(node));
-        if doubtful_nodes.is_empty() {
+        suspect_nodes.retain(|node| may_still_prove_ownership(node));
+        if suspect_nodes.is_empty() {
             LedgerVerdict::OtherNetwork
         } else {
-            LedgerVerdict::Pending(doubtful_nodes)
+            LedgerVerdict::Pending(suspect_nodes)
         }
     }
 

@@ -6,7 +6,7 @@
 pub use super::consent::Consent;
 
 use super::action::{Action, ActionKind, Effect, Step, StepId, Wait};
-use super::consent::starting_channels;
+use super::consent::channels_being_created;
 use super::retry::RETRY_TIME_LIMIT;
 use super::status::{Cause, Finding};
 use super::{Observed, Plan};
@@ -78,7 +78,7 @@ pub(crate) struct RunState {
     /// The newest plan.
     pub plan: Plan,
     /// Whether `plan` needs new consent, and the run only continues to read the other channels.
-    is_unconfirmed: bool,
+    needs_new_consent: bool,
     /// The channels that this run has started itself.
     created_channels: BTreeSet<String>,
     /// The status findings for the observation behind `plan`.
@@ -86,7 +86,7 @@ pub(crate) struct RunState {
     /// The recent faults of pods, by workload name and cause.
     faults: BTreeMap<(String, Cause), PodFault>,
     /// The pods for which waiting no longer helps.
-    broken_pods: Vec<Finding>,
+    broken_pod_findings: Vec<Finding>,
     /// The steps whose last attempts were refused.
     refused_steps: BTreeMap<StepId, Refusal>,
     /// How often each step has succeeded. Only steps that change objects are still counted after
@@ -97,7 +97,7 @@ pub(crate) struct RunState {
     /// The fewest blocks that each node has lacked, by node and channel.
     smallest_lags: BTreeMap<(Key, String), u64>,
     /// When one of the `smallest_lags` last shrank.
-    last_catch_up: Duration,
+    lag_last_shrank_at: Duration,
 }
 
 /// A workload whose pod cannot run.
@@ -146,16 +146,16 @@ impl RunState {
     }
 
     /// Notes a new plan. Returns the end of the run if none of its steps may be taken.
-    pub(crate) fn note_plan(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
+    pub(crate) fn record_plan_or_end(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
         self.plan = plan;
         if !self.plan.refusals.is_empty() {
             return Some(Ending::Refused(self.plan.clone()));
         }
 
         self.created_channels
-            .extend(starting_channels(&self.plan).cloned());
-        self.is_unconfirmed = !consent.covers(&self.plan, &self.created_channels);
-        if self.is_unconfirmed {
+            .extend(channels_being_created(&self.plan).cloned());
+        self.needs_new_consent = !consent.covers(&self.plan, &self.created_channels);
+        if self.needs_new_consent {
             if !consent.awaits_unread_ledgers(&self.plan) {
                 return Some(Ending::Unconfirmed(self.plan.clone()));
             }
@@ -180,7 +180,8 @@ impl RunState {
         let planned_steps = once_only_steps(&self.plan);
         // Another program can be slower than the next observation in undoing a change of an object.
         self.success_counts.retain(|id, _| {
-            planned_steps.contains_key(id) || matches!(id, StepId::Object(_) | StepId::Volume(_))
+            planned_steps.contains_key(id)
+                || matches!(id, StepId::Object(_) | StepId::GrowVolume(_))
         });
     }
 
@@ -201,7 +202,7 @@ impl RunState {
 
     /// Stores the status findings that accompany the newest plan. Returns the findings about pods
     /// that cannot run and that have not been returned before, for the caller to report.
-    pub(crate) fn note_pods(
+    pub(crate) fn note_pod_findings(
         &mut self,
         scope: RunScope<'_>,
         findings: Vec<Finding>,
@@ -216,16 +217,16 @@ impl RunState {
 
         // An agent stops waiting for machines once only restarts are left, and reports the missing
         // node.
-        let are_only_restarts_left = self
+        let has_more_than_restarts = self
             .plan
             .changes()
-            .all(|step| step.action.kind() == ActionKind::Restart);
-        let waits_for_machines = !scope.is_agent() || !are_only_restarts_left;
+            .any(|step| step.action.kind() != ActionKind::Restart);
+        let waits_for_machines = !scope.is_agent() || has_more_than_restarts;
 
         self.faults
             .retain(|_, fault| now.saturating_sub(fault.last_seen) < RETRY_TIME_LIMIT);
-        self.broken_pods.clear();
-        let mut new_findings = Vec::new();
+        self.broken_pod_findings.clear();
+        let mut findings_to_report = Vec::new();
         for finding in &findings {
             let Some(grace_period) = grace_period_for(finding) else {
                 continue;
@@ -238,12 +239,12 @@ impl RunState {
                 _ => true,
             };
 
-            let mut is_new = false;
+            let mut should_report = false;
             let mut is_broken = false;
             for subject in &finding.subjects {
-                let is_pod_irreplaceable =
-                    matches!(finding.cause, Cause::MachineDown | Cause::NoPod);
-                let gets_new_pod = replaced_workloads.contains(subject) && !is_pod_irreplaceable;
+                let is_pod_replaceable =
+                    !matches!(finding.cause, Cause::MachineDown | Cause::NoPod);
+                let gets_new_pod = is_pod_replaceable && replaced_workloads.contains(subject);
                 if !managed_workloads.contains(subject) || gets_new_pod {
                     continue;
                 }
@@ -261,20 +262,20 @@ impl RunState {
                 let fault_age = now.saturating_sub(fault.first_seen);
                 if fault_age >= grace_period && !fault.is_reported {
                     fault.is_reported = true;
-                    is_new = true;
+                    should_report = true;
                 }
                 is_broken |= !is_worth_waiting && fault_age > grace_period + RETRY_TIME_LIMIT;
             }
-            if is_new {
-                new_findings.push(finding.clone());
+            if should_report {
+                findings_to_report.push(finding.clone());
             }
             if is_broken {
-                self.broken_pods.push(finding.clone());
+                self.broken_pod_findings.push(finding.clone());
             }
         }
 
         self.findings = findings;
-        new_findings
+        findings_to_report
     }
 
     /// Notes how many blocks each managed node lacks in each channel, to detect that it catches up.
@@ -289,7 +290,7 @@ impl RunState {
                 let smallest_lag = self.smallest_lags.entry(key).or_insert(lag);
                 if lag < *smallest_lag {
                     *smallest_lag = lag;
-                    self.last_catch_up = now;
+                    self.lag_last_shrank_at = now;
                 }
             }
         }
@@ -298,7 +299,7 @@ impl RunState {
     /// How much of `timeout` is left. It starts again whenever a node catches up, because a long
     /// ledger can take days.
     pub(crate) fn time_left(&self, timeout: Duration, now: Duration) -> Duration {
-        timeout.saturating_sub(now.saturating_sub(self.last_catch_up))
+        timeout.saturating_sub(now.saturating_sub(self.lag_last_shrank_at))
     }
 
     /// Notes how an attempt at a step has ended, to detect repeated refusals and ineffective steps.
@@ -333,8 +334,8 @@ impl RunState {
     pub(crate) fn ending_if_stuck(&self, now: Duration) -> Option<Ending> {
         let plan = &self.plan;
         let idle_time = self.idle_time(now);
-        if !self.broken_pods.is_empty() {
-            return Some(Ending::Broken(self.broken_pods.clone()));
+        if !self.broken_pod_findings.is_empty() {
+            return Some(Ending::Broken(self.broken_pod_findings.clone()));
         }
 
         let has_ready_steps = plan.ready_steps().next().is_some();
@@ -343,9 +344,12 @@ impl RunState {
         }
 
         let waits_for_network = plan.network_waits().next().is_some();
-        if self.is_unconfirmed {
-            let awaits_unread_channels = waits_for_network && idle_time <= TIME_TO_READ_CHANNELS;
-            return (!awaits_unread_channels).then(|| Ending::Unconfirmed(plan.clone()));
+        if self.needs_new_consent {
+            // Wait for the unread channels, so that the user is asked only once.
+            if waits_for_network && idle_time <= TIME_TO_READ_CHANNELS {
+                return None;
+            }
+            return Some(Ending::Unconfirmed(plan.clone()));
         }
 
         let are_external_nodes_overdue = idle_time > TIME_TO_FIND_EXTERNAL_NODES;
@@ -400,8 +404,8 @@ impl RunState {
     }
 
     /// The ending of a run whose timeout has passed.
-    pub(crate) fn timed_out(&self) -> Ending {
-        if self.is_unconfirmed {
+    pub(crate) fn timeout_ending(&self) -> Ending {
+        if self.needs_new_consent {
             return Ending::Unconfirmed(self.plan.clone());
         }
         Ending::TimedOut(self.plan.clone(), self.findings.clone())

@@ -18,7 +18,7 @@ pub(super) enum Vote {
     Doubtful,
     /// The consenter is in a namespace that this run cannot check, and nothing shows that it is
     /// down.
-    InOtherNamespace,
+    PresumedWorking,
     /// The consenter could not be asked, so its state is unknown.
     Unknown,
     /// The consenter does not run, does not answer, or does not order the channel.
@@ -96,12 +96,12 @@ impl<'a> Quorum<'a> {
             .filter_map(|(node, _)| observed.ledger(node, &channel.name))
             .collect();
 
-        let unchecked_votes = votes
+        let presumed_votes = votes
             .iter()
-            .filter(|vote| **vote == Vote::InOtherNamespace)
+            .filter(|vote| **vote == Vote::PresumedWorking)
             .count();
         let external_votes = size - own_consenters.len();
-        let max_votes = reliable_ledgers.len() + unchecked_votes + external_votes;
+        let max_votes = reliable_ledgers.len() + presumed_votes + external_votes;
         // Only the leader reports whether external consenters are active. Without its report,
         // assume that they are.
         let reported_votes = reliable_ledgers
@@ -142,7 +142,7 @@ impl<'a> Quorum<'a> {
     }
 
     /// Whether a node is one of the project's consenters in this channel.
-    pub(super) fn has_consenter(&self, node: &DesiredNode) -> bool {
+    pub(super) fn has_own_consenter(&self, node: &DesiredNode) -> bool {
         self.own_consenters
             .iter()
             .any(|consenter| consenter.key == node.key)
@@ -169,7 +169,7 @@ fn consenter_vote(
 ) -> Vote {
     if scope.is_partner_namespace(&node.key.namespace) {
         return if observed.ledger(node, channel).is_some() {
-            Vote::InOtherNamespace
+            Vote::PresumedWorking
         } else {
             Vote::Unknown
         };
@@ -178,7 +178,7 @@ fn consenter_vote(
         .forbidden_namespaces
         .contains_key(&node.key.namespace)
     {
-        return Vote::InOtherNamespace;
+        return Vote::PresumedWorking;
     }
     let Some(observed_node) = observed.nodes.get(&node.key) else {
         return Vote::Missing;
@@ -197,7 +197,7 @@ fn consenter_vote(
     };
     let has_credentials = observed_node.credentials_error.is_none();
     match ledger_result {
-        Ok(ledger) if ledger.is_passive => Vote::Missing,
+        Ok(ledger) if ledger.is_passive_orderer => Vote::Missing,
         Ok(ledger) if ledger.height >= min_height && is_ready && has_credentials => Vote::Reliable,
         Ok(_) => Vote::Doubtful,
         // This run cannot ask the orderer, which may well be working.
@@ -211,6 +211,6 @@ fn all_report_no_leader(ledgers: &[&ObservedLedger]) -> bool {
     !ledgers.is_empty()
         && ledgers.iter().all(|ledger| {
             let claims_leadership = ledger.is_leader == Some(true);
-            ledger.has_leader == Some(false) && !claims_leadership
+            ledger.is_leaderless() && !claims_leadership
         })
 }

@@ -21,7 +21,7 @@ pub struct Record {
     /// Whether other companies are in the channel.
     pub is_shared: bool,
     /// Whether no run has seen the channel accept transactions yet. The volumes may still turn out
-    /// to have an old channel, so the settings in [`Self::values`] do not count.
+    /// to have an old channel, so the settings in [`Self::value_digests`] do not count.
     pub is_provisional: bool,
     /// The oldest Fabric version that the nodes reported when the record was written. `None` if no
     /// node has ever reported one.
@@ -31,7 +31,8 @@ pub struct Record {
     pub revision: u64,
     /// Fingerprints of the keys of the project's CAs. They identify the volumes of a network whose
     /// Secrets were deleted.
-    pub authorities: BTreeSet<String>,
+    #[serde(rename = "authorities")]
+    pub ca_fingerprints: BTreeSet<String>,
     /// The namespaces in which the network may have objects.
     pub namespaces: BTreeSet<String>,
     /// The names of all nodes that the network has had. Their volumes outlive them.
@@ -41,8 +42,9 @@ pub struct Record {
     /// during it (the old one first), and none if the value's origin is unknown. A chaincode in a
     /// shared channel also keeps those of reverted definitions. A value without an entry did not
     /// exist.
-    pub values: BTreeMap<String, Vec<String>>,
-    /// The [`DIGEST_FORMAT`] of the settings in [`Self::values`].
+    #[serde(rename = "values")]
+    pub value_digests: BTreeMap<String, Vec<String>>,
+    /// The [`DIGEST_FORMAT`] of the settings in [`Self::value_digests`].
     pub digest_format: u32,
     /// The versions that each chaincode has had, by its name.
     pub versions: BTreeMap<String, BTreeSet<String>>,
@@ -70,8 +72,8 @@ pub struct Record {
     pub backup_key: Option<String>,
     /// The stage of each CA that the network has replaced, by the fingerprint of its key. The
     /// Secrets show that too, but older manifests can overwrite them.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub former_cas: BTreeMap<String, Retirement>,
+    #[serde(rename = "formerCas", skip_serializing_if = "BTreeMap::is_empty")]
+    pub retired_cas: BTreeMap<String, Retirement>,
     /// The ledger height that each follower must reach before it becomes a consenter, by orderer
     /// name. It is the channel's height when the follower joined, because in a busy channel,
     /// followers never have the newest block.
@@ -165,7 +167,8 @@ pub struct PublishedSignature {
     pub sequence: u64,
     /// The checksum of the signer's bundle ([`super::RunLimits::bundle_checksum`]). Agents with other
     /// files ignore the signature.
-    pub checksum: String,
+    #[serde(rename = "checksum")]
+    pub bundle_checksum: String,
     /// The change that was signed.
     pub edit: Edit,
     /// The MSP ID of the administrator who has signed.
@@ -231,7 +234,7 @@ impl Record {
     /// Otherwise, each edit would look like a conflict with somebody else's change.
     pub fn without_unusable_digests(mut self) -> Self {
         if self.digest_format != DIGEST_FORMAT {
-            for (key, digests) in &mut self.values {
+            for (key, digests) in &mut self.value_digests {
                 let is_setting = key.starts_with('/');
                 if is_setting {
                     digests.clear();
@@ -244,9 +247,10 @@ impl Record {
     /// Adds the digests, chaincode versions and approvals that only `other`, the record of another
     /// namespace, knows. The orderers' operator cannot see chaincodes.
     pub fn fill_gaps_from(&mut self, other: &Record) {
-        for (key, digests) in &mut self.values {
+        for (key, digests) in &mut self.value_digests {
+            // An empty list means that the origin of the value is unknown.
             if digests.is_empty()
-                && let Some(other_digests) = other.values.get(key)
+                && let Some(other_digests) = other.value_digests.get(key)
             {
                 digests.clone_from(other_digests);
             }
@@ -272,7 +276,7 @@ impl Record {
         desired
             .orgs
             .iter()
-            .any(|org| !org.ca_fingerprints.is_disjoint(&self.authorities))
+            .any(|org| !org.ca_fingerprints.is_disjoint(&self.ca_fingerprints))
     }
 
     /// Whether a node was last seen to run with the TLS key in the files.
@@ -303,9 +307,9 @@ impl Record {
         tls_and_signing_digests.split(' ').next()
     }
 
-    /// Whether any entry of [`Self::values`] has this digest.
+    /// Whether any entry of [`Self::value_digests`] has this digest.
     pub fn has_digest(&self, digest: &str) -> bool {
-        self.values
+        self.value_digests
             .values()
             .flatten()
             .any(|recorded_digest| recorded_digest == digest)
@@ -323,7 +327,7 @@ impl Record {
     ) -> Option<DifferenceOrigin> {
         if running_digest == wanted_digest {
             if let Some(digest) = running_digest {
-                self.values.insert(key, vec![digest.to_owned()]);
+                self.value_digests.insert(key, vec![digest.to_owned()]);
             }
             return None;
         }
@@ -334,7 +338,7 @@ impl Record {
         let recorded_digests = match old_record {
             None => Vec::new(),
             Some(old_record) => old_record
-                .values
+                .value_digests
                 .get(&key)
                 .cloned()
                 .unwrap_or(vec![ABSENT_DIGEST.to_owned()]),
@@ -353,7 +357,7 @@ impl Record {
 
         if origin == DifferenceOrigin::ChannelChanged {
             // fabkube keeps somebody else's change, so no change of its own is pending.
-            self.values.insert(key, recorded_digests);
+            self.value_digests.insert(key, recorded_digests);
         } else {
             self.record_pending_change(key, Some(running_digest), Some(wanted_digest));
         }
@@ -370,12 +374,12 @@ impl Record {
     ) {
         let digests = [running_digest, wanted_digest]
             .map(|digest| digest.unwrap_or(ABSENT_DIGEST).to_owned());
-        self.values.insert(key, digests.into());
+        self.value_digests.insert(key, digests.into());
     }
 
     /// Removes `running_digest` from the entry `key`, because somebody else has set that value.
     pub fn forget_digest(&mut self, key: &str, running_digest: Option<&str>) {
-        if let Some(recorded_digests) = self.values.get_mut(key) {
+        if let Some(recorded_digests) = self.value_digests.get_mut(key) {
             recorded_digests.retain(|digest| digest != running_digest.unwrap_or(ABSENT_DIGEST));
         }
     }
@@ -387,15 +391,15 @@ impl Record {
             self.mark_origin_unknown(key);
             return;
         };
-        match old_record.values.get(&key) {
-            Some(digests) => self.values.insert(key, digests.clone()),
-            None => self.values.remove(&key),
+        match old_record.value_digests.get(&key) {
+            Some(digests) => self.value_digests.insert(key, digests.clone()),
+            None => self.value_digests.remove(&key),
         };
     }
 
     /// Records that it is unknown who has set the value `key`.
     pub fn mark_origin_unknown(&mut self, key: String) {
-        self.values.insert(key, Vec::new());
+        self.value_digests.insert(key, Vec::new());
     }
 }
 

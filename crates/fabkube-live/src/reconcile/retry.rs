@@ -6,8 +6,11 @@ use std::time::Duration;
 /// once if they start before their database.
 pub(crate) const RETRY_TIME_LIMIT: Duration = Duration::from_secs(20);
 
+/// The shortest pause between two attempts.
+pub(crate) const MIN_DELAY: Duration = Duration::from_millis(200);
+
 /// The pause before the next attempt, if the first one was `elapsed` ago. It grows, because on a
 /// busy machine, questions slow down what they wait for.
 pub(crate) fn delay(elapsed: Duration) -> Duration {
-    (elapsed / 4).clamp(Duration::from_millis(200), Duration::from_millis(1500))
+    (elapsed / 4).clamp(MIN_DELAY, Duration::from_millis(1500))
 }

@@ -15,7 +15,7 @@ pub struct RunLimits {
     /// The chaincodes that may change, by name; `None` for all.
     pub chaincodes: Option<BTreeSet<String>>,
     /// The MSP IDs of the orgs whose administrators sign in this run.
-    pub signers: BTreeSet<String>,
+    pub signer_msp_ids: BTreeSet<String>,
     /// An MSP ID for each additional administrator who can sign if a policy needs several of one
     /// org. An ID can occur more than once.
     pub additional_admins: Vec<String>,
@@ -61,7 +61,7 @@ impl<'a> RunScope<'a> {
     }
 
     /// The namespace and name of this run's bundle. `None` if the run is not an agent.
-    pub fn agent_bundle(self) -> Option<&'a Key> {
+    pub fn agent_bundle_key(self) -> Option<&'a Key> {
         match &self.limits.mode {
             RunMode::Agent { bundle } => Some(bundle),
             RunMode::WithManifests(_) | RunMode::WithoutManifests => None,
@@ -70,7 +70,7 @@ impl<'a> RunScope<'a> {
 
     /// Whether fabkube runs in the cluster, without a person.
     pub fn is_agent(self) -> bool {
-        self.agent_bundle().is_some()
+        self.agent_bundle_key().is_some()
     }
 
     /// The workloads that this run may change.
@@ -100,7 +100,7 @@ impl<'a> RunScope<'a> {
     /// The StatefulSets that this run may stop.
     pub fn stateful_sets(self) -> impl Iterator<Item = &'a DesiredWorkload> {
         self.managed_workloads()
-            .filter(|workload| workload.stateful_pods > 0)
+            .filter(|workload| workload.is_stateful_set())
     }
 
     /// Whether this run may change the objects and nodes of the org with this name.
@@ -115,7 +115,7 @@ impl<'a> RunScope<'a> {
     /// agent) acts there. Agents see only their own namespace, and each has only the keys of its
     /// own administrators.
     pub fn is_partner_namespace(self, namespace: &str) -> bool {
-        self.agent_bundle()
+        self.agent_bundle_key()
             .is_some_and(|agent| agent.namespace != namespace)
     }
 
@@ -136,7 +136,7 @@ impl<'a> RunScope<'a> {
     pub fn managed_namespaces(self) -> BTreeSet<&'a str> {
         self.managed_workloads()
             .map(|workload| &workload.key)
-            .chain(self.agent_bundle())
+            .chain(self.agent_bundle_key())
             .map(|key| &*key.namespace)
             .collect()
     }
@@ -158,7 +158,7 @@ impl<'a> RunScope<'a> {
     /// is the least likely to be removed.
     pub fn record_namespace(self) -> &'a str {
         let first_node = self.managed_nodes().next().map(|node| &node.key);
-        self.agent_bundle()
+        self.agent_bundle_key()
             .or(first_node)
             .map_or("", |key| &key.namespace)
     }

@@ -13,7 +13,10 @@ pub(super) fn is_unrecorded(channel: &str, desired: &Desired, inventory: &Invent
     let digests_name = names::digests_config_map(&desired.name, channel);
     desired.channel(channel).is_none()
         && !inventory.records.contains_key(channel)
-        && inventory.digests.keys().all(|key| key.name != digests_name)
+        && inventory
+            .channel_digests
+            .keys()
+            .all(|key| key.name != digests_name)
 }
 
 /// The obstacle that a plan reports instead of deleting an unrecorded channel.

@@ -5,7 +5,7 @@ use super::actions::Consent;
 use super::api::{Api, Controller, Objects, client};
 use super::files::{Files, key, org};
 use super::world::World;
-use crate::cluster::{Cluster, REQUEST_DEADLINE};
+use crate::cluster::{Cluster, REQUEST_TIMEOUT};
 use crate::engine::{Deployment, Executor, Live, LoadedAgent, Nodes, StepError};
 use crate::ledger::NodeFailure;
 use crate::reconcile::action::{Action, Step};
@@ -93,7 +93,7 @@ impl Controller for World {
                     self.apply(name);
                 }
                 if plural == "statefulsets" {
-                    let claim = key(name).claim_for_template("data").name;
+                    let claim = key(name).data_claim().name;
                     let object = json!({"metadata": {"name": claim, "labels": {"app": name}}});
                     objects
                         .entry(path("PersistentVolumeClaim", &claim))
@@ -215,8 +215,8 @@ async fn call(live: &Live, node: &Key) -> Result<(), Error> {
             .map(drop)
             .map_err(|error| Error::Connection(error.to_string()))
     };
-    let answer = tokio::time::timeout(REQUEST_DEADLINE, call).await;
-    answer.unwrap_or(Err(Error::Timeout(REQUEST_DEADLINE)))
+    let answer = tokio::time::timeout(REQUEST_TIMEOUT, call).await;
+    answer.unwrap_or(Err(Error::Timeout(REQUEST_TIMEOUT)))
 }
 
 impl Nodes for Fake {

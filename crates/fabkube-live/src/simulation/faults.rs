@@ -146,10 +146,10 @@ pub(super) async fn apply(fake: &Fake) -> Exit {
             journal,
             needs_domain_check: false.into(),
         },
-        consent: &Consent::Only([].into()),
+        consent: &Consent::OnlyHazards([].into()),
         timeout: TIMEOUT,
         started_at: Instant::now(),
-        report: &|_| {},
+        on_event: &|_| {},
     };
     let ending = run
         .converge(&mut RunState::default())

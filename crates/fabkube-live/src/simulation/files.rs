@@ -251,7 +251,7 @@ impl Files {
             chaincodes: vec![self.chaincode(name)],
             created_by: CreatedBy::Block,
             is_bft: self.consensus == OrdererType::Bft,
-            has_other_consenters: false,
+            has_external_consenters: false,
             external_msp_ids: self
                 .has_partner
                 .then(|| PARTNER.to_owned())
@@ -267,7 +267,7 @@ impl Files {
             key: key(name),
             org: org(name).into(),
             component: Self::component(name).into(),
-            stateful_pods: usize::from(!name.contains('-')),
+            stateful_replicas: usize::from(!name.contains('-')),
             ..Default::default()
         }
     }
@@ -358,7 +358,7 @@ impl Files {
             },
             limits: RunLimits {
                 mode: RunMode::WithManifests(self.objects()),
-                signers: self
+                signer_msp_ids: self
                     .peers
                     .keys()
                     .chain(&["o"])

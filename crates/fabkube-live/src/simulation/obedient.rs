@@ -23,7 +23,11 @@ enum End {
 type Exit = Result<(), String>;
 
 fn help_of(problem: &Problem) -> String {
-    problem.help.clone().unwrap_or_default().without_options()
+    problem
+        .help
+        .clone()
+        .unwrap_or_default()
+        .text_without_options()
 }
 
 impl World {
@@ -35,7 +39,9 @@ impl World {
         let status = Status::new(input.scope(), &input.project, &observed, now);
         match status.health {
             Health::Healthy => Ok(()),
-            Health::Unhealthy | Health::Unknown => Err(status.problems[0].help.without_options()),
+            Health::Unhealthy | Health::Unknown => {
+                Err(status.problems[0].help.text_without_options())
+            }
         }
     }
 
@@ -47,7 +53,7 @@ impl World {
             Ending::Done => Ok(()),
             Ending::Refused(plan) => Err(help_of(&[plan.refusals, plan.obstacles].concat()[0])),
             Ending::Broken(findings) | Ending::TimedOut(_, findings) => {
-                Err(findings[0].help.without_options())
+                Err(findings[0].help.text_without_options())
             }
             Ending::Unconfirmed(_) => Err("consent to the destructive steps".to_owned()),
             ending => panic!("{ending:?}"),

@@ -77,7 +77,7 @@ impl Driver for Simulation<'_> {
             step.action.kind() == ActionKind::ConfigUpdate && step.hazards.is_empty();
         let removes = step.effect == Effect::Remove && !is_lost_consenter;
         assert!(
-            !removes || self.input.scope().agent_bundle().is_none(),
+            !removes || self.input.scope().agent_bundle_key().is_none(),
             "an agent removes: {}",
             step.label()
         );
@@ -145,12 +145,14 @@ impl World {
             let run = Run {
                 driver: &simulation,
                 consent: &match (runner, consent) {
-                    (Runner::Person, Consent::Withheld) => progress::Consent::Only([].into()),
+                    (Runner::Person, Consent::Withheld) => {
+                        progress::Consent::OnlyHazards([].into())
+                    }
                     _ => progress::Consent::All,
                 },
                 timeout: Duration::from_secs(15 * 60),
                 started_at: Instant::now(),
-                report: &report,
+                on_event: &report,
             };
             run.converge(&mut RunState::default()).await.ok()
         })

@@ -241,7 +241,7 @@ impl World {
                 inventory.objects.insert(object(&name), state);
             }
         }
-        if let Some(bundle) = input.scope().agent_bundle() {
+        if let Some(bundle) = input.scope().agent_bundle_key() {
             inventory
                 .bundle_checksums
                 .insert(bundle.clone(), String::new());
@@ -249,12 +249,7 @@ impl World {
         inventory.claims = self
             .volumes
             .keys()
-            .map(|node| {
-                (
-                    key(node).claim_for_template("data"),
-                    observed::Claim::default(),
-                )
-            })
+            .map(|node| (key(node).data_claim(), observed::Claim::default()))
             .collect();
         inventory.records = self.records.clone();
 
@@ -379,7 +374,7 @@ impl World {
                 ledger.active_consenters =
                     is_raft.then(|| self.votes(of) * usize::from(has_leader));
             }
-            ledger.is_passive = org(name) == "o" && !self.can_vote(name, of);
+            ledger.is_passive_orderer = org(name) == "o" && !self.can_vote(name, of);
 
             let mut runnable = Runnable::NoPackage;
             if let Some(uses) = channel
@@ -437,7 +432,7 @@ impl World {
                 .map(|sequence| channel.approvals.get(&(org.to_owned(), sequence)).cloned());
             let approved = OrgApprovals {
                 current,
-                next,
+                for_next_sequence: next,
                 is_package_id_lost: false,
             };
             (org.to_owned(), approved)

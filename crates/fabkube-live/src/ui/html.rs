@@ -63,9 +63,7 @@ impl Html {
         environment.add_filter("cut", guard::truncate_redacted);
         environment.add_filter("indented", indent_json);
         environment.add_filter("number", format_number);
-        environment.add_filter("pieces", |text: &str| -> Vec<String> {
-            text.split('`').map(str::to_owned).collect()
-        });
+        environment.add_filter("pieces", split_at_backticks);
 
         Self(environment)
     }
@@ -93,6 +91,10 @@ pub(super) fn url_encode(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
+/// Splits a text into pieces that alternate between prose and code.
+fn split_at_backticks(text: &str) -> Vec<String> {
+    text.split('`').map(str::to_owned).collect()
+}
 /// Formats a number with thousands separators, such as `1,234,567`.
 fn format_number(number: u64) -> String {
     match number {

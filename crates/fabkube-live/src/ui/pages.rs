@@ -5,7 +5,7 @@ use super::html::View;
 use super::watch::{IndexRead, Watcher};
 use crate::ledger::{
     BlockSource, BlockSummary, Error, KeySelection, LedgerBrowser, LedgerIndex, LedgerKey, Summary,
-    TransactionDetails, parse_height, run_blocking,
+    TransactionDetails, parse_tx_height, run_blocking,
 };
 use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
 use fabkube_model::clock;
@@ -27,8 +27,10 @@ const ROWS_WITH_LOOKAHEAD: u32 = ROWS_PER_PAGE + 1;
 /// The maximum number of entries of each list on the page of a transaction.
 const MAX_LIST_ENTRIES: usize = 200;
 
-/// The number of transactions on the overview, and the most channels that it takes them from.
-const OVERVIEW_LIMIT: usize = 8;
+/// The number of transactions on the overview.
+const MAX_OVERVIEW_TRANSACTIONS: usize = 8;
+/// The most channels that the overview takes its transactions from.
+const MAX_OVERVIEW_CHANNELS: usize = 8;
 
 /// The answer to a request.
 pub(super) enum Page {
@@ -65,7 +67,7 @@ impl Query {
     }
 
     fn page_cursor(&self) -> Option<Height> {
-        parse_height(self.get("before")?)
+        parse_tx_height(self.get("before")?)
     }
 
     fn key_selection_from_param(&self, key_parameter: &str) -> KeySelection {
@@ -136,7 +138,7 @@ impl<S: BlockSource> Pages<'_, S> {
             "channels": channels,
             "path": path_segments(uri),
             "query": parameters,
-            "version": self.watcher.version(),
+            "version": self.watcher.site_version(),
         })
     }
 
@@ -181,12 +183,17 @@ impl<S: BlockSource> Pages<'_, S> {
     }
 
     /// The pages below `/channels/NAME`.
-    async fn route_channel(&self, name: &str, path: &[&str], query: &Query) -> Result<Page, Error> {
+    async fn route_channel(
+        &self,
+        channel_name: &str,
+        path: &[&str],
+        query: &Query,
+    ) -> Result<Page, Error> {
         let Some(ledger) = self
             .site
             .ledgers
             .iter()
-            .find(|ledger| ledger.channel == name)
+            .find(|ledger| ledger.channel == channel_name)
         else {
             return Err(page_not_found());
         };
@@ -194,12 +201,12 @@ impl<S: BlockSource> Pages<'_, S> {
         Ok(match path {
             [] => html_page("channel", self.channel_values(ledger, query).await?),
             ["invalid"] => {
-                let read = |index: &LedgerIndex| {
+                let read_page = |index: &LedgerIndex| {
                     let transactions =
                         index.invalid_transactions(query.page_cursor(), ROWS_WITH_LOOKAHEAD)?;
                     Ok(paginate(transactions))
                 };
-                let index_values = self.read_index_for_template(ledger, read).await?;
+                let index_values = self.read_index_for_template(ledger, read_page).await?;
                 html_page("invalid", json!({"index": index_values}))
             }
             ["blocks", number] => {
@@ -210,8 +217,10 @@ impl<S: BlockSource> Pages<'_, S> {
                 html_page("block", json!({"block": summary, "height": ledger_height}))
             }
             ["blocks", block_number, tx_number] => {
-                let tx_height = parse_height(&format!("{block_number}.{tx_number}"))
-                    .ok_or_else(page_not_found)?;
+                let tx_height = Height {
+                    block: block_number.parse().map_err(|_| page_not_found())?,
+                    index: tx_number.parse().map_err(|_| page_not_found())?,
+                };
                 // The page takes the previous value of each written key from the index.
                 self.update_index(ledger).await?;
                 let transaction = ledger.transaction_at(tx_height, &NoProgress).await?;
@@ -241,21 +250,21 @@ impl<S: BlockSource> Pages<'_, S> {
         ledger: &LedgerBrowser<S>,
         read: impl Fn(&LedgerIndex) -> Result<Value, Error>,
     ) -> Result<Value, Error> {
-        let read_with_coverage = |index: &LedgerIndex| {
+        let read_with_caveats = |index: &LedgerIndex| {
             Ok(json!({
                 "value": read(index)?,
                 "first": index.oldest_block()?,
                 "doubt": index.unreadable_transactions_warning()?,
             }))
         };
-        match self.watcher.read_index(ledger, read_with_coverage).await? {
+        match self.watcher.read_index(ledger, read_with_caveats).await? {
             IndexRead::Ready(values) => Ok(values),
             IndexRead::NotReady(build_status) => Ok(build_status),
         }
     }
 
     async fn overview_page(&self) -> Page {
-        let ledgers = self.site.ledgers.iter().take(OVERVIEW_LIMIT);
+        let ledgers = self.site.ledgers.iter().take(MAX_OVERVIEW_CHANNELS);
         let results = join_all(ledgers.clone().map(newest_transactions)).await;
         let mut transactions = Vec::new();
         let mut last_error = None;
@@ -277,7 +286,7 @@ impl<S: BlockSource> Pages<'_, S> {
         }
         let transaction_rows: Vec<_> = transactions
             .iter()
-            .take(OVERVIEW_LIMIT)
+            .take(MAX_OVERVIEW_TRANSACTIONS)
             .map(|(channel, summary)| {
                 let mut row = json!(summary);
                 row["channel"] = json!(channel);
@@ -344,7 +353,7 @@ impl<S: BlockSource> Pages<'_, S> {
         query: &Query,
     ) -> Result<Value, Error> {
         let before_block = query.page_cursor().map_or(u64::MAX, |cursor| cursor.block);
-        let read = |index: &LedgerIndex| {
+        let activity_and_blocks = |index: &LedgerIndex| {
             Ok(json!({
                 "activity": index.activity(OffsetDateTime::now_utc().unix_timestamp())?,
                 "blocks": paginate(index.newest_blocks(before_block, ROWS_WITH_LOOKAHEAD.into())?),
@@ -353,7 +362,7 @@ impl<S: BlockSource> Pages<'_, S> {
         Ok(json!({
             "height": ledger.source.height().await?,
             "config": Outline::from_config(&ledger.source.config().await?),
-            "index": self.read_index_for_template(ledger, read).await?,
+            "index": self.read_index_for_template(ledger, activity_and_blocks).await?,
         }))
     }
 
@@ -371,7 +380,7 @@ impl<S: BlockSource> Pages<'_, S> {
         });
 
         let config = ledger.source.config().await?;
-        let read = |index: &LedgerIndex| {
+        let read_chaincode_details = |index: &LedgerIndex| {
             let definition = index.current_definition(&selection.chaincode)?;
             let endorsement_policy = definition
                 .policy
@@ -380,11 +389,7 @@ impl<S: BlockSource> Pages<'_, S> {
                 .collections
                 .iter()
                 .map(|collection| {
-                    let member_rule = collection
-                        .member_orgs_policy
-                        .as_ref()
-                        .and_then(|policy| policy.signature_policy.as_ref())
-                        .and_then(signature_rule);
+                    let member_rule = collection.member_policy().and_then(signature_rule);
                     json!({
                         "name": collection.name,
                         "members": member_rule.as_ref().map(|rule| rule.msp_ids()),
@@ -410,7 +415,7 @@ impl<S: BlockSource> Pages<'_, S> {
         Ok(json!({
             "name": selection.chaincode,
             "status": self.watcher.latest_poll_result("status"),
-            "index": self.read_index_for_template(ledger, read).await?,
+            "index": self.read_index_for_template(ledger, read_chaincode_details).await?,
         }))
     }
 
@@ -420,7 +425,7 @@ impl<S: BlockSource> Pages<'_, S> {
         query: &Query,
     ) -> Result<Value, Error> {
         let selection = query.key_selection_from_param("key");
-        let read = |index: &LedgerIndex| {
+        let read_history = |index: &LedgerIndex| {
             let key = index.find_key(&selection)?.ok_or_else(|| {
                 Error::NotFound("no valid transaction has written this key".to_owned())
             })?;
@@ -428,7 +433,7 @@ impl<S: BlockSource> Pages<'_, S> {
             let changes = index.history(&key, query.page_cursor(), ROWS_WITH_LOOKAHEAD)?;
             Ok(json!({"policy": policy, "changes": paginate(changes), "key": key}))
         };
-        Ok(json!({"index": self.read_index_for_template(ledger, read).await?}))
+        Ok(json!({"index": self.read_index_for_template(ledger, read_history).await?}))
     }
 }
 
@@ -439,7 +444,7 @@ async fn newest_transactions<S: BlockSource>(
     let mut summaries = Vec::new();
     let height = ledger.source.height().await?;
     for number in (0..height).rev() {
-        if summaries.len() >= OVERVIEW_LIMIT {
+        if summaries.len() >= MAX_OVERVIEW_TRANSACTIONS {
             break;
         }
         let Some(block) = ledger.source.block(number).await? else {
@@ -450,7 +455,7 @@ async fn newest_transactions<S: BlockSource>(
             transactions
                 .iter()
                 .rev()
-                .take(OVERVIEW_LIMIT)
+                .take(MAX_OVERVIEW_TRANSACTIONS)
                 .map(Summary::new),
         );
     }

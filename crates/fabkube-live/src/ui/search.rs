@@ -54,8 +54,8 @@ impl<S: BlockSource> Pages<'_, S> {
         }
 
         for ledger in &self.site.ledgers {
-            let read = |index: &LedgerIndex| search_index(index, &ledger.channel, query);
-            match self.watcher.read_index(ledger, read).await {
+            let find_matches = |index: &LedgerIndex| search_index(index, &ledger.channel, query);
+            match self.watcher.read_index(ledger, find_matches).await {
                 Ok(IndexRead::Ready(index_matches)) => matches.extend(index_matches),
                 Ok(IndexRead::NotReady(build_status)) => unfinished_searches.push(build_status),
                 Err(error) => unfinished_searches.push(json!({"error": error.to_string()})),
@@ -87,8 +87,9 @@ impl<S: BlockSource> Pages<'_, S> {
             place: String::new(),
             url: format!("/channels/{}", ledger.channel),
         });
-        let status = self.watcher.latest_poll_result("status");
-        let status_rows = |section: &str| status["value"][section].as_array().into_iter().flatten();
+        let poll_result = self.watcher.latest_poll_result("status");
+        let status = &poll_result["value"];
+        let status_rows = |section: &str| status[section].as_array().into_iter().flatten();
         let nodes = status_rows("nodes").map(|node| Match {
             kind: "node",
             name: string_field(node, "name"),
@@ -184,11 +185,12 @@ fn search_keys(
     chaincode: &str,
     query: &str,
 ) -> Result<Vec<Match>, Error> {
-    let public_selection = KeySelection {
+    let selection_in = |collection| KeySelection {
         chaincode: chaincode.to_owned(),
-        collection: None,
+        collection,
         key_text: query.to_owned(),
     };
+    let public_selection = selection_in(None);
     let start_after = None;
     let mut keys: Vec<LedgerKey> = index
         .state_entries(&public_selection, start_after, MAX_KEY_MATCHES)?
@@ -212,15 +214,10 @@ fn search_keys(
     }
 
     // Also look up the exact key: the keys of private data are hashed, so no prefix matches.
-    let private_selections =
-        index
-            .collections(chaincode)?
-            .into_iter()
-            .map(|collection| KeySelection {
-                chaincode: chaincode.to_owned(),
-                collection: Some(collection),
-                key_text: query.to_owned(),
-            });
+    let private_selections = index
+        .collections(chaincode)?
+        .into_iter()
+        .map(|collection| selection_in(Some(collection)));
     for selection in private_selections.chain([public_selection]) {
         if let Some(exact_key) = index.find_key(&selection)?
             && !keys.contains(&exact_key)

@@ -179,11 +179,8 @@ impl Server {
             Page::Redirect(location) => {
                 let redirect =
                     text_response(StatusCode::SEE_OTHER, HTML_CONTENT_TYPE, String::new());
-                with_header(
-                    redirect,
-                    LOCATION,
-                    &format!("{}{location}", self.guard.root_path),
-                )
+                let url = format!("{}{location}", self.guard.root_path);
+                with_header(redirect, LOCATION, &url)
             }
             Page::Html(view) => {
                 let templates = self.templates.clone();

@@ -33,7 +33,7 @@ pub(super) struct Watcher<'a, S> {
     /// missing until its first answer.
     poll_results: RefCell<BTreeMap<&'static str, Value>>,
     /// A number that changes whenever a page may look different.
-    version: watch::Sender<u64>,
+    site_version: watch::Sender<u64>,
     /// The background build of each ledger's index, by channel name.
     index_builds: BTreeMap<&'a str, IndexBuild>,
 }
@@ -85,7 +85,7 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
         Self {
             site,
             poll_results: RefCell::default(),
-            version: watch::Sender::new(now_micros.try_into().unwrap_or(0)),
+            site_version: watch::Sender::new(now_micros.try_into().unwrap_or(0)),
             index_builds: site
                 .ledgers
                 .iter()
@@ -95,13 +95,13 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     }
 
     /// The current version of the site, a number that changes whenever a page may look different.
-    pub(super) fn version(&self) -> u64 {
-        *self.version.borrow()
+    pub(super) fn site_version(&self) -> u64 {
+        *self.site_version.borrow()
     }
 
     /// A receiver that is notified of each new version of the site.
     pub(super) fn subscribe(&self) -> watch::Receiver<u64> {
-        self.version.subscribe()
+        self.site_version.subscribe()
     }
 
     /// The latest answer for the name `status`, `plan` or `runs`: `{value}`, `{error}`, or `{}`
@@ -145,7 +145,7 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     }
 
     fn notify_pages(&self) {
-        self.version.send_modify(|version| *version += 1);
+        self.site_version.send_modify(|version| *version += 1);
     }
 
     async fn poll<T: Serialize>(
@@ -177,13 +177,11 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     async fn watch_ledger(&self, ledger: &LedgerBrowser<S>) {
         let mut previous_state = None;
         loop {
-            let has_open_pages = self.version.receiver_count() > 0;
+            let has_open_pages = self.site_version.receiver_count() > 0;
             if has_open_pages {
                 let height = ledger.source.height().await.ok();
-                let indexed_blocks = self.index_builds[&*ledger.channel]
-                    .progress
-                    .done
-                    .load(Relaxed);
+                let build = &self.index_builds[ledger.channel.as_str()];
+                let indexed_blocks = build.progress.done.load(Relaxed);
                 let state = Some((height, indexed_blocks));
                 if state != previous_state {
                     previous_state = state;
@@ -195,17 +193,17 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     }
 
     async fn build_index_on_request(&self, ledger: &LedgerBrowser<S>) {
-        let build = &self.index_builds[&*ledger.channel];
+        let build_state = &self.index_builds[&*ledger.channel];
         loop {
-            build.requested.notified().await;
+            build_state.requested.notified().await;
             // Opening the index builds it, so nothing needs to be read.
-            let result = ledger.with_index(&build.progress, |_| Ok(())).await;
+            let result = ledger.with_index(&build_state.progress, |_| Ok(())).await;
             let failure = result.err().map(|error| error.to_string());
-            let is_repeated_failure = failure.is_some() && *build.failure.borrow() == failure;
+            let is_repeated_failure = failure.is_some() && *build_state.failure.borrow() == failure;
 
-            build.failure.replace(failure);
-            build.is_running.set(false);
-            build.ended.notify_waiters();
+            build_state.failure.replace(failure);
+            build_state.is_running.set(false);
+            build_state.ended.notify_waiters();
             if !is_repeated_failure {
                 self.notify_pages();
             }
@@ -218,25 +216,25 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
         ledger: &LedgerBrowser<S>,
         read: impl Fn(&LedgerIndex) -> Result<T, Error>,
     ) -> Result<IndexRead<T>, Error> {
-        let build = &self.index_builds[&*ledger.channel];
+        let index_build = &self.index_builds[ledger.channel.as_str()];
         // Listen before the first `await`, so that the end of a build cannot be missed.
-        let build_ended = build.ended.notified();
-        let needs_background_build = build.is_running.get()
+        let build_ended = index_build.ended.notified();
+        let needs_background_build = index_build.is_running.get()
             || ledger.unindexed_blocks(ledger.source.height().await?) > MAX_FOREGROUND_BLOCKS;
         if needs_background_build {
-            let was_running = build.is_running.replace(true);
+            let was_running = index_build.is_running.replace(true);
             if !was_running {
-                build.requested.notify_one();
+                index_build.requested.notify_one();
             }
 
             if timeout(INDEX_WAIT_TIMEOUT, build_ended).await.is_err() {
-                let indexed_blocks = build.progress.done.load(Relaxed);
-                let total_blocks = build.progress.total.load(Relaxed);
+                let indexed_blocks = index_build.progress.done.load(Relaxed);
+                let total_blocks = index_build.progress.total.load(Relaxed);
                 return Ok(IndexRead::NotReady(
                     json!({"done": indexed_blocks, "total": total_blocks.max(indexed_blocks)}),
                 ));
             }
-            if let Some(error) = &*build.failure.borrow() {
+            if let Some(error) = &*index_build.failure.borrow() {
                 return Ok(IndexRead::NotReady(json!({"error": error})));
             }
         }

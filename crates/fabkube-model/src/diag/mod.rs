@@ -112,7 +112,7 @@ impl fmt::Display for Problem {
             write!(f, "\n  {} {place}", if i == 0 { "-->" } else { "and" })?;
         }
         if let Some(help) = &self.help {
-            let help = help.without_options();
+            let help = help.text_without_options();
             write!(f, "\n  help: {}", help.replace('\n', "\n        "))?;
         }
         Ok(())

@@ -36,9 +36,14 @@ impl Place {
 
     /// An option on the command line, such as `--set peer.image.tag`.
     pub fn cli_option(text: &str) -> Self {
+        Self::in_source(text, 0)
+    }
+
+    /// A line of the file or option with this [`Self::source_name`]. Line 0 means all of it.
+    pub(crate) fn in_source(source_name: &str, line: u32) -> Self {
         Self {
-            file: text.into(),
-            line: 0,
+            file: source_name.into(),
+            line,
             columns: 0..0,
         }
     }

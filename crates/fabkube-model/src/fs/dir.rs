@@ -48,7 +48,7 @@ impl Dir {
     /// A folder that the command line names, or one with a fixed name in the project. It can be
     /// anywhere, but not through a link that leaves its repository.
     pub fn from_user_path(path: &UserPath) -> Result<Self> {
-        Self::locate(path, path.real_project(), FollowLinks::Inside)
+        Self::locate(path, path.real_project(), FollowLinks::WithinSharedTree)
     }
 
     /// A folder that the project's files name, and that can be anywhere. The caller must use
@@ -128,6 +128,11 @@ impl Dir {
         &self.real_path
     }
 
+    /// The folder's own path, as messages show it.
+    pub fn display(&self) -> std::path::Display<'_> {
+        self.display_path.display()
+    }
+
     /// The path of a file in this folder, as messages show it.
     pub fn display_path(&self, relative_path: &Path) -> PathBuf {
         if relative_path.as_os_str().is_empty() {
@@ -141,15 +146,16 @@ impl Dir {
     /// that nothing depends on how git has checked it out.
     /// It refuses to open a private key: see [`super::KeyDir`].
     pub fn read(&self, relative_path: &Path) -> Result<Option<Vec<u8>>> {
-        let is_forbidden_key_file = |relative_path: &Path| {
-            let path = self.real_path.join(relative_path);
-            if is_key_file(&path) {
+        let is_forbidden_key_file = |candidate: &Path| {
+            let absolute_path = self.real_path.join(candidate);
+            if is_key_file(&absolute_path) {
                 return true;
             }
             // Paths in a key tree are not resolved: its folders are not links, and canonicalizing
             // thousands of certificate paths would be slow.
-            let may_be_linked = !is_in_key_tree(relative_path);
-            may_be_linked && fs::canonicalize(&path).is_ok_and(|target| is_key_file(&target))
+            let may_be_linked = !is_in_key_tree(candidate);
+            may_be_linked
+                && fs::canonicalize(&absolute_path).is_ok_and(|target| is_key_file(&target))
         };
 
         let mut bytes = Vec::new();
@@ -169,9 +175,9 @@ impl Dir {
 
     /// Fails if a file is a link to another type of file. This is for files that become public
     /// without being parsed: others may have chosen the folder.
-    pub fn check_link_type(&self, relative_path: &Path) -> Result<()> {
+    pub fn check_not_disguised_by_link(&self, relative_path: &Path) -> Result<()> {
         let target = self.subdir(relative_path)?;
-        links::check_link_type(relative_path, &target.real_path)
+        links::check_not_disguised_by_link(relative_path, &target.real_path)
             .map_err(|reason| reason.into_error_at(&target.display_path))
     }
 
@@ -425,6 +431,7 @@ fn normalize_line_endings(bytes: &mut Vec<u8>) {
         return;
     }
 
+    // The bytes are moved in place, because a copy of a secret would not be wiped.
     let mut new_length = 0;
     for index in 0..bytes.len() {
         let is_cr_before_lf = bytes[index..].starts_with(b"\r\n");

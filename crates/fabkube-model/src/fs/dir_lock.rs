@@ -30,8 +30,8 @@ impl Dir {
     pub fn try_lock_exclusive(&self) -> Result<Option<DirLock>> {
         let dir = self.real_path();
         loop {
-            let is_missing = !self.is_dir(Dir::itself())?;
-            if is_missing {
+            let was_missing = !self.is_dir(Dir::itself())?;
+            if was_missing {
                 self.create()?;
             }
 
@@ -48,7 +48,7 @@ impl Dir {
             };
             return Ok(Some(DirLock {
                 dir: dir.to_path_buf(),
-                was_dir_created: is_missing,
+                was_dir_created: was_missing,
                 _lock: locked_handle,
             }));
         }

@@ -47,7 +47,9 @@ impl Dir {
             let mut ignore_rules = GitRules::from_gitignore_files(self, project)?;
             let mut files = Vec::new();
             for file in self.files_and_links(Dir::itself())? {
-                if !ignore_rules.ignores(&self.real_path().join(&file), project.real_path())? {
+                if !ignore_rules
+                    .ignores_below(&self.real_path().join(&file), project.real_path())?
+                {
                     files.push(file);
                 }
             }
@@ -75,7 +77,7 @@ impl Dir {
             return false;
         };
         rules
-            .ignores(&self.real_path().join(name), tree)
+            .ignores_below(&self.real_path().join(name), tree)
             .unwrap_or(false)
     }
 
@@ -131,12 +133,12 @@ impl Dir {
             return Ok(Vec::new());
         };
 
-        let options = match filter {
-            FileFilter::Tracked => "--cached",
-            FileFilter::Committable => "--cached --others",
-            FileFilter::Ignored => "--ignored --others",
+        let options: &[&str] = match filter {
+            FileFilter::Tracked => &["--cached"],
+            FileFilter::Committable => &["--cached", "--others"],
+            FileFilter::Ignored => &["--ignored", "--others"],
         };
-        let arguments = format!("ls-files -z {options} --exclude-standard");
+        let arguments = [&["ls-files", "-z"], options, &["--exclude-standard"]].concat();
         let sorted_files: BTreeSet<PathBuf> = match run_git(work_tree, &arguments, paths) {
             Ok(names) => names.split_terminator('\0').map(PathBuf::from).collect(),
             Err(git_error) => self.list_without_git(filter, paths).ok_or(git_error)?,
@@ -162,7 +164,7 @@ impl Dir {
             let real_path = work_tree.real_path().join(&file);
             let is_ignored = !tracked_files.contains(&file)
                 && ignore_rules
-                    .ignores(&real_path, work_tree.real_path())
+                    .ignores_below(&real_path, work_tree.real_path())
                     .ok()?;
             if is_ignored {
                 ignored_files.insert(file);
@@ -218,7 +220,7 @@ impl Dir {
 
     /// The short ID of the commit that is checked out; `None` without git.
     pub fn head_commit(&self) -> Option<String> {
-        let text = run_git(self.work_tree()?, "rev-parse --short HEAD", &[]).ok()?;
+        let text = run_git(self.work_tree()?, &["rev-parse", "--short", "HEAD"], &[]).ok()?;
         text.lines().next().map(str::to_owned)
     }
 
@@ -289,7 +291,7 @@ fn read_line(dir: &Path, name: &str) -> Option<String> {
 /// even contain a `.git`, so git may neither start a monitor nor fetch missing objects.
 fn run_git(
     work_tree: &Path,
-    arguments: &str,
+    arguments: &[&str],
     paths: &[PathBuf],
 ) -> std::result::Result<String, GitError> {
     let mut command = Command::new("git");
@@ -308,7 +310,8 @@ fn run_git(
         command.env_remove(variable);
     }
 
-    command.args(arguments.split(' ')).arg("--");
+    command.args(arguments).arg("--");
+    // The prefix makes git match a path in any case, and without wildcards.
     for path in paths {
         command.arg(format!(":(icase,literal){}", to_slash_path(path)));
     }

@@ -28,9 +28,10 @@ const EXTENSION_HEADER_LENGTH: usize = 8;
 /// default format: version 2 or 3, with SHA-1.
 pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
     let (header, mut rest) = index.split_at_checked(HEADER_LENGTH)?;
+    let signature = &header[..4];
     let version = read_big_endian(&header[4..8]);
     let entry_count = read_big_endian(&header[8..]);
-    if !header.starts_with(SIGNATURE) || !matches!(version, 2 | 3) {
+    if signature != SIGNATURE || !matches!(version, 2 | 3) {
         return None;
     }
 
@@ -47,11 +48,17 @@ pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
 
 /// The path of the first entry, and the bytes after that entry.
 fn split_entry(entries: &[u8]) -> Option<(PathBuf, &[u8])> {
-    let flags = read_big_endian(entries.get(FLAGS_OFFSET..FLAGS_OFFSET + 2)?);
-    let has_extended_flags = flags & EXTENDED_FLAG != 0;
-    let flags_length = if has_extended_flags { 4 } else { 2 };
+    const FLAGS_LENGTH: usize = 2;
+    const EXTENDED_FLAGS_LENGTH: usize = 2;
 
-    let name_start = FLAGS_OFFSET + flags_length;
+    let flags_end = FLAGS_OFFSET + FLAGS_LENGTH;
+    let flags = read_big_endian(entries.get(FLAGS_OFFSET..flags_end)?);
+    let has_extended_flags = flags & EXTENDED_FLAG != 0;
+    let name_start = if has_extended_flags {
+        flags_end + EXTENDED_FLAGS_LENGTH
+    } else {
+        flags_end
+    };
     let name = entries
         .get(name_start..)?
         .split(|byte| *byte == b'\0')

@@ -13,7 +13,7 @@ pub(crate) struct GitRules {
     /// The parsed `.gitignore` of each folder, by the folder's path relative to `root`.
     rules_by_folder: BTreeMap<PathBuf, Gitignore>,
     /// The rules in `.git/info/exclude`, which each `.gitignore` overrides.
-    excludes: Gitignore,
+    info_exclude_rules: Gitignore,
 }
 
 impl GitRules {
@@ -21,7 +21,7 @@ impl GitRules {
         Ok(Self {
             root: Dir::at_any_path(root)?,
             rules_by_folder: BTreeMap::new(),
-            excludes: Gitignore::empty(),
+            info_exclude_rules: Gitignore::empty(),
         })
     }
 
@@ -32,7 +32,7 @@ impl GitRules {
             let mut rules = Self::new(work_tree)?;
             // Don't use the rules of a repository that merely surrounds the project, such as one
             // in the home folder.
-            let is_unrelated_repository = rules.ignores(project.real_path(), work_tree)?
+            let is_unrelated_repository = rules.ignores_below(project.real_path(), work_tree)?
                 && project.tracked_files().is_ok_and(|files| files.is_empty());
             if !is_unrelated_repository {
                 return Ok(rules);
@@ -48,12 +48,12 @@ impl GitRules {
 
     /// Adds the rules that only this clone has.
     pub(super) fn add_excludes(&mut self, repository: &Dir) -> Result<()> {
-        self.excludes = read_ignore_file(repository, Path::new("info/exclude"))?;
+        self.info_exclude_rules = read_ignore_file(repository, Path::new("info/exclude"))?;
         Ok(())
     }
 
     /// Whether the rules ignore `path`, or one of its folders below `start`. Both are real paths.
-    pub(crate) fn ignores(&mut self, path: &Path, start: &Path) -> Result<bool> {
+    pub(crate) fn ignores_below(&mut self, path: &Path, start: &Path) -> Result<bool> {
         for entry in path.ancestors().take_while(|entry| *entry != start) {
             if self.ignores_entry(entry)? {
                 return Ok(true);
@@ -72,6 +72,7 @@ impl GitRules {
             .symlink_metadata()
             .is_ok_and(|metadata| metadata.is_dir());
 
+        // As in Git, the closest `.gitignore` with a matching rule decides.
         for folder in relative_path.ancestors().skip(1) {
             let path_in_folder = relative_path.strip_prefix(folder).unwrap_or(relative_path);
             match self.rules_in(folder)?.matched(path_in_folder, is_dir) {
@@ -80,7 +81,10 @@ impl GitRules {
                 ignore::Match::None => {}
             }
         }
-        Ok(self.excludes.matched(relative_path, is_dir).is_ignore())
+        Ok(self
+            .info_exclude_rules
+            .matched(relative_path, is_dir)
+            .is_ignore())
     }
 
     /// The rules of the `.gitignore` in a folder, which is read only once.

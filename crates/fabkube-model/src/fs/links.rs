@@ -17,13 +17,14 @@ const PROJECT_FILES: [&str; 5] = [
 /// The way to the project above the current folder, such as `../..`. There is none if a folder on
 /// the way has settings or files of its own, which the user would expect to count. Like git, this
 /// stays in the work tree, and skips what another user has planted in a folder such as `/tmp`.
-pub fn project_above() -> Option<PathBuf> {
+pub fn path_to_enclosing_project() -> Option<PathBuf> {
     let current_dir = fs::canonicalize(".").ok()?;
-    let mut root_markers = PROJECT_FILES.to_vec();
-    root_markers.extend(["values.yaml", ".git"]);
+    let mut stop_markers = PROJECT_FILES.to_vec();
+    // The search must not leave the work tree, nor skip a folder with settings of its own.
+    stop_markers.extend(["values.yaml", ".git"]);
     let project_dir = current_dir
         .ancestors()
-        .find(|dir| root_markers.iter().any(|name| has_entry(dir, name)))?;
+        .find(|dir| stop_markers.iter().any(|name| has_entry(dir, name)))?;
     if project_dir == current_dir {
         return None;
     }
@@ -32,6 +33,7 @@ pub fn project_above() -> Option<PathBuf> {
         .into_iter()
         .find_map(|name| project_dir.join(name).symlink_metadata().ok())?;
     let current_dir_metadata = current_dir.metadata().ok()?;
+    // Another user could have planted the project in a shared folder such as `/tmp`.
     if !has_same_owner(&project_file_metadata, &current_dir_metadata) {
         return None;
     }
@@ -66,7 +68,7 @@ pub(super) struct ResolvedPath {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum FollowLinks {
     /// Only to places in the same repository; without git, in the same project.
-    Inside,
+    WithinSharedTree,
     /// To any place, because the caller checks the result.
     Anywhere,
 }
@@ -107,7 +109,7 @@ pub(super) fn resolve_path(
                 let target = resolve_link(&link_path, &display_path, shared_tree)?;
                 if let Some(shared_tree) = shared_tree {
                     untrusted_link.get_or_insert_with(|| display_path.clone());
-                    if follow == FollowLinks::Inside {
+                    if follow == FollowLinks::WithinSharedTree {
                         check_link(shared_tree, &link_path, &target)
                             .map_err(|reason| reason.into_error_at(&display_path))?;
                     }
@@ -141,12 +143,12 @@ fn resolve_link(link: &Path, display_path: &Path, shared_tree: Option<&Path>) ->
 
 fn check_link(tree: &Path, link: &Path, target: &Path) -> std::result::Result<(), RefusalReason> {
     check_inside(tree, link, target)?;
-    check_link_type(link, target)
+    check_not_disguised_by_link(link, target)
 }
 
 /// Checks that a link does not disguise a file. A `values.yaml` must not be a key or a file with
 /// passwords, because messages quote it. It can be `values.yaml.dev` or `prod.yml`.
-pub(super) fn check_link_type(
+pub(super) fn check_not_disguised_by_link(
     link: &Path,
     target: &Path,
 ) -> std::result::Result<(), RefusalReason> {
@@ -161,6 +163,7 @@ pub(super) fn check_link_type(
     let target_name = normalized_name(target);
     let has_same_type = match link_name.rsplit_once('.') {
         Some((_, link_extension)) => {
+            // Any of the target's extensions may match, as in `values.yaml.dev`.
             let mut target_extensions = target_name.split('.').skip(1);
             target_extensions.any(|extension| extension == link_extension)
         }

@@ -33,7 +33,7 @@ pub use error::{Error, PathRefusal, RefusalReason};
 pub use git::GitError;
 pub use key_paths::{is_in_key_tree, is_key_file};
 pub use keys::KeyDir;
-pub use links::project_above;
+pub use links::path_to_enclosing_project;
 pub use named_path::UserPath;
 pub use secret_bytes::SecretBytes;
 pub use write::{FileMode, IfExists, NewFile, Staging};

@@ -30,7 +30,7 @@ pub fn exists(path: &UserPath) -> Result<bool> {
 
 /// Whether others can change a file: it is in a repository or a project, or a link there leads to
 /// it.
-pub fn is_in_shared_tree(path: &UserPath) -> Result<bool> {
+pub fn is_reached_through_repository(path: &UserPath) -> Result<bool> {
     let resolved_path = path.resolve()?;
     Ok(resolved_path.is_in_shared_tree || resolved_path.untrusted_link.is_some())
 }
@@ -59,7 +59,7 @@ pub fn write_new(path: &UserPath, bytes: &[u8], mode: FileMode) -> Result<()> {
 pub fn write(path: &UserPath, bytes: &[u8], mode: FileMode) -> Result<()> {
     check_writable(path)?;
     // The user's own link stays a link.
-    let real_path = path.with_path(path.resolve()?.real_path);
+    let real_path = path.in_same_project(path.resolve()?.real_path);
     let path = if path.is_symlink() { &real_path } else { path };
     Dir::from_user_path(&path.parent_dir())?.write(file_name(path)?, bytes, mode)
 }

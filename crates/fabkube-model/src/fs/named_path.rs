@@ -28,23 +28,23 @@ impl UserPath {
     /// A path that belongs to no project. Use it only for temporary and mounted files, and while no
     /// project is selected.
     pub fn without_project(path: impl AsRef<Path>) -> Self {
-        Self::default().with_path(path.as_ref().to_owned())
+        Self::default().in_same_project(path.as_ref().to_owned())
     }
 
     /// Another path for the same project.
-    pub fn with_path(&self, path: PathBuf) -> Self {
+    pub fn in_same_project(&self, path: PathBuf) -> Self {
         let project = self.project.clone();
         Self { path, project }
     }
 
     /// The path `relative_path` within this one, for the same project.
     pub fn join(&self, relative_path: impl AsRef<Path>) -> Self {
-        self.with_path(self.path.join(relative_path))
+        self.in_same_project(self.path.join(relative_path))
     }
 
     /// The parent folder of this path, for the same project.
     pub fn parent_dir(&self) -> Self {
-        self.with_path(parent(self).to_owned())
+        self.in_same_project(parent(self).to_owned())
     }
 
     pub(super) fn real_project(&self) -> Option<PathBuf> {
@@ -54,7 +54,11 @@ impl UserPath {
     }
 
     pub(super) fn resolve(&self) -> Result<ResolvedPath> {
-        resolve_path(self, self.real_project().as_deref(), FollowLinks::Inside)
+        resolve_path(
+            self,
+            self.real_project().as_deref(),
+            FollowLinks::WithinSharedTree,
+        )
     }
 }
 

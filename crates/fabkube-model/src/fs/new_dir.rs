@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 impl Dir {
     /// Writes a new folder with all its files, atomically. Returns false, and writes nothing, if
     /// the folder already exists or is on another disk.
-    pub fn write_new_dir(&self, relative_path: &Path, files: &[NewFile<'_>]) -> Result<bool> {
+    pub fn try_write_new_dir(&self, relative_path: &Path, files: &[NewFile<'_>]) -> Result<bool> {
         for file in files {
             let path = self.writable_path(&relative_path.join(file.path))?;
             file.mode.check_no_key_leak(&path, file.bytes)?;
@@ -66,8 +66,8 @@ fn write_files(root: &Path, files: &[NewFile<'_>]) -> Result<()> {
             .collect();
         for dir in parent_dirs.into_iter().rev() {
             if !created_dirs.contains(&dir) {
-                fs::create_dir(root.join(dir))
-                    .map_err(io_context("create the folder", &root.join(dir)))?;
+                let dir_path = root.join(dir);
+                fs::create_dir(&dir_path).map_err(io_context("create the folder", &dir_path))?;
                 created_dirs.push(dir);
             }
         }

@@ -253,9 +253,9 @@ impl ConfigTx {
             .flat_map(|application| &application.organizations);
         let consortium_orgs = self
             .profiles_and_channel_defaults()
-            .flat_map(|profile| &profile.consortiums)
-            .flat_map(|consortiums| consortiums.iter())
-            .flat_map(|(_, consortium)| &consortium.organizations);
+            .filter_map(|profile| profile.consortiums.as_ref())
+            .flat_map(OrderedMap::values)
+            .flat_map(|consortium| &consortium.organizations);
 
         self.organizations
             .iter()

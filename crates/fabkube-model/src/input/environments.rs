@@ -182,7 +182,7 @@ fn format_environment_options(names: &[String]) -> String {
 /// Fails if a project with environments still has keys or a lock file in its own folder. An
 /// environment could otherwise generate new keys for the namespace of that network.
 fn check_no_keys_outside_environments(project: &Project) -> Result<(), Stop> {
-    let target = shell_quoted_path(project.shared_path(ENVIRONMENTS).join("NAME").display());
+    let target_dir = shell_quoted_path(project.shared_path(ENVIRONMENTS).join("NAME").display());
     let crypto_dir = project.crypto_dir();
     let stray_paths: Vec<_> = PER_ENVIRONMENT_PATHS
         .iter()
@@ -194,14 +194,15 @@ fn check_no_keys_outside_environments(project: &Project) -> Result<(), Stop> {
     let (reported_path, help) = if project.lock_file().exists() {
         let help = format!(
             "make this network an environment too, with a NAME that has no keys yet: `mkdir -p \
-             {target} && mv -n {} {target}`; if `environments` belongs to another tool, rename it instead",
+             {target_dir} && mv -n {} {target_dir}`; if `environments` belongs to another tool, \
+             rename it instead",
             stray_paths.join(" ")
         );
         (project.lock_file(), help)
     } else if crypto_dir.exists() {
         let help = format!(
             "git does not move private keys: copy them to the environment that they belong to \
-             (`cp -Rn {} {target}`), and then move the originals out of the repository",
+             (`cp -Rn {} {target_dir}`), and then move the originals out of the repository",
             stray_paths.join(" ")
         );
         (crypto_dir, help)

@@ -22,7 +22,7 @@ const GENERATED_FOLDERS: &[&str] = &[
 /// there is none, or if the current folder or its subfolders have their own crypto-config files.
 pub fn enclosing_project() -> Option<PathBuf> {
     let current_project = Project::in_dir(Path::new("."));
-    let enclosing_dir = fs::project_above()?;
+    let enclosing_dir = fs::path_to_enclosing_project()?;
     search_crypto_config_files(&current_project)
         .is_empty()
         .then_some(enclosing_dir)
@@ -137,6 +137,7 @@ fn crypto_dir_from_msp_dirs(project: &Project) -> Option<PathBuf> {
 
         let crypto_dir = normalize_path(&configtx_file.parent()?.join(msp_path.crypto_dir));
         let org_dir = crypto_dir.join(msp_path.orgs_folder).join(msp_path.domain);
+        // Before any keys exist, only its crypto-config files can identify the folder.
         if is_subfolder_with_crypto_config(project, &crypto_dir) || org_dir.is_dir() {
             return Some(crypto_dir);
         }

@@ -194,6 +194,7 @@ fn load_configtx_tree(
         }
     }
     if let Some(requested_file) = &project.explicit_configtx_file {
+        // A requested file is the only candidate, so the loop has not found it.
         report_missing_file(requested_file, problems);
         return Ok(None);
     }
@@ -288,7 +289,7 @@ fn channel_from_options(project: &Project) -> Option<Spanned<ChannelEntry>> {
         )
     };
 
-    let name = spanned_option("--channel", &channel_options.channel);
+    let name = spanned_option("--channel", &channel_options.name);
     let place = name.place.clone();
     let entry = ChannelEntry {
         name,

@@ -48,6 +48,7 @@ impl NetworkOverrides {
 
         for mut file in self.files {
             if file.is_shared_by_environments {
+                // PIVT's values.yaml has defaults, which must not override network.yaml.
                 pivt::remove_overridden_values(&mut file.tree, tree, problems);
             }
             if file.tree.entries().is_empty() {
@@ -149,21 +150,21 @@ impl Merger<'_> {
     }
 
     /// Replaces a list, unless entries of network.yaml, and their policies, would be lost.
-    fn replace_list(&mut self, list: &mut YamlNode, replacement: &YamlNode, path: &str) {
+    fn replace_list(&mut self, old_list: &mut YamlNode, replacement: &YamlNode, path: &str) {
         let is_from_values_file = self
             .values_file_names
             .iter()
-            .any(|name| name == list.place.source_name());
-        if is_from_values_file || list.items().is_empty() {
-            list.clone_from(replacement);
-        } else if !list.has_same_content(replacement) {
+            .any(|name| name == old_list.place.source_name());
+        if is_from_values_file || old_list.items().is_empty() {
+            old_list.clone_from(replacement);
+        } else if !old_list.has_same_content(replacement) {
             let message = format!("a values file cannot replace the list `{path}` of network.yaml");
-            let example_name = list.items().first().map_or("NAME", entry_name);
+            let example_name = old_list.items().first().map_or("NAME", entry_name);
             let help = format!(
                 "select entries by name, as `{{{example_name}: {{KEY: VALUE}}}}`; to add or remove \
                  one, edit network.yaml, or a copy of it in the environment's folder"
             );
-            let places = [&replacement.place, &list.place];
+            let places = [&replacement.place, &old_list.place];
             self.problems
                 .report_at_both(Code::InvalidSet, places, message, help);
         }

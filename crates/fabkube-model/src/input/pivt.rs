@@ -241,7 +241,7 @@ pub(super) fn remove_overridden_values(
             continue;
         }
 
-        remove_at_path(values_tree, path, &mut |_, ignored_value| {
+        remove_at_path(values_tree, path, &mut |_key, ignored_value| {
             if ignored_value.is_null() || ignored_value.has_same_content(network_value) {
                 return;
             }

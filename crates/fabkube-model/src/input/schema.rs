@@ -3,7 +3,7 @@
 
 use super::network_file::NetworkFile;
 use super::network_overrides::is_named_list;
-use super::values::{self, DEFAULTS, Settings};
+use super::values::{self, DEFAULT_VALUES_YAML, Settings};
 use crate::diag::Problems;
 use crate::yaml::{self, Dialect, FreeForm, Shape, YamlContent, YamlNode};
 use serde_json::{Map, Value, json};
@@ -64,7 +64,7 @@ fn schema_of(shape: &Shape) -> Result<Value, String> {
     let mut problems = Problems::new();
     let defaults = values::defaults(&mut problems).ok_or("the defaults are not valid YAML")?;
     let writer = SchemaWriter {
-        comments: Comments::new(DEFAULTS),
+        comments: Comments::new(DEFAULT_VALUES_YAML),
         defaults_tree: defaults.apply_merges(Dialect::Strict, &mut problems),
         problems: RefCell::new(problems),
     };
@@ -116,7 +116,7 @@ struct SchemaWriter {
 }
 
 impl SchemaWriter {
-    fn schema(&self, shape: &Shape, path: &str, levels: &DefaultLevels<'_>) -> Value {
+    fn schema(&self, shape: &Shape, path: &str, default_levels: &DefaultLevels<'_>) -> Value {
         match shape {
             Shape::Any => json!({}),
             // A text setting also accepts values that YAML reads as numbers or booleans.
@@ -132,13 +132,16 @@ impl SchemaWriter {
                 "type": ["array", "null"],
                 "items": self.schema(item_shape, path, &self.default_levels_for_items(path)),
             }),
-            Shape::Map(value_shape) => json!({
-                "type": ["object", "null"],
-                "additionalProperties": self.schema(value_shape, path, &self.default_levels_for_items(path)),
-            }),
+            Shape::Map(value_shape) => {
+                let value_defaults = self.default_levels_for_items(path);
+                json!({
+                    "type": ["object", "null"],
+                    "additionalProperties": self.schema(value_shape, path, &value_defaults),
+                })
+            }
             Shape::Struct(fields) => {
                 let properties = fields.iter().map(|(key, field_shape)| {
-                    let schema = self.property_schema(key, field_shape, path, levels);
+                    let schema = self.property_schema(key, field_shape, path, default_levels);
                     ((*key).to_owned(), schema)
                 });
                 json!({
@@ -186,7 +189,7 @@ impl SchemaWriter {
         // An enum must also accept inherited defaults that it does not list, such as `""`.
         let inherited_defaults: Vec<Value> = child_levels
             .nodes()
-            .filter_map(|level| self.default_value(shape, level))
+            .filter_map(|node| self.default_value(shape, node))
             .collect();
         add_enum_values(&mut schema, inherited_defaults);
 
@@ -211,6 +214,7 @@ impl SchemaWriter {
     /// The levels that describe the items of the list or map at `path`. An org has the settings of
     /// the whole file, and a node has the settings of its component.
     fn default_levels_for_items(&self, path: &str) -> DefaultLevels<'_> {
+        // An org can override any top-level setting, and a node also those of its component.
         let fallback_levels = match path {
             "orgs" => vec![&self.defaults_tree],
             "orgs.nodes" => ["peer", "orderer", "defaults"]

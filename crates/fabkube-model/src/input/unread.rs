@@ -44,7 +44,7 @@ impl UnreadFileSearch<'_> {
     fn report_misnamed_files(&mut self, folder: &Path) {
         let names = self.list_dir(folder);
         for name in &names {
-            let Some(correct_name) = intended_name(name) else {
+            let Some(correct_name) = intended_input_file_name(name) else {
                 continue;
             };
             let path = folder.join(name);
@@ -52,6 +52,7 @@ impl UnreadFileSearch<'_> {
                 continue;
             }
 
+            // Like configtxgen, fabkube falls back to `configtx.yml`.
             let is_accepted_spelling = name == "configtx.yml";
             let correct_file_exists = names.contains(&correct_name);
             if correct_file_exists {
@@ -113,7 +114,7 @@ impl UnreadFileSearch<'_> {
     fn report_incomplete_environment(&mut self, path: &Path) {
         let extension = path.extension().unwrap_or_default();
         let is_yaml_file = extension == "yaml" || extension == "yml";
-        let looks_like_input_file = |name: &String| intended_name(name).is_some();
+        let looks_like_input_file = |name: &String| intended_input_file_name(name).is_some();
         let misplaced_file = if is_yaml_file {
             Some(path.to_owned())
         } else {
@@ -158,7 +159,7 @@ fn to_absolute_path(path: &Path) -> PathBuf {
 
 /// The name of the project file that `name` equals or misspells, if any. Variants and copies, such
 /// as `values2.yaml` and `values.yaml~`, give `None`, because they are named so on purpose.
-fn intended_name(name: &str) -> Option<String> {
+fn intended_input_file_name(name: &str) -> Option<String> {
     // Editors on Windows can append a `.txt` extension that the user does not see.
     let name = name.strip_suffix(".txt").unwrap_or(name);
     // Only `values` is recognized without a YAML extension: a `network.json` or a `network` script
@@ -190,12 +191,12 @@ mod tests {
         let typos = "values.yml Values.YAML value.yml valeus.yaml values.ymal values.yaml.txt \
                      values.yaml.yaml values.json networks.yaml crypto_config.yaml config-tx.yaml";
         for name in typos.split(' ') {
-            assert!(intended_name(name).is_some(), "{name}");
+            assert!(intended_input_file_name(name).is_some(), "{name}");
         }
         let others = "values2.yaml values-a.yaml values.prod.yaml values.yaml~ values.yaml.bak \
                       values.schema.json network.sh network.json config.yaml crypto-config";
         for name in others.split(' ') {
-            assert_eq!(intended_name(name), None, "{name}");
+            assert_eq!(intended_input_file_name(name), None, "{name}");
         }
     }
 }

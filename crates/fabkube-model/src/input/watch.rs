@@ -18,7 +18,7 @@ type Stamp = Option<(SystemTime, u64)>;
 pub struct InputWatcher {
     files: BTreeSet<PathBuf>,
     source_folders: Vec<SourceFolder>,
-    templates: Option<UserPath>,
+    templates_dir: Option<UserPath>,
     stamps: BTreeMap<PathBuf, Stamp>,
 }
 
@@ -26,7 +26,7 @@ impl InputWatcher {
     /// A watch that also covers the templates in `dir`, which need not exist yet.
     pub fn with_templates(dir: UserPath) -> Self {
         Self {
-            templates: Some(dir),
+            templates_dir: Some(dir),
             ..Self::default()
         }
     }
@@ -59,6 +59,7 @@ impl InputWatcher {
                 .chaincodes
                 .iter()
                 .flat_map(|chaincode| &chaincode.collections);
+            // A collection can be defined in a file of its own.
             let collection_files =
                 collections.map(|collection| PathBuf::from(collection.place.source_name()));
             watched_files.extend(collection_files);
@@ -86,17 +87,17 @@ impl InputWatcher {
     fn read_stamps(&self) -> BTreeMap<PathBuf, Stamp> {
         let mut files = self.files.clone();
         for folder in &self.source_folders {
-            if let Ok(context) = BuildContext::list(folder) {
+            if let Ok(build_context) = BuildContext::list(folder) {
                 files.extend(
-                    context
+                    build_context
                         .files
                         .iter()
-                        .map(|file| context.dir.display_path(file)),
+                        .map(|file| build_context.dir.display_path(file)),
                 );
             }
         }
 
-        if let Some(templates) = &self.templates
+        if let Some(templates) = &self.templates_dir
             && let Ok(dir) = Dir::from_user_path(templates)
         {
             for file in dir.walk(Dir::itself()).unwrap_or_default() {

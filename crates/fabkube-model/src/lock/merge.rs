@@ -48,7 +48,8 @@ impl LockRevision {
             Tree::Map(OrderedMap(entries)) => {
                 let mut seen_keys = BTreeSet::new();
                 for (Spanned { value: key, .. }, subtree) in entries {
-                    if !seen_keys.insert(key.clone()) {
+                    let is_new_key = seen_keys.insert(key.clone());
+                    if !is_new_key {
                         self.has_duplicate_keys = true;
                     }
                     let mut child_path = path.clone();
@@ -161,8 +162,8 @@ impl Merge {
             }
         }
 
-        let is_list = values.first()?.is_array();
-        if is_list {
+        let first_value = values.first()?;
+        if first_value.is_array() {
             let items = self.distinct_list_items_at(path);
             return Some(items.into_iter().cloned().collect());
         }
@@ -259,7 +260,9 @@ impl Merge {
         };
         match lock_path {
             ["orgs", org, "ca" | "tlsca"] => Some(format!("crypto-config/{org}")),
-            ["orgs", org, _, node] => Some(format!("crypto-config/{org}/orderers/{node}")),
+            ["orgs", org, _key_kind, orderer] => {
+                Some(format!("crypto-config/{org}/orderers/{orderer}"))
+            }
             ["channels", name, _] if is_system_channel(name) => {
                 Some("channel-artifacts/genesis.block".to_owned())
             }

@@ -20,9 +20,9 @@ use std::path::Path;
 pub enum LockPolicy {
     /// The lock file is used, and a merge conflict in it is an error.
     #[default]
-    Use,
+    RejectConflicts,
     /// The lock file is used, and its merge conflicts are resolved where possible.
-    Merge,
+    ResolveConflicts,
     /// A new network starts (`--new-network`), and the lock file is replaced.
     Replace,
 }
@@ -267,10 +267,11 @@ pub struct OrgLock {
 #[serde(default)]
 pub struct ChannelLock {
     /// `sha256:` and the hex SHA-256 of the block file.
-    pub block: String,
+    #[serde(rename = "block")]
+    pub block_hash: String,
     /// Whether the block was imported, and still has to be compared with configtx.yaml.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub unchecked: bool,
+    #[serde(rename = "unchecked", skip_serializing_if = "std::ops::Not::not")]
+    pub has_unchecked_rights: bool,
 }
 
 /// What `fabkube import` has read in the blocks of a channel.
@@ -278,11 +279,12 @@ pub struct ChannelLock {
 #[serde(default)]
 pub struct ImportedChannel {
     /// The fingerprint of the genesis block: `sha256:` and the hex SHA-256 of the block file.
-    pub block: String,
+    #[serde(rename = "block")]
+    pub genesis_hash: String,
     /// The fingerprint of the newest imported configuration block; empty if that is the genesis
     /// block.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub newest: String,
+    #[serde(rename = "newest", skip_serializing_if = "String::is_empty")]
+    pub newest_config_hash: String,
     /// The MSP IDs in the newest block. The running channel can have others.
     pub members: BTreeSet<String>,
     /// Whether the channel's consensus is BFT.
@@ -325,21 +327,21 @@ impl Lock {
         let imported_channel = self.imported_channels.get(channel)?;
         self.channels
             .get(channel)
-            .is_none_or(|channel_lock| channel_lock.block == imported_channel.block)
+            .is_none_or(|channel_lock| channel_lock.block_hash == imported_channel.genesis_hash)
             .then_some(imported_channel)
     }
 
     /// The first recorded server of an org for one version of a chaincode, with its key in
     /// `chaincodes`. `org_dir` is the org's folder in `crypto-config`. All servers of that org and
     /// version have the same package.
-    pub fn chaincode_server(
+    pub fn chaincode_server_entry(
         &self,
         namespace: &str,
         org_dir: &str,
         chaincode: &str,
         version: &str,
     ) -> Option<(&String, &ServerLock)> {
-        let namespace_prefix = Self::deployed_key(namespace, "");
+        let namespace_prefix = Self::deployed_key_prefix(namespace);
         self.chaincodes.iter().find(|(key, server)| {
             key.starts_with(&namespace_prefix)
                 && server.org_dir == org_dir
@@ -353,7 +355,7 @@ impl Lock {
     pub fn genesis_fingerprints(&self) -> BTreeSet<String> {
         self.channels
             .values()
-            .map(|channel| &channel.block)
+            .map(|channel| &channel.block_hash)
             .chain(&self.replaced_blocks)
             .cloned()
             .collect()
@@ -367,6 +369,11 @@ impl Lock {
     /// The key of a chaincode server or a deployed org in the lock file: `<namespace>/<name>`.
     pub fn deployed_key(namespace: &str, name: &str) -> String {
         format!("{namespace}/{name}")
+    }
+
+    /// The start of every [`Self::deployed_key`] in a namespace.
+    pub fn deployed_key_prefix(namespace: &str) -> String {
+        format!("{namespace}/")
     }
 
     /// Loads the lock file; the result is empty if there is none, or if a new network starts.
@@ -472,9 +479,9 @@ impl Lock {
             && let Some(merge) = Merge::find(text, &lock, &Place::file(file))
             && let Some(merged_lock) = merge.resolve(&mut merge_problems)
         {
-            let is_read_only = policy == LockPolicy::Use;
+            let rejects_conflicts = policy == LockPolicy::RejectConflicts;
             let is_resolvable = !merge_problems.has_errors();
-            if is_read_only && is_resolvable {
+            if rejects_conflicts && is_resolvable {
                 let message = "`fabkube.lock` has a merge conflict";
                 let help = advice!(
                     "render your folder of manifests as usual, or run {}, and commit the result; \

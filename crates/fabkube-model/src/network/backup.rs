@@ -15,7 +15,7 @@ pub const HMAC_KEY: &str = "hmacKey";
 /// The section `backup` of values.yaml.
 #[derive(Clone, Debug)]
 pub struct BackupConfig {
-    pub store: BackupLocation,
+    pub location: BackupLocation,
     pub schedule: Option<Schedule>,
 }
 

@@ -84,6 +84,18 @@ pub struct ChaincodePlugins {
     pub validation: Option<String>,
 }
 
+impl ChaincodePlugins {
+    /// The name of the endorsement plugin; Fabric's own if none is set.
+    pub fn endorsement_or_default(&self) -> &str {
+        self.endorsement.as_deref().unwrap_or("escc")
+    }
+
+    /// The name of the validation plugin; Fabric's own if none is set.
+    pub fn validation_or_default(&self) -> &str {
+        self.validation.as_deref().unwrap_or("vscc")
+    }
+}
+
 /// A collection of private data.
 #[derive(Clone, Debug, Serialize)]
 pub struct Collection {
@@ -95,7 +107,7 @@ pub struct Collection {
     pub policy: Policy,
     /// How many other peers must have the data before a peer endorses a write.
     #[serde(skip)]
-    pub required_peers: Spanned<usize>,
+    pub required_peer_count: Spanned<usize>,
     /// Whether only clients of member orgs may read the data; `None` if the user did not decide.
     #[serde(skip)]
     pub member_only_read: Option<bool>,
@@ -286,9 +298,8 @@ pub fn chaincodes_in_channels<'n>(
 
             // A later version replaces an earlier one.
             definitions.retain(|earlier| {
-                let is_replaced = earlier.chaincode.name == chaincode.name
-                    && earlier.channel_settings.name == channel.name;
-                !is_replaced
+                earlier.chaincode.name != chaincode.name
+                    || earlier.channel_settings.name != channel.name
             });
             definitions.push(ChaincodeInChannel {
                 chaincode,

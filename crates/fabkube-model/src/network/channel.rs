@@ -1,7 +1,7 @@
 //! A channel with the checked configuration for its genesis block. `fabkube_generate::channel`
 //! encodes it.
 
-use super::{Address, Consensus, Consenter, HostPort, Listener, Node, OrgId, Policy};
+use super::{Address, Consensus, Consenter, HostPort, Lifecycle, Listener, Node, OrgId, Policy};
 use crate::diag::Place;
 use crate::lock::ImportedChannel;
 use serde::{Deserialize, Serialize};
@@ -10,6 +10,9 @@ use std::path::{Path, PathBuf};
 
 /// The file with the genesis block of a system channel, in the folder of artifacts.
 pub const SYSTEM_BLOCK_FILE: &str = "genesis.block";
+
+/// The length of the longest channel name that Fabric accepts.
+pub(super) const MAX_CHANNEL_NAME_LENGTH: usize = 249;
 
 /// A channel of the network.
 #[derive(Clone, Debug, Serialize)]
@@ -33,6 +36,11 @@ pub struct Channel {
 }
 
 impl Channel {
+    /// Whether another company defines the channel, so that the files only follow it.
+    pub fn belongs_to_other_party(&self) -> bool {
+        self.followed.is_some()
+    }
+
     /// Whether the channel has an external org whose MSP is in the org folder `dir` of cryptogen's
     /// tree.
     pub fn has_external_org(&self, dir: &Path) -> bool {
@@ -79,6 +87,14 @@ impl Channel {
             .application
             .as_ref()
             .is_none_or(|application| enables_v2_lifecycle(&application.capabilities))
+    }
+
+    /// Whether chaincodes with this lifecycle can be deployed in the channel.
+    pub fn supports_lifecycle(&self, lifecycle: Lifecycle) -> bool {
+        match lifecycle {
+            Lifecycle::Instantiation => true,
+            Lifecycle::Definition => self.supports_v2_lifecycle(),
+        }
     }
 
     /// The name of the file with the channel's genesis block or creation transaction, in the folder
@@ -358,9 +374,9 @@ pub fn check_channel_name(name: &str) -> Result<(), String> {
     if name.is_empty() {
         return Err("it is empty".to_owned());
     }
-    if name.len() > 249 {
+    if name.len() > MAX_CHANNEL_NAME_LENGTH {
         return Err(format!(
-            "it has {} characters, but Fabric allows at most 249",
+            "it has {} characters, but Fabric allows at most {MAX_CHANNEL_NAME_LENGTH}",
             name.len()
         ));
     }

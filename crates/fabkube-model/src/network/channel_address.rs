@@ -23,7 +23,7 @@ impl AddressForm {
     /// The host and port of `address` in this form: as deployed, or as written.
     pub fn host_port_of(self, address: &Address) -> &HostPort {
         match self {
-            AddressForm::Deployed => address.deployed(),
+            AddressForm::Deployed => address.deployed_host_port(),
             AddressForm::AsWritten => &address.written,
         }
     }
@@ -32,7 +32,7 @@ impl AddressForm {
 impl Address {
     /// The address in the configuration of a deployed channel: the external one if there is one,
     /// and otherwise the one inside the cluster.
-    pub fn deployed(&self) -> &HostPort {
+    pub fn deployed_host_port(&self) -> &HostPort {
         self.external.as_ref().unwrap_or(&self.in_cluster)
     }
 }

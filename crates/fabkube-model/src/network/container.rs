@@ -66,9 +66,8 @@ impl EnvVar {
             .into_iter()
             .map(|(key, text)| (key.into(), text.into()))
             .collect();
-        let value_from: Mapping = [(reference_kind.into(), reference.into())]
-            .into_iter()
-            .collect();
+        let mut value_from = Mapping::new();
+        value_from.insert(reference_kind.into(), reference.into());
         Self {
             name: name.to_owned(),
             value: None,

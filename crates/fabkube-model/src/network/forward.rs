@@ -43,16 +43,27 @@ pub struct PortForward {
     pub upstreams: Vec<Upstream>,
 }
 
+impl PortForward {
+    /// Whether the port leads to a Fabric CA rather than to nodes.
+    pub fn is_for_fabric_ca(&self) -> bool {
+        self.role.is_none()
+    }
+}
+
 impl Network {
     /// The local ports that `fabkube connect` forwards: to the gateways (7051, 9051, …), the
     /// orderers (7050, 8050, …) and the CAs (7054, 8054, …).
     pub fn forwarded_ports(&self) -> Vec<PortForward> {
         let (peer_orgs, orderer_orgs): (Vec<_>, Vec<_>) =
             self.orgs.iter().partition(|org| org.kind == OrgKind::Peer);
-        let orgs = [peer_orgs, orderer_orgs].concat();
+        let orgs_in_port_order = [peer_orgs, orderer_orgs].concat();
 
         let mut forwards = Vec::new();
-        for (index, org) in orgs.iter().filter(|org| org.has_peers()).enumerate() {
+        for (index, org) in orgs_in_port_order
+            .iter()
+            .filter(|org| org.has_peers())
+            .enumerate()
+        {
             let gateway_name = match &org.service {
                 Some(service) => &service.name,
                 None => &org.name,
@@ -77,7 +88,7 @@ impl Network {
             });
         }
 
-        for (index, org) in orgs.iter().enumerate() {
+        for (index, org) in orgs_in_port_order.iter().enumerate() {
             let Some(ca) = &org.fabric_ca else { continue };
             forwards.push(PortForward {
                 name: ca.name.clone(),

@@ -1,6 +1,6 @@
 //! Kafka and its ZooKeeper, if fabkube runs the brokers of the channels.
 
-use super::{Budget, Storage, Workload, workload::embeds};
+use super::{DisruptionBudget, Storage, Workload, workload::embeds};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -9,9 +9,11 @@ use std::collections::BTreeMap;
 pub struct Kafka {
     pub pods: PodSet,
     /// The name of the Service for all brokers, if channels name it instead of the brokers.
-    pub service: Option<String>,
+    #[serde(rename = "service")]
+    pub shared_service: Option<String>,
     /// A Service for each broker, if channels name the brokers.
-    pub services: Vec<BrokerService>,
+    #[serde(rename = "services")]
+    pub broker_services: Vec<BrokerService>,
     /// The port that the brokers listen on, and that channels name.
     pub port: u16,
     /// The part of each broker's host after `<pod>.`. It is the same as in the channels, so that
@@ -67,7 +69,7 @@ pub struct PodSet {
     pub heap: String,
     pub storage: Storage,
     /// The PodDisruptionBudget; `None` for a single pod, which may be evicted at any time.
-    pub budget: Option<Budget>,
+    pub budget: Option<DisruptionBudget>,
 }
 
 embeds!(PodSet, workload: Workload);

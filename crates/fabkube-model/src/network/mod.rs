@@ -79,7 +79,7 @@ pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, format_n_out_of};
 pub use fabric::units::parse_go_duration;
 pub use fabric::versions::FabricVersion;
-pub(crate) use fabric::versions::{DEFAULT_VERSION, WITH_BFT as BFT_VERSION};
+pub(crate) use fabric::versions::{DEFAULT_FABRIC_3_VERSION, DEFAULT_VERSION};
 pub use fabric_ca::FabricCa;
 pub(crate) use fabric_ca::{FabricCaPaths, FabricCaSecrets};
 pub use forward::{LOCALHOST, PortForward, Upstream};
@@ -97,7 +97,7 @@ pub use node::{Node, Paths, Role};
 pub(crate) use node::{NodeSecrets, Probe, Probes};
 pub(crate) use operations::{MetricsConfig, OperationsPort, OperationsTls};
 pub(crate) use org::{
-    AdminSecrets, Budget, CertificateAuthority, OrgSecrets, SharedService, Subject,
+    AdminSecrets, CertificateAuthority, DisruptionBudget, OrgSecrets, SharedService, Subject,
 };
 pub use org::{NamedUser, Org, OrgKind, User};
 pub(crate) use overrides::Overrides;
@@ -472,16 +472,16 @@ impl Network {
             let Some(application) = &mut channel.config.application else {
                 continue;
             };
-            for member in &mut application.orgs {
-                if !member.anchor_peers.is_empty() {
+            for channel_org in &mut application.orgs {
+                if !channel_org.anchor_peers.is_empty() {
                     continue;
                 }
-                if let Some(org_id) = member.local_org_id()
+                if let Some(org_id) = channel_org.local_org_id()
                     && orgs_with_joined_peers.contains(&org_id)
                     && let Some(first_peer) = self.org(org_id).nodes.first()
                     && let Some(anchor_peer) = AnchorPeer::for_peer(first_peer)
                 {
-                    member.anchor_peers.push(anchor_peer);
+                    channel_org.anchor_peers.push(anchor_peer);
                 }
             }
         }
@@ -497,6 +497,7 @@ impl Network {
             if org.kind == OrgKind::Peer {
                 org.nodes.clear();
             }
+            // Blocks contain the certificates of users only as `admincerts`.
             if !org.node_ous.uses_admincerts() {
                 org.users.clear();
             }
@@ -533,13 +534,14 @@ pub struct Namespace {
     pub pod_security: PodSecurity,
     /// The PodDisruptionBudget for the orderers of all orgs in the namespace. The budgets of all
     /// namespaces together allow only what each channel's consensus survives.
-    pub orderers_budget: Option<Budget>,
+    pub orderers_budget: Option<DisruptionBudget>,
     /// The Secret with the system channel's genesis block, if orderers in this namespace start
     /// with it.
     pub genesis: Option<GenesisSecret>,
     /// The labels of the ConfigMap with the hosts of nodes, if the cluster's DNS does not resolve
     /// them.
-    pub hosts: Option<Labels>,
+    #[serde(rename = "hosts")]
+    pub hosts_config_map_labels: Option<Labels>,
     /// The LimitRange with default resources for containers without their own; `None` unless the
     /// namespace is for chaincodes that run as Jobs.
     pub limits: Option<LimitRange>,
@@ -552,7 +554,7 @@ pub struct Namespace {
 
 impl Namespace {
     /// Whether it only contains chaincodes that run as Jobs.
-    fn has_only_chaincode_jobs(&self) -> bool {
+    pub fn has_only_chaincode_jobs(&self) -> bool {
         self.limits.is_some()
     }
 }

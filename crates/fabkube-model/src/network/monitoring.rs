@@ -65,7 +65,7 @@ pub struct Dashboard {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct OrgMonitoring {
     pub service_monitor: Option<ServiceMonitor>,
-    pub rule: Option<OrgRule>,
+    pub rule: Option<OrgPrometheusRule>,
 }
 
 /// A ServiceMonitor, which makes Prometheus scrape an org's nodes, a Fabric CA or the operator.
@@ -106,7 +106,7 @@ pub struct Relabeling {
 /// An org's PrometheusRule: data about the org for the network's alerts, and the alerts for its
 /// volumes.
 #[derive(Clone, Debug, Serialize)]
-pub struct OrgRule {
+pub struct OrgPrometheusRule {
     pub name: String,
     pub labels: Labels,
     /// A regular expression for the volume claims of the org's pods; `None` if it has no volumes.

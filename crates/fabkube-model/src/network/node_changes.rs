@@ -107,8 +107,8 @@ impl Network {
 /// The nodes that were rendered before.
 fn previous_nodes(lock: &Lock) -> Vec<PreviousNode<'_>> {
     let mut nodes = Vec::new();
-    for (key, org) in &lock.deployed {
-        let Some((namespace, org_name)) = key.split_once('/') else {
+    for (qualified_org_name, org) in &lock.deployed {
+        let Some((namespace, org_name)) = qualified_org_name.split_once('/') else {
             continue;
         };
         nodes.extend(
@@ -135,7 +135,7 @@ fn check_volume_owners(
 ) {
     let org_dir = lock::folder_key(&org.dir());
     let mut new_names = Vec::new();
-    let mut first_renamed_node = None;
+    let mut first_node_before_renaming = None;
     let mut reused_names = Vec::new();
     for node in &org.nodes {
         let is_same_node = |previous_node: &&PreviousNode<'_>| {
@@ -148,11 +148,11 @@ fn check_volume_owners(
             }
         } else if let Some(previous_node) = previous_by_name.values().copied().find(is_same_node) {
             new_names.push(node.name.as_str());
-            first_renamed_node.get_or_insert(previous_node);
+            first_node_before_renaming.get_or_insert(previous_node);
         }
     }
 
-    if let Some(previous_node) = first_renamed_node {
+    if let Some(previous_node) = first_node_before_renaming {
         problems.push(renamed_nodes_problem(org, &new_names, previous_node));
     }
     if !reused_names.is_empty() {

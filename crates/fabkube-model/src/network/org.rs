@@ -52,7 +52,7 @@ pub struct Org {
     pub nodes: Vec<Node>,
     /// The node from which gossip starts.
     #[serde(skip)]
-    pub(super) bootstrap: Option<NodeId>,
+    pub(super) bootstrap_node: Option<NodeId>,
     pub namespace: String,
     pub secrets: OrgSecrets,
     pub admin_secrets: AdminSecrets,
@@ -74,7 +74,7 @@ pub struct Org {
     pub connection_profile: Option<String>,
     /// The PodDisruptionBudget of the org's peers; `None` if it has only one, and for orderers,
     /// which have a budget per namespace.
-    pub budget: Option<Budget>,
+    pub budget: Option<DisruptionBudget>,
     pub monitoring: OrgMonitoring,
     /// Where the user wrote it.
     #[serde(skip)]
@@ -127,7 +127,8 @@ impl Org {
 
     /// The bootstrap node, from which gossip starts. It stays the same when nodes are added.
     pub fn bootstrap_node(&self) -> Option<&Node> {
-        self.bootstrap.and_then(|id| self.nodes.get(id.index()))
+        self.bootstrap_node
+            .and_then(|id| self.nodes.get(id.index()))
     }
 
     /// Where its peers run chaincodes, which is the same for all of them.
@@ -199,7 +200,7 @@ pub struct CertificateAuthority {
     pub key_algorithm: KeyAlgorithm,
     /// How long the certificates that fabkube issues with this CA are valid.
     #[serde(skip)]
-    pub lifetime: time::Duration,
+    pub issued_cert_lifetime: time::Duration,
 }
 
 /// The attributes, other than O and CN, that `CA:` gives to all certificates of an org. Empty ones
@@ -229,7 +230,7 @@ pub struct User {
     pub key_algorithm: KeyAlgorithm,
     /// The user's settings from values.yaml; `None` if values.yaml does not define the user.
     #[serde(skip)]
-    pub named: Option<NamedUser>,
+    pub settings: Option<NamedUser>,
 }
 
 impl User {
@@ -248,14 +249,14 @@ impl User {
     /// The namespace that gets a Secret with this user's keys, for an application; `None` if
     /// values.yaml asks for no such Secret.
     pub fn secret_namespace(&self) -> Option<&str> {
-        self.named.as_ref()?.secret_namespace.as_deref()
+        self.settings.as_ref()?.secret_namespace.as_deref()
     }
 
     /// Whether this user is `Admin`, or a named user with the same rights.
     pub fn has_admin_rights(&self) -> bool {
         self.is_default_admin
             || self
-                .named
+                .settings
                 .as_ref()
                 .is_some_and(|named| named.role == UserRole::Admin)
     }
@@ -275,7 +276,7 @@ pub struct NamedUser {
 
 /// A PodDisruptionBudget: how many pods of a kind may be evicted at once.
 #[derive(Clone, Debug, Serialize)]
-pub struct Budget {
+pub struct DisruptionBudget {
     pub name: String,
     pub labels: Labels,
     pub selector: Labels,

@@ -16,7 +16,9 @@ impl FromStr for Period {
         // No certificate is valid for a thousand years.
         const MAX_HOURS: u32 = 1000 * 365 * 24;
 
-        let unit = text.chars().last().ok_or(INVALID)?;
+        let mut chars = text.chars();
+        let unit = chars.next_back().ok_or(INVALID)?;
+        let digits = chars.as_str();
         let hours_per_unit: u32 = match unit {
             'h' => 1,
             'd' => 24,
@@ -24,7 +26,7 @@ impl FromStr for Period {
             'y' => 365 * 24,
             _ => return Err(INVALID.to_owned()),
         };
-        let number: u32 = text[..text.len() - 1].parse().map_err(|_| INVALID)?;
+        let number: u32 = digits.parse().map_err(|_| INVALID)?;
 
         let hours = number
             .checked_mul(hours_per_unit)

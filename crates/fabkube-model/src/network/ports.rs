@@ -47,7 +47,7 @@ pub struct ServicePort {
 
 impl ServicePort {
     /// The number of the Service port in `ports` that leads to `listener`, if there is one.
-    pub fn for_listener(listener: Listener, ports: &[Self]) -> Option<u16> {
+    pub fn number_for_listener(listener: Listener, ports: &[Self]) -> Option<u16> {
         let port = ports.iter().find(|port| port.target == listener)?;
         Some(port.port)
     }

@@ -65,7 +65,7 @@ pub fn raft_two_orgs_by_domain() -> Network {
 /// version that fits its files.
 pub fn network_with_channel(fixture: &str, channel: &str, profile: &str) -> Network {
     let choice = ChannelChoice {
-        channel: channel.to_owned(),
+        name: channel.to_owned(),
         profile: Some(profile.to_owned()),
     };
     let project = project_in_repository(&format!("tests/fixtures/{fixture}"));

@@ -100,8 +100,8 @@ impl From<&Org> for ConfigTxOrg {
 }
 
 /// The organizations of [`crypto_config_yaml`].
-pub(super) fn members(choices: &Choices) -> Vec<ConfigTxOrg> {
-    let new_member = |kind: OrgKind, name: &str, domain: &str| {
+pub(super) fn configtx_orgs(choices: &Choices) -> Vec<ConfigTxOrg> {
+    let new_org = |kind: OrgKind, name: &str, domain: &str| {
         let (host_prefix, node_count) = match kind {
             OrgKind::Orderer => ("orderer", choices.orderer_count),
             OrgKind::Peer => ("peer", choices.peers_per_org),
@@ -119,18 +119,18 @@ pub(super) fn members(choices: &Choices) -> Vec<ConfigTxOrg> {
         }
     };
 
-    let mut members = Vec::new();
+    let mut orgs = Vec::new();
     if choices.orderer_count > 0 {
-        members.push(new_member(OrgKind::Orderer, "Orderer", &choices.domain));
+        orgs.push(new_org(OrgKind::Orderer, "Orderer", &choices.domain));
     }
     for org_name in &choices.orgs {
-        members.push(new_member(
+        orgs.push(new_org(
             OrgKind::Peer,
             org_name,
             &org_domain(org_name, &choices.domain),
         ));
     }
-    members
+    orgs
 }
 
 /// Gives an orderer org another MSP ID if a peer org has the same one. The two can have the same
@@ -155,10 +155,10 @@ pub(super) fn configtx_yaml(choices: &Choices, members: &[ConfigTxOrg]) -> Strin
         members.iter().partition(|org| org.kind == OrgKind::Orderer);
     let mut org_entries = Vec::new();
     for org in members {
-        // A peer org without channels will join another company's. It sends its definition before
-        // its peers' ports are known, so leave out its anchor peers: `apply` adds them later.
-        let has_addresses = org.kind == OrgKind::Orderer || !choices.channels.is_empty();
-        let hosts: &[String] = if has_addresses { &org.node_hosts } else { &[] };
+        // A peer org without channels will join another company's channel. It sends its definition
+        // before its peers' ports are known, so leave out its anchor peers; `apply` adds them.
+        let lists_hosts = org.kind == OrgKind::Orderer || !choices.channels.is_empty();
+        let hosts: &[String] = if lists_hosts { &org.node_hosts } else { &[] };
         org_entries.push(organization_entry(org, hosts));
     }
 
@@ -339,8 +339,8 @@ fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> 
         .iter()
         .flat_map(|org| org.node_hosts.iter().map(move |host| (org, host)));
     for (consenter_id, (org, host)) in (1..).zip(orderers) {
-        let dir = format!("crypto-config/{}/orderers/{host}", org.dir);
-        let tls_cert = format!("{dir}/tls/server.crt");
+        let orderer_dir = format!("crypto-config/{}/orderers/{host}", org.dir);
+        let tls_cert = format!("{orderer_dir}/tls/server.crt");
         let _ = match consensus {
             ConsensusChoice::Raft => write!(
                 text,
@@ -356,7 +356,7 @@ fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> 
       Host: {host}
       Port: 7050
       MSPID: {}
-      Identity: {dir}/msp/signcerts/{host}-cert.pem
+      Identity: {orderer_dir}/msp/signcerts/{host}-cert.pem
       ClientTLSCert: {tls_cert}
       ServerTLSCert: {tls_cert}
 ",

@@ -6,7 +6,8 @@ pub mod sample;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::input::choices::DatabaseKind;
 use crate::network::{
-    BFT_VERSION, DEFAULT_VERSION, FabricVersion, Network, OrgKind, names, parse_fabric_version,
+    DEFAULT_FABRIC_3_VERSION, DEFAULT_VERSION, FabricVersion, Network, OrgKind, names,
+    parse_fabric_version,
 };
 use crate::yaml::Spanned;
 use fabric::ConfigTxOrg;
@@ -41,7 +42,7 @@ pub struct Choices {
     /// The registry for built chaincode images: `chaincode.registry` in values.yaml.
     pub registry: Option<String>,
     /// The published image of this fabkube, as `registry/repository:tag`.
-    pub image: Option<&'static str>,
+    pub fabkube_image: Option<&'static str>,
 }
 
 /// The consensus types that `fabkube init` offers for a new network.
@@ -91,7 +92,7 @@ pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<ProjectFi
     }];
     files.extend(files_except_crypto_config(
         choices,
-        &fabric::members(choices),
+        &fabric::configtx_orgs(choices),
         problems,
     )?);
     Ok(files)
@@ -192,9 +193,9 @@ pub fn network_name_for_folder(folder: &str) -> String {
     name.truncate(MAX_LENGTH);
     let name = name.trim_end_matches('-').to_ascii_lowercase();
 
-    let is_reserved =
+    let is_reserved_namespace =
         name == "default" || name.starts_with("kube-") || name.starts_with("openshift");
-    if name.is_empty() || is_reserved {
+    if name.is_empty() || is_reserved_namespace {
         "fabric".to_owned()
     } else {
         name
@@ -322,7 +323,7 @@ fn check_chaincode_choice(chaincode: &ChaincodeChoice, problems: &mut Problems) 
 fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
     let default_version = match choices.consensus {
         ConsensusChoice::Raft => DEFAULT_VERSION,
-        ConsensusChoice::Bft => BFT_VERSION,
+        ConsensusChoice::Bft => DEFAULT_FABRIC_3_VERSION,
     };
     let Some(version_text) = &choices.fabric_version else {
         return default_version;
@@ -370,7 +371,7 @@ fabric: {{version: {version}}}
     if let Some(registry) = &choices.registry {
         let _ = writeln!(text, "chaincode: {{registry: {}}}", json!(registry));
     }
-    if let Some(setting) = choices.image.and_then(image_setting) {
+    if let Some(setting) = choices.fabkube_image.and_then(image_setting) {
         text.push_str(&setting);
     }
     text
@@ -412,7 +413,9 @@ network:
         let origin_line = match origin {
             CodeOrigin::Image(image) => format!("image: {image}"),
             CodeOrigin::Folder(path) => {
-                format!("path: {} # fabkube builds this folder", json!(path))
+                // A JSON string is also a valid quoted YAML string.
+                let quoted_path = json!(path);
+                format!("path: {quoted_path} # fabkube builds this folder")
             }
         };
         let _ = write!(

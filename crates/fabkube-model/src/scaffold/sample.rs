@@ -21,7 +21,7 @@ pub enum Sample {
 }
 
 /// The paths and the texts of some files in a folder of `samples`. Builds leave other files there.
-macro_rules! files {
+macro_rules! include_files {
     ($folder:literal: $($path:literal),+) => {
         &[$(($path, include_str!(concat!("../../../../samples/", $folder, "/", $path)))),+]
     };
@@ -31,13 +31,13 @@ impl Sample {
     /// The files of the sample's folders `chaincode` and `client`. The client calls `channel`.
     pub(super) fn files(self, channel: &str) -> impl Iterator<Item = ProjectFile> {
         let files: &[(&str, &str)] = match self {
-            Self::Go => files!("app":
+            Self::Go => include_files!("app":
                 "chaincode/.gitignore", "chaincode/go.mod", "chaincode/go.sum", "chaincode/main.go",
                 "client/.gitignore", "client/go.mod", "client/go.sum", "client/main.go"),
-            Self::Node => files!("app-node":
+            Self::Node => include_files!("app-node":
                 "chaincode/.gitignore", "chaincode/index.js", "chaincode/package.json",
                 "client/.gitignore", "client/index.js", "client/package.json"),
-            Self::Java => files!("app-java":
+            Self::Java => include_files!("app-java":
                 "chaincode/.gitignore", "chaincode/pom.xml",
                 "chaincode/src/main/java/com/example/assets/Assets.java",
                 "client/.gitignore", "client/pom.xml",

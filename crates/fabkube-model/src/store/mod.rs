@@ -110,7 +110,7 @@ impl Store {
         {
             return Ok(file.as_ref().map(|file| file.bytes.expose().to_vec()));
         }
-        if self.is_hidden(relative_path) {
+        if self.is_treated_as_missing(relative_path) {
             return Ok(None);
         }
         self.dir.read(relative_path)
@@ -127,7 +127,7 @@ impl Store {
                 .as_ref()
                 .map(|file| SecretBytes::copy_of(file.bytes.expose())));
         }
-        if self.is_hidden(relative_path) {
+        if self.is_treated_as_missing(relative_path) {
             return Ok(None);
         }
         self.read_secret_from_disk(relative_path)
@@ -221,7 +221,7 @@ impl Store {
                 return Ok(Added::NewFolder);
             }
             self.needs_scratch_cleanup.store(true, Ordering::Relaxed);
-            let was_created = self.dir.write_new_dir(relative_path, files)?;
+            let was_created = self.dir.try_write_new_dir(relative_path, files)?;
             if was_created {
                 return Ok(Added::NewFolder);
             }
@@ -238,6 +238,9 @@ impl Store {
     /// Keeps other runs from changing the store until the result is dropped, and removes the
     /// incomplete files of a killed run. Waits for another run that has it, and shows that.
     pub fn lock_exclusive(&self, progress: &dyn Progress) -> Result<DirLock, Stop> {
+        const SILENT_WAIT: Duration = Duration::from_secs(1);
+        const POLL_PERIOD: Duration = Duration::from_millis(50);
+
         let store_root = self.path(Dir::itself());
         let displayed_root = store_root.display();
         let started_at = Instant::now();
@@ -254,13 +257,13 @@ impl Store {
                 let help = "wait until it has ended, or stop it, and run this command again";
                 return Err(Problem::new(Code::ProjectLocked, message).help(help).into());
             }
-            if !has_reported_wait && started_at.elapsed() > Duration::from_secs(1) {
+            if !has_reported_wait && started_at.elapsed() > SILENT_WAIT {
                 progress.note(&format!(
                     "waiting for another fabkube that is using `{displayed_root}`"
                 ));
                 has_reported_wait = true;
             }
-            std::thread::sleep(Duration::from_millis(50));
+            std::thread::sleep(POLL_PERIOD);
         }
     }
 

@@ -18,7 +18,7 @@ pub(super) struct Staged {
     changes: Vec<Change>,
     /// What was at each path before its first change; `None` for nothing.
     original_contents: BTreeMap<PathBuf, Option<SecretBytes>>,
-    /// The paths on disk that [`Store::hide`] treats as missing. None of them is below another.
+    /// The paths on disk that [`Store::treat_as_missing`] treats as missing. None of them is below another.
     hidden: BTreeSet<PathBuf>,
 }
 
@@ -76,10 +76,10 @@ impl Staged {
         if self.paths_under(path).next().is_some() {
             return Some(true);
         }
-        self.is_hidden(path).then_some(false)
+        self.is_treated_as_missing(path).then_some(false)
     }
 
-    fn is_hidden(&self, path: &Path) -> bool {
+    fn is_treated_as_missing(&self, path: &Path) -> bool {
         !self.hidden.is_empty()
             && path
                 .ancestors()
@@ -92,7 +92,7 @@ impl Staged {
 
     /// Applies the changes to the sorted names in a folder.
     pub(super) fn update_list(&self, dir: &Path, names: &mut Vec<String>) {
-        names.retain(|name| !self.is_hidden(&dir.join(name)));
+        names.retain(|name| !self.is_treated_as_missing(&dir.join(name)));
         let added_names = self.paths_under(dir).filter_map(|path| path.iter().next());
         names.extend(added_names.map(|name| name.to_string_lossy().into_owned()));
         names.sort();
@@ -139,7 +139,7 @@ impl Store {
 
     /// Treats a file or folder on disk as missing, so that others can be added in its place. The
     /// caller must move it away before [`Store::commit`].
-    pub fn hide(&self, path: &Path) -> Result<(), fs::Error> {
+    pub fn treat_as_missing(&self, path: &Path) -> Result<(), fs::Error> {
         self.dir.writable_path(path)?;
         if self.exists(path)?
             && let Some(mut staged) = self.staged_mut()
@@ -152,13 +152,14 @@ impl Store {
         Ok(())
     }
 
-    /// Whether [`Store::hide`] covers this path on disk.
-    pub fn is_hidden(&self, path: &Path) -> bool {
-        self.staged().is_some_and(|staged| staged.is_hidden(path))
+    /// Whether [`Store::treat_as_missing`] covers this path on disk.
+    pub fn is_treated_as_missing(&self, path: &Path) -> bool {
+        self.staged()
+            .is_some_and(|staged| staged.is_treated_as_missing(path))
     }
 
-    /// The files and folders that [`Store::hide`] has hidden.
-    pub fn hidden_paths(&self) -> BTreeSet<PathBuf> {
+    /// The files and folders that [`Store::treat_as_missing`] has hidden.
+    pub fn paths_treated_as_missing(&self) -> BTreeSet<PathBuf> {
         self.staged()
             .map(|staged| staged.hidden.clone())
             .unwrap_or_default()
@@ -216,8 +217,7 @@ impl Store {
             self.dir.writable_path(path)?;
             let is_unchanged = match original_content {
                 // The file did not exist when it was staged, and must still be absent.
-                // `Store::hide` makes a file on disk count as absent.
-                None => staged.is_hidden(path) || !self.dir.exists(path)?,
+                None => staged.is_treated_as_missing(path) || !self.dir.exists(path)?,
                 Some(original_content) => self
                     .read_secret_from_disk(path)?
                     .is_some_and(|content| content.expose() == original_content.expose()),
@@ -232,12 +232,10 @@ impl Store {
     /// Writes the staged changes in their order, those of different orgs in parallel, and flushes
     /// them to the disk.
     pub fn commit(&mut self) -> Result<(), fs::Error> {
-        let Some(staged_lock) = self.staged.take() else {
+        let Some(staged) = self.staged.take() else {
             return Ok(());
         };
-        let Staged { changes, .. } = staged_lock
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner);
+        let Staged { changes, .. } = staged.into_inner().unwrap_or_else(PoisonError::into_inner);
 
         // The changes of different orgs are applied in parallel. A change outside of any org is
         // a barrier: it is applied after all earlier changes and before all later ones.

@@ -70,15 +70,14 @@ impl<'de> MapAccess<'de> for FieldsAccess<'_> {
         } else {
             // A key of a map is always read as text.
             let text = field.key.text().unwrap_or_default();
-            let node = &YamlNode::string(text, field.key.place.clone());
-            let NodeDeserializer { path, context, .. } = *self.parent;
-            seed.deserialize(NodeDeserializer {
-                node,
-                path,
-                context,
-            })
-            .map(Some)
-            .map_err(|failure| failure.at(field.key, path))
+            let key_deserializer = NodeDeserializer {
+                node: &YamlNode::string(text, field.key.place.clone()),
+                path: self.parent.path,
+                context: self.parent.context,
+            };
+            seed.deserialize(key_deserializer)
+                .map(Some)
+                .map_err(|failure| failure.at(field.key, self.parent.path))
         }
     }
 

@@ -192,6 +192,7 @@ impl Reader<'_> {
         }
 
         let lowercase = text.to_ascii_lowercase();
+        // As with Helm's `--set`, digits with a leading zero stay text.
         let has_leading_zero = text.starts_with('0') && text != "0";
         let is_integer = !has_leading_zero && text.parse::<i64>().is_ok();
         if matches!(lowercase.as_str(), "true" | "false" | "null") {

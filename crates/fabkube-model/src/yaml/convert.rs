@@ -47,12 +47,13 @@ impl IntType {
 pub(super) fn to_bool(scalar: &Scalar, rules: Rules) -> Option<bool> {
     match (rules.typing, scalar.resolve(rules.dialect).ok()?) {
         (_, Resolved::Bool(value)) => Some(value),
+        // yaml.v4 accepts words such as `yes` and `off` only for boolean fields.
         (Typing::Go, Resolved::Text) if rules.dialect == Dialect::GoYamlV4 => {
             parse_legacy_bool(&scalar.text)
         }
         (Typing::Weak, Resolved::Int(number)) => Some(number != 0),
         (Typing::Weak, Resolved::Float(number)) => Some(number != 0.0),
-        // The spellings that Go's `strconv.ParseBool` accepts.
+        // mapstructure accepts the spellings of Go's `strconv.ParseBool`, and the empty string.
         (Typing::Weak, Resolved::Text) => match scalar.text.as_str() {
             "1" | "t" | "T" | "TRUE" | "true" | "True" => Some(true),
             "" | "0" | "f" | "F" | "FALSE" | "false" | "False" => Some(false),
@@ -95,6 +96,7 @@ pub(super) fn to_text(scalar: &Scalar, rules: Rules) -> Option<String> {
         return Some(scalar.text.clone());
     }
 
+    // These are the spellings of mapstructure, with which configtxgen converts values to text.
     Some(match resolved {
         Resolved::Null => String::new(),
         Resolved::Bool(true) => "1".into(),

@@ -8,7 +8,7 @@ use super::merge::Dialect;
 use super::node::{YamlContent, YamlNode};
 use super::read::{Failure, KeyMatching, OnUnknownKey, Path, Typing};
 use super::report::{Context, EXPECTED_BOOLEAN};
-use super::scalar::Resolved;
+use super::scalar::{MismatchedTag, Resolved};
 use super::spanned::SPANNED_TYPE_NAME;
 use serde::de::value::StrDeserializer;
 use serde::de::{Deserializer, IntoDeserializer, Visitor};
@@ -42,17 +42,15 @@ impl NodeDeserializer<'_> {
         expected: &str,
         convert: impl Fn(&super::Scalar) -> Option<T>,
     ) -> T {
-        match &self.node.content {
-            YamlContent::Scalar(_) if self.node.is_null() => T::default(),
-            YamlContent::Scalar(scalar) => convert(scalar).unwrap_or_else(|| {
-                self.report_wrong_type(expected);
-                T::default()
-            }),
-            YamlContent::Sequence(_) | YamlContent::Mapping(_) => {
-                self.report_wrong_type(expected);
-                T::default()
-            }
-        }
+        let converted = match &self.node.content {
+            YamlContent::Scalar(_) if self.node.is_null() => return T::default(),
+            YamlContent::Scalar(scalar) => convert(scalar),
+            YamlContent::Sequence(_) | YamlContent::Mapping(_) => None,
+        };
+        converted.unwrap_or_else(|| {
+            self.report_wrong_type(expected);
+            T::default()
+        })
     }
 
     fn read_int(&self, int_type: IntType) -> i128 {
@@ -122,7 +120,7 @@ impl NodeDeserializer<'_> {
     }
 
     /// The field that a key of these entries means.
-    fn field_name(
+    fn field_name_for_key(
         &self,
         key: &str,
         entries: &[(YamlNode, YamlNode)],
@@ -160,7 +158,7 @@ impl NodeDeserializer<'_> {
                     .iter()
                     .any(|field| field.struct_field_name == Some(name))
             };
-            match self.field_name(key_text, entries, field_names) {
+            match self.field_name_for_key(key_text, entries, field_names) {
                 Some(name) if !is_taken(name) => fields.push(Field {
                     key,
                     struct_field_name: Some(name),
@@ -205,7 +203,8 @@ impl NodeDeserializer<'_> {
         );
         // configtxgen panics on a non-string key, except at the root and inside lists.
         let is_root = matches!(self.path, Path::Root);
-        let must_be_string = self.is_weakly_typed() && !is_root && !self.path.is_in_list();
+        let mimics_configtxgen = self.is_weakly_typed();
+        let must_be_string = mimics_configtxgen && !is_root && !self.path.is_in_list();
         if must_be_string && !is_string {
             self.context
                 .report_non_string_key(key, Path::Key(&self.path, &scalar.text));
@@ -237,11 +236,12 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
                 Ok(Resolved::Bool(value)) => visitor.visit_bool(value),
                 Ok(Resolved::Int(int)) => match i64::try_from(int) {
                     Ok(int) => visitor.visit_i64(int),
+                    // The number is at most `u64::MAX`, so this conversion cannot fail.
                     Err(_) => visitor.visit_u64(u64::try_from(int).unwrap_or_default()),
                 },
                 Ok(Resolved::Float(float)) => visitor.visit_f64(float),
                 Ok(Resolved::Text) => visitor.visit_str(&scalar.text),
-                Err(tag) => {
+                Err(MismatchedTag(tag)) => {
                     self.report_wrong_type(&format!("a value that matches its tag `{tag}`"));
                     visitor.visit_unit()
                 }
@@ -297,11 +297,12 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         match &self.node.content {
             YamlContent::Sequence(items) => self.visit_items(items, visitor),
             YamlContent::Scalar(_) if self.node.is_null() => self.visit_items(&[], visitor),
-            // mapstructure turns an empty map into an empty list.
+            // Fabric's decoder, Go's mapstructure, turns an empty map into an empty list.
             YamlContent::Mapping(entries) if self.is_weakly_typed() && entries.is_empty() => {
                 self.visit_items(&[], visitor)
             }
             _ if self.is_weakly_typed() => {
+                // Fabric reads a string such as `"[a, b]"` as a list.
                 let Some(item_texts) = self.node.text().and_then(parse_bracketed_list) else {
                     // mapstructure turns a single value into a list of one item.
                     return self.visit_items(std::slice::from_ref(self.node), visitor);

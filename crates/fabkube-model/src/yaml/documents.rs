@@ -10,10 +10,13 @@ use std::path::Path;
 /// The line number of an error whose position is not known.
 const UNKNOWN_LINE: u32 = 0;
 
+/// The line number of a parse error, and its message.
+type LineAndMessage = (u32, String);
+
 /// Parses YAML 1.2 into one value per document, without empty documents. Keys become strings, as in
 /// Kubernetes, and `<<` is an ordinary key. Fails for invalid YAML, duplicate keys, tags, and keys
 /// that are not scalars, with the line (counted from 1, or 0 if it is unknown) and a message.
-pub fn parse_documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
+pub fn parse_documents(text: &str) -> Result<Vec<Value>, LineAndMessage> {
     let mut values = Vec::new();
     for document in Deserializer::from_str(text) {
         let mut value = Value::deserialize(document).map_err(|error| line_and_message(&error))?;
@@ -28,7 +31,7 @@ pub fn parse_documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
 /// Parses a text that a person has written for kubectl into one value per document, without empty
 /// documents. kubectl reads YAML 1.1: `0440` is an octal number, `no` is false, and `<<` merges
 /// maps. Fails with the line (counted from 1, or 0 if it is unknown) and a message.
-pub fn parse_handwritten_documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
+pub fn parse_handwritten_documents(text: &str) -> Result<Vec<Value>, LineAndMessage> {
     let begins_document = |line: &str| {
         line.strip_prefix("---")
             .is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '\t']))
@@ -51,7 +54,7 @@ pub fn parse_handwritten_documents(text: &str) -> Result<Vec<Value>, (u32, Strin
 
 /// Parses one handwritten YAML document, as values.yaml is read, and keeps its nulls. Fails with
 /// the line (0 if it is unknown) and the message of the first problem.
-pub(crate) fn parse_handwritten_document(text: &str) -> Result<Value, (u32, String)> {
+pub(crate) fn parse_handwritten_document(text: &str) -> Result<Value, LineAndMessage> {
     let mut problems = Problems::new();
     let unnamed_file = Path::new("");
     let document = super::parse(unnamed_file, text, &mut problems)
@@ -66,7 +69,7 @@ pub(crate) fn parse_handwritten_document(text: &str) -> Result<Value, (u32, Stri
     }
 }
 
-fn line_and_message(error: &serde_yaml::Error) -> (u32, String) {
+fn line_and_message(error: &serde_yaml::Error) -> LineAndMessage {
     let line = error.location().map_or(UNKNOWN_LINE, |location| {
         u32::try_from(location.line()).unwrap_or(u32::MAX)
     });

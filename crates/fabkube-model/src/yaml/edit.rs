@@ -96,6 +96,7 @@ impl YamlNode {
             Vec::new()
         };
 
+        // If a key is repeated, its last entry is the one that counts.
         let last_match = entries
             .iter_mut()
             .rfind(|(key, _)| key.text() == Some(name));
@@ -122,9 +123,7 @@ impl YamlNode {
         while items.len() <= index {
             items.push(YamlNode::null(value.place.clone()));
         }
-        if let Some(item) = items.get_mut(index) {
-            item.set(remaining_path, value);
-        }
+        items[index].set(remaining_path, value);
         self.content = YamlContent::Sequence(items);
     }
 }

@@ -2,6 +2,7 @@
 //! it.
 
 use crate::diag::Place;
+use std::iter::zip;
 
 /// A YAML value as written, with its place in the file. An alias is a copy of what its anchor
 /// names, with the anchor's places.
@@ -159,19 +160,15 @@ impl YamlNode {
             (YamlContent::Scalar(left), YamlContent::Scalar(right)) => left == right,
             (YamlContent::Sequence(left), YamlContent::Sequence(right)) => {
                 left.len() == right.len()
-                    && left
-                        .iter()
-                        .zip(right)
+                    && zip(left, right)
                         .all(|(left_item, right_item)| left_item.has_same_content(right_item))
             }
             (YamlContent::Mapping(left), YamlContent::Mapping(right)) => {
                 left.len() == right.len()
-                    && left.iter().zip(right).all(
-                        |((left_key, left_value), (right_key, right_value))| {
-                            left_key.has_same_content(right_key)
-                                && left_value.has_same_content(right_value)
-                        },
-                    )
+                    && zip(left, right).all(|((left_key, left_value), (right_key, right_value))| {
+                        left_key.has_same_content(right_key)
+                            && left_value.has_same_content(right_value)
+                    })
             }
             _ => false,
         }

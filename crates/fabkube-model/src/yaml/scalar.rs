@@ -17,6 +17,10 @@ pub(super) enum Resolved {
     Text,
 }
 
+/// The tag of a scalar whose text does not match it, as in `!!int x`.
+#[derive(Debug, PartialEq)]
+pub(super) struct MismatchedTag(pub String);
+
 impl Scalar {
     /// Whether this is null (`prepare` and `resolve` in go-yaml).
     pub fn is_null(&self) -> bool {
@@ -30,14 +34,17 @@ impl Scalar {
 
     /// Resolves the scalar (`resolve` in go-yaml's resolve.go). Returns the tag as an error if the
     /// text does not match it.
-    pub(super) fn resolve(&self, dialect: Dialect) -> Result<Resolved, String> {
+    pub(super) fn resolve(&self, dialect: Dialect) -> Result<Resolved, MismatchedTag> {
+        const NON_SPECIFIC_TAG: &str = "!";
         if self.is_null() {
             return Ok(Resolved::Null);
         }
 
         let resolved = match self.tag.as_deref() {
-            None | Some("!") if self.style == Style::Quoted => Resolved::Text,
-            None | Some("!" | "!!bool" | "!!int") => resolve_plain(&self.text, dialect),
+            None | Some(NON_SPECIFIC_TAG) if self.style == Style::Quoted => Resolved::Text,
+            None | Some(NON_SPECIFIC_TAG | "!!bool" | "!!int") => {
+                resolve_plain(&self.text, dialect)
+            }
             Some("!!float") => match resolve_plain(&self.text, dialect) {
                 Resolved::Int(int) => Resolved::Float(int as f64),
                 non_integer => non_integer,
@@ -59,7 +66,7 @@ impl Scalar {
         if matches_tag {
             Ok(resolved)
         } else {
-            Err(tag.clone())
+            Err(MismatchedTag(tag.clone()))
         }
     }
 }
@@ -256,8 +263,8 @@ mod tests {
         assert_eq!(of("5", "!!str"), Ok(Resolved::Text));
         assert_eq!(of("yes", "!!bool"), Ok(Resolved::Bool(true)));
         assert_eq!(of("~", "!!null"), Ok(Resolved::Null));
-        assert_eq!(of("x", "!!null"), Err("!!null".into()));
+        assert_eq!(of("x", "!!null"), Err(MismatchedTag("!!null".into())));
         assert_eq!(of("x", "!mine"), Ok(Resolved::Text));
-        assert_eq!(of("x", "!!int"), Err("!!int".into()));
+        assert_eq!(of("x", "!!int"), Err(MismatchedTag("!!int".into())));
     }
 }

@@ -81,10 +81,8 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
             fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Spanned<T>, A::Error> {
                 let (source_name, line, start_column, end_column, value) =
                     <(String, u32, usize, usize, T)>::deserialize(SeqAccessDeserializer::new(seq))?;
-                // A place in a file is just an option's place with a line. Line 0 means no line.
-                let place = Place::cli_option(&source_name)
-                    .with_line(line)
-                    .with_columns(start_column..end_column);
+                let place =
+                    Place::in_source(&source_name, line).with_columns(start_column..end_column);
                 Ok(Spanned::new(value, place))
             }
         }
@@ -104,6 +102,16 @@ impl<V> OrderedMap<V> {
             .iter()
             .find(|(entry_key, _)| entry_key.value == key)
             .map(|(_, value)| value)
+    }
+
+    /// The keys, in their order.
+    pub fn keys(&self) -> impl Iterator<Item = &Spanned<String>> {
+        self.0.iter().map(|(key, _)| key)
+    }
+
+    /// The values, in their order.
+    pub fn values(&self) -> impl Iterator<Item = &V> {
+        self.0.iter().map(|(_, value)| value)
     }
 
     /// Renames keys for which `new_name_for` returns a new name.

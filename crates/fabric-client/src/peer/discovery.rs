@@ -100,6 +100,7 @@ impl PeerClient {
         let method = "/discovery.Discovery/Discover";
         let mut response: Response = self.grpc.call(method, signed_request).await?;
 
+        // The request has one query, so the response has one result.
         let result = required(response.results.pop(), "result")?;
         if let Some(error) = result.error {
             return Err(Error::from_text(error.content));

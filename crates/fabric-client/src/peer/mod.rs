@@ -57,7 +57,7 @@ impl PeerClient {
         match response.status {
             200..400 => Ok(EndorserResponse {
                 result: response.payload,
-                payload: proposal_response.payload,
+                signed_payload: proposal_response.payload,
                 endorsement: proposal_response.endorsement,
             }),
             _ if proposal.is_system_chaincode => Err(Error::from_text(response.message)),

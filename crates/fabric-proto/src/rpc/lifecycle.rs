@@ -131,3 +131,10 @@ rpc_messages! {
         2 validation_parameter: Option<ApplicationPolicy>;
     }
 }
+
+impl StaticCollectionConfig {
+    /// The policy that names the collection's member orgs.
+    pub fn member_policy(&self) -> Option<&SignaturePolicyEnvelope> {
+        self.member_orgs_policy.as_ref()?.signature_policy.as_ref()
+    }
+}

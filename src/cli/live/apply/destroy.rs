@@ -13,7 +13,7 @@ use fabkube_generate::desired::ProjectFacts;
 use fabkube_generate::pipeline;
 use fabkube_live::engine::{Live, Teardown, VolumeFate};
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::{count, list_at_most};
+use fabkube_model::words::{count, list_all};
 use fabkube_model::{advice, command};
 use std::path::Path;
 use std::time::Duration;
@@ -55,7 +55,7 @@ fn warn_of_other_rendered_namespaces(
             continue;
         }
         let namespace_argument = one_line(&command::shell_quoted(&namespace));
-        report::error(format!(
+        report::print_error_or_warning(format!(
             "warning: the network was rendered for the namespace `{namespace_argument}`, and may \
              still run there\n  help: to delete it there, repeat this command with \
              `-n {namespace_argument}`, or with your former `namespaces` in values.yaml if it had \
@@ -111,12 +111,17 @@ impl Args {
             report::line("nothing to delete");
             return Ok(());
         }
-        if volume_fate == VolumeFate::Delete {
-            self.confirm_volume_deletion(&teardown, network_name, project_args)?;
-        } else if !self.yes {
-            confirm_action(&format!(
-                "delete {objects}, and keep the ledgers in {volumes}"
-            ))?;
+        match volume_fate {
+            VolumeFate::Delete => {
+                self.confirm_volume_deletion(&teardown, network_name, project_args)?;
+            }
+            VolumeFate::Keep => {
+                if !self.yes {
+                    confirm_action(&format!(
+                        "delete {objects}, and keep the ledgers in {volumes}"
+                    ))?;
+                }
+            }
         }
 
         self.destroy_unless_interrupted(live, &teardown, volume_fate)
@@ -198,7 +203,7 @@ impl Args {
     /// another network than that of the files.
     fn print_warnings(&self, teardown: &Teardown, network_name: &str, reporter: &Reporter) {
         if let Some(problem) = &teardown.other_network_problem {
-            report::error(format!(
+            report::print_error_or_warning(format!(
                 "warning: this is not the network of your files: {}",
                 problem.message
             ));
@@ -206,7 +211,7 @@ impl Args {
 
         let selector = format!("app.kubernetes.io/part-of={network_name}");
         for namespace in &teardown.former_namespaces {
-            reporter.print_error(advice!(
+            reporter.print_diagnostic(advice!(
                 "warning: the network may have objects in the namespace `{namespace}`, which stay \
                  because your files do not name it\n  \
                  help: list them with {} and {}",
@@ -214,22 +219,23 @@ impl Args {
                 command::kubectl_in(namespace, "get pvc")
             ));
         }
-        for copy in &teardown.copied_objects {
-            let delete_arguments = format!("delete {} {}", copy.kind.to_lowercase(), copy.key.name);
-            reporter.print_error(advice!(
+        for object in &teardown.copied_objects {
+            let delete_arguments =
+                format!("delete {} {}", object.kind.to_lowercase(), object.key.name);
+            reporter.print_diagnostic(advice!(
                 "warning: the {} `{}` stays, because it was copied or created by hand\n  \
                  help: if you do not need it, delete it with {}",
-                copy.kind,
-                copy.key.qualified(),
-                command::kubectl_in(&copy.key.namespace, &delete_arguments)
+                object.kind,
+                object.key.qualified(),
+                command::kubectl_in(&object.key.namespace, &delete_arguments)
             ));
         }
         if !teardown.unlistable_kinds.is_empty() {
-            report::error(format!(
+            report::print_error_or_warning(format!(
                 "warning: you may not list these kinds, so any such objects stay: {}\n  \
                  help: if somebody else has created them, ask that person to delete those with \
                  the label `{selector}`",
-                list_at_most(usize::MAX, teardown.unlistable_kinds.iter())
+                list_all(teardown.unlistable_kinds.iter())
             ));
         }
 
@@ -237,7 +243,7 @@ impl Args {
             return;
         }
         for claim in &teardown.unproven_claims {
-            report::error(format!(
+            report::print_error_or_warning(format!(
                 "warning: the volume `{}` stays, because nothing proves that it belongs to this \
                  network\n  help: it may have the only copy of a ledger; if you no longer need that, \
                  see `fabkube explain teardown`",

@@ -112,7 +112,7 @@ impl Args {
 
         live_args::block_on(self.apply(project, project_args))?;
         if let Some(file) = input_watcher.changed_file() {
-            report::error(format!(
+            report::print_error_or_warning(format!(
                 "warning: `{}` has changed since it was read\n  help: apply again to include that",
                 file.display()
             ));
@@ -121,7 +121,6 @@ impl Args {
     }
 
     async fn apply(&self, project: &Project, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let interrupt = interrupted();
         let prepared_project = project_args.run_and_report(|problems| {
             let prepared_project = self.plan_args.prepare(project, problems)?;
             prepared_project.generated.stores.prepare_saving(problems)?;
@@ -141,7 +140,8 @@ impl Args {
             .access(&prepared_project.generated.network);
         let apply_to_cluster = async |cluster| {
             let target = DeployTarget::new(prepared_project, cluster);
-            Ok(Box::pin(deploy::apply(target, proposals, &terminal, interrupt)).await?)
+            let deployment = deploy::apply(target, proposals, &terminal, interrupted());
+            Ok(Box::pin(deployment).await?)
         };
         Box::pin(access.run_unless_clock_skewed(project_args, apply_to_cluster)).await
     }

@@ -76,6 +76,7 @@ impl Args {
         }
 
         let has_changes = plan.changes().next().is_some();
+        // While a CA is being replaced, more changes follow even if this plan has none.
         if self.check && (has_changes || target.is_replacing_ca()) {
             return Err(Stop::Reported.into());
         }

@@ -73,7 +73,7 @@ impl Printer {
                     &format!("trying again: {}: {reason}", step.label()),
                 );
             }
-            RunEvent::Fault(finding) => {
+            RunEvent::PodFault(finding) => {
                 let text = status::format_finding(&finding.clone().into_warning(), &self.reporter);
                 self.spinner.suspend(|| report::line(text.trimmed()));
             }
@@ -82,6 +82,8 @@ impl Printer {
     }
 
     fn show_done(&self, steps: &[&Step]) {
+        const MAX_LISTED_SUBJECTS: usize = 4;
+
         let changes: Vec<_> = steps
             .iter()
             .copied()
@@ -91,7 +93,8 @@ impl Printer {
             |left: &Step, right: &Step| left.title == right.title && left.reason == right.reason;
 
         for group in text::group_steps(&changes, is_alike) {
-            let subjects = list_at_most(4, group.iter().map(|step| &step.subject));
+            let subjects =
+                list_at_most(MAX_LISTED_SUBJECTS, group.iter().map(|step| &step.subject));
             let Step { title, reason, .. } = group[0];
             let reason_suffix = if reason.is_empty() {
                 String::new()

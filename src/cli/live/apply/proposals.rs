@@ -1,6 +1,6 @@
 //! Reads and prints proposals: updates that several companies must sign.
 
-use super::text::signer_label;
+use super::text::{MAX_LISTED_SIGNERS, signer_label};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use fabkube_generate::channel::{ConfigChange, Review, SignableUpdate};
@@ -20,6 +20,7 @@ pub(crate) fn read(
         let mut proposals = Vec::<SignableUpdate>::new();
         for file in files {
             let proposal = SignableUpdate::read(&project_args.user_path(file), problems)?;
+            // Several files can hold the same update, each with other signatures.
             let was_merged = proposals
                 .iter_mut()
                 .any(|earlier_proposal| earlier_proposal.try_merge_signatures(&proposal));
@@ -65,7 +66,7 @@ pub(crate) fn review_text(proposal: &SignableUpdate, review: &Review) -> String 
     if let Some(missing_signers) = review.missing_signers() {
         lines.push(format!(
             "  needs more signatures, from {}",
-            list_at_most(10, missing_signers.iter())
+            list_at_most(MAX_LISTED_SIGNERS, missing_signers.iter())
         ));
     }
     for hazard in &review.hazards {
@@ -78,13 +79,18 @@ pub(crate) fn review_text(proposal: &SignableUpdate, review: &Review) -> String 
 
 /// The advice that says to whom to send each proposal file, and how they sign it.
 pub(crate) fn signing_advice(proposals: &[WaitingProposal]) -> Vec<Advice> {
+    const MAX_LISTED_RECIPIENTS: usize = 10;
+
     let mut lines = Vec::new();
     for proposal in proposals {
         let file_name = proposal.file.file_name().unwrap_or_default().display();
         let path = proposal.file.display();
         let missing_external_signers = &proposal.missing_signers - &proposal.missing_own_signers;
         if !missing_external_signers.is_empty() {
-            let recipients = one_line(&list_at_most(10, missing_external_signers.iter()));
+            let recipients = one_line(&list_at_most(
+                MAX_LISTED_RECIPIENTS,
+                missing_external_signers.iter(),
+            ));
             lines.push(advice!(
                 "send `{path}` to {recipients}, who sign it with `fabkube apply --proposal \
                  {file_name}`"

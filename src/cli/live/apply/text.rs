@@ -2,12 +2,15 @@
 
 use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::{self, Text, one_line};
-use anstyle::{AnsiColor, Style};
+use anstyle::AnsiColor;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Effect, Step};
-use fabkube_model::words::{count, list_at_most};
+use fabkube_model::words::{count, list_all, list_at_most};
 use std::collections::BTreeSet;
 use std::fmt::Write;
+
+/// The most signers that one line names.
+pub(super) const MAX_LISTED_SIGNERS: usize = 10;
 
 /// The maximum number of subjects that a line of additions names. Changes and removals name all.
 const MAX_LISTED_ADDITIONS: usize = 6;
@@ -28,8 +31,8 @@ pub(crate) fn visible_steps(plan: &Plan) -> Vec<&Step> {
     steps.sort_by_key(|step| {
         let is_wait = !step.is_change();
         let changes_object = step.action.kind().changes_object();
-        let runs_outside_loop = step.action == Action::DisplayOnly;
-        (is_wait, changes_object, runs_outside_loop)
+        let is_display_only = step.action == Action::DisplayOnly;
+        (is_wait, changes_object, is_display_only)
     });
     steps
 }
@@ -48,7 +51,7 @@ pub(crate) fn plan_text(plan: &Plan, heading: &str) -> Text {
 fn format_plan(plan: &Plan) -> Text {
     let mut text = format_steps(&visible_steps(plan));
     if plan.refusals.is_empty() && !plan.unread_channels.is_empty() {
-        let channels = list_at_most(usize::MAX, plan.unread_channels.iter());
+        let channels = list_all(plan.unread_channels.iter());
         text.paint(AnsiColor::Cyan.on_default(), "? not read yet")
             .push(format!(": {channels}\n"))
             .push("    if the ledgers lead to a destructive step or a new member, `apply` asks again\n")
@@ -104,14 +107,14 @@ pub(crate) fn format_steps(steps: &[&Step]) -> Text {
             && destructive_effects(left) == destructive_effects(right)
     };
     for group in group_steps(steps, is_alike) {
-        let step = group[0];
-        let (sign, color) = match step.effect {
+        let first_step = group[0];
+        let (sign, color) = match first_step.effect {
             Effect::Add => ('+', AnsiColor::Green),
             Effect::Change => ('~', AnsiColor::Yellow),
             Effect::Remove => ('-', AnsiColor::Red),
             Effect::Wait | Effect::None => ('?', AnsiColor::Cyan),
         };
-        let max_subjects = if step.effect == Effect::Add {
+        let max_subjects = if first_step.effect == Effect::Add {
             MAX_LISTED_ADDITIONS
         } else {
             usize::MAX
@@ -120,16 +123,14 @@ pub(crate) fn format_steps(steps: &[&Step]) -> Text {
             max_subjects,
             group.iter().map(|step| &step.subject),
         ));
-        let title = format!("{sign} {}", one_line(&step.title));
+        let title = format!("{sign} {}", one_line(&first_step.title));
         text.paint(color.on_default(), &title)
             .push(format!(": {subjects}\n"));
 
-        for note in step_notes(step) {
-            text.push("    ")
-                .paint(Style::new(), &one_line(&note))
-                .push("\n");
+        for note in step_notes(first_step) {
+            text.push("    ").push(one_line(&note)).push("\n");
         }
-        if let Some(effects) = destructive_effects(step) {
+        if let Some(effects) = destructive_effects(first_step) {
             let warning = one_line(&format!("destructive: {effects}"));
             text.push("    ")
                 .paint(AnsiColor::Red.on_default().bold(), &warning)
@@ -146,7 +147,7 @@ fn step_notes(step: &Step) -> Vec<String> {
     }
     notes.extend(step.details.iter().cloned());
     notes.extend(signature_notes(step));
-    if step.interrupts {
+    if step.interrupts_clients {
         notes.push("interrupts clients".to_owned());
     }
     notes
@@ -156,7 +157,7 @@ fn signature_notes(step: &Step) -> Vec<String> {
     // An MSP ID is repeated for each of its administrators who signs.
     let signers: Vec<_> = step
         .signers
-        .chunk_by(PartialEq::eq)
+        .chunk_by(|left, right| left == right)
         .map(|equal_msp_ids| signer_label(&equal_msp_ids[0], equal_msp_ids.len()))
         .collect();
     let missing_signers: Vec<_> = step
@@ -175,7 +176,10 @@ fn signature_notes(step: &Step) -> Vec<String> {
     for (label, names) in [("signed by", &signers), ("needs", &missing_signers)] {
         let only_repeats_subject = *names == [step.subject.as_str()];
         if !names.is_empty() && !only_repeats_subject {
-            notes.push(format!("{label} {}", list_at_most(10, names.iter())));
+            notes.push(format!(
+                "{label} {}",
+                list_at_most(MAX_LISTED_SIGNERS, names.iter())
+            ));
         }
     }
     notes

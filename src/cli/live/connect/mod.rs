@@ -12,6 +12,7 @@ use anyhow::{Context, bail};
 use fabkube_generate::commands::UserOptions;
 use fabkube_live::cluster::{Cluster, Tunnel};
 use fabkube_model::network::{LOCALHOST, Network, PortForward};
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use futures_util::future::join_all;
 use std::cell::RefCell;
@@ -25,6 +26,9 @@ use variables::Variables;
 
 /// How long a warning is not printed again. A client that retries would cause it many times.
 const WARNING_REPEAT_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The most busy ports that a note names.
+const MAX_LISTED_PORTS: usize = 5;
 
 pub(super) const ANY_FREE_PORT: u16 = 0;
 
@@ -48,12 +52,12 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &project_args.project();
-        let user_selection = UserOptions {
+        let user_options = UserOptions {
             org: self.org.as_deref(),
             user: self.user.as_deref(),
         };
-        let user = project_args
-            .run_without_warnings(|problems| user_selection.select(project, problems))?;
+        let user =
+            project_args.run_without_warnings(|problems| user_options.select(project, problems))?;
         let network = &user.network;
 
         self.cluster_args
@@ -65,7 +69,7 @@ impl Args {
                     .any(|workload| workload.network == network.name);
                 if !is_deployed {
                     let name = &network.name;
-                    project_args.reporter.print_error(advice!(
+                    project_args.reporter.print_diagnostic(advice!(
                         "error: `{name}` does not run in the cluster `{}`\n  \
                          help: run {}",
                         cluster.context,
@@ -125,6 +129,7 @@ impl Args {
         }
         match status.code().and_then(|code| u8::try_from(code).ok()) {
             Some(exit_code) => bail!(Exit(exit_code)),
+            // A program that a signal has ended has no exit code.
             None => bail!(Exit::REFUSED),
         }
     }
@@ -147,7 +152,7 @@ async fn bind_listeners(forwards: &mut [PortForward]) -> anyhow::Result<Vec<TcpL
     }
 
     if !busy_ports.is_empty() {
-        let busy_ports = fabkube_model::words::list_at_most(5, busy_ports.iter());
+        let busy_ports = list_at_most(MAX_LISTED_PORTS, busy_ports.iter());
         report::line(format!(
             "note: using other ports, because another program listens at {busy_ports}"
         ));
@@ -182,7 +187,8 @@ async fn forward_connections(
     forwards: &[PortForward],
     warnings: &ThrottledWarnings,
 ) {
-    let all_upstreams = &forwards
+    // A TLS client can name any node by SNI, whichever port it connects to.
+    let all_upstreams = forwards
         .iter()
         .flat_map(|forward| &forward.upstreams)
         .collect::<Vec<_>>();
@@ -194,7 +200,7 @@ async fn forward_connections(
         .map(|(listener, forward)| Tunnel {
             listener,
             default_upstreams: &forward.upstreams,
-            sni_upstreams: all_upstreams,
+            sni_upstreams: &all_upstreams,
         });
     join_all(tunnels.map(|tunnel| cluster.serve_tunnel(tunnel, &warn))).await;
 }
@@ -211,7 +217,7 @@ impl ThrottledWarnings {
         let mut recent_warnings = self.printed_at.borrow_mut();
         recent_warnings.retain(|_, time| time.elapsed() < WARNING_REPEAT_INTERVAL);
         if let Entry::Vacant(entry) = recent_warnings.entry(text) {
-            self.reporter.print_error(one_line(entry.key()));
+            self.reporter.print_diagnostic(one_line(entry.key()));
             entry.insert(Instant::now());
         }
     }

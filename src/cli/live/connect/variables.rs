@@ -40,8 +40,8 @@ impl Variables {
             &(network.tls == Tls::On).to_string(),
         );
         variables.set("CORE_PEER_TLS_ROOTCERT_FILE", &tls_roots);
-        if user.host != LOCALHOST {
-            variables.set("CORE_PEER_TLS_SERVERHOSTOVERRIDE", &user.host);
+        if user.peer_tls_host != LOCALHOST {
+            variables.set("CORE_PEER_TLS_SERVERHOSTOVERRIDE", &user.peer_tls_host);
         }
         if network.has_mutual_tls {
             variables.set("CORE_PEER_TLS_CLIENTAUTHREQUIRED", "true");
@@ -63,14 +63,13 @@ impl Variables {
 
         variables.begin_group("gateway applications, as in fabric-samples");
         variables.set("PEER_ENDPOINT", &gateway_address);
-        variables.set("PEER_HOST_ALIAS", &user.host);
+        variables.set("PEER_HOST_ALIAS", &user.peer_tls_host);
         variables.set("TLS_CERT_PATH", &tls_roots);
         variables.set("MSP_ID", &org.msp_id);
         variables.set("CERT_DIRECTORY_PATH", &user_file("msp/signcerts"));
         variables.set("KEY_DIRECTORY_PATH", &user_file("msp/keystore"));
 
-        let is_fabric_ca = |forward: &PortForward| forward.role.is_none();
-        if let Some(ca) = org_forwards().find(|forward| is_fabric_ca(forward)) {
+        if let Some(ca) = org_forwards().find(|forward| forward.is_for_fabric_ca()) {
             variables.begin_group("fabric-ca-client");
             variables.set(
                 "FABRIC_CA_CLIENT_URL",

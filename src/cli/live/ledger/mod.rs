@@ -93,6 +93,13 @@ pub(crate) struct KeyArgs {
     common: CommonArgs,
 }
 
+/// Whether a listing of blocks waits for new ones.
+#[derive(Clone, Copy)]
+enum TailMode {
+    StopAtNewest,
+    Follow,
+}
+
 impl Command {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         match self {
@@ -105,24 +112,15 @@ impl Command {
                 tail,
                 follow,
                 common,
-                ..
-            } => common
-                .caller_args
-                .run_on_channel(project_args, async |caller| {
-                    let height = caller.height().await?;
-                    let first_block = height.saturating_sub(*tail);
-                    let end_block = if *follow { u64::MAX } else { height };
-
-                    print(common.output.blocks_heading())?;
-                    let print_block = async |block: Block| {
-                        common
-                            .output
-                            .print_transactions(block.transactions().iter().map(Summary::new))
-                    };
-                    caller
-                        .follow_blocks(first_block..end_block, print_block)
-                        .await
-                }),
+                invalid: false,
+            } => {
+                let mode = if *follow {
+                    TailMode::Follow
+                } else {
+                    TailMode::StopAtNewest
+                };
+                common.print_blocks(*tail, mode, project_args)
+            }
             Self::Tx { id, common } => common.print_transaction(id, project_args),
             Self::State { keys, prefix } => {
                 keys.print_state(prefix.as_deref().unwrap_or(""), project_args)
@@ -133,6 +131,33 @@ impl Command {
 }
 
 impl CommonArgs {
+    /// Prints the newest `block_count` blocks, and then new ones if `mode` says so.
+    fn print_blocks(
+        &self,
+        block_count: u64,
+        mode: TailMode,
+        project_args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
+        self.caller_args
+            .run_on_channel(project_args, async |caller| {
+                let height = caller.height().await?;
+                let first_block = height.saturating_sub(block_count);
+                let end_block = match mode {
+                    TailMode::StopAtNewest => height,
+                    TailMode::Follow => u64::MAX,
+                };
+
+                print(self.output.blocks_heading())?;
+                let print_block = async |block: Block| {
+                    self.output
+                        .print_transactions(block.transactions().iter().map(Summary::new))
+                };
+                caller
+                    .follow_blocks(first_block..end_block, print_block)
+                    .await
+            })
+    }
+
     fn print_invalid_transactions(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         self.caller_args
             .run_on_channel(project_args, async |caller| {
@@ -179,7 +204,7 @@ impl TextOrJson {
         let mut lines = String::new();
         for summary in transactions {
             lines += &match self {
-                Self::Text => text::blocks_row(&summary),
+                Self::Text => text::transaction_row(&summary),
                 Self::Json => serde_json::to_string(&summary)? + "\n",
             };
         }
@@ -215,7 +240,7 @@ impl KeyArgs {
         &self,
         key_or_prefix: &str,
         project_args: &ProjectArgs,
-        read: impl Fn(&LedgerIndex) -> Result<Vec<T>, ledger::Error>,
+        read_rows: impl Fn(&LedgerIndex) -> Result<Vec<T>, ledger::Error>,
         format_table: fn(&[T]) -> String,
     ) -> anyhow::Result<()> {
         let CommonArgs {
@@ -230,7 +255,7 @@ impl KeyArgs {
                 .map(|chaincode| chaincode.name.clone())
                 .collect();
             let (rows, name_problem) = read_index(caller, project_args, |index| {
-                let rows = read(index)?;
+                let rows = read_rows(index)?;
                 let name_problem = self.find_unknown_name(index, &project_chaincodes)?;
                 Ok((rows, name_problem))
             })
@@ -310,27 +335,27 @@ async fn read_index<T>(
     project_args: &ProjectArgs,
     read: impl Fn(&LedgerIndex) -> Result<T, ledger::Error>,
 ) -> anyhow::Result<T> {
-    let read_with_coverage = |index: &LedgerIndex| {
+    let read_with_gaps = |index: &LedgerIndex| {
         Ok((
             read(index)?,
             index.oldest_block()?,
             index.unreadable_transactions_warning()?,
         ))
     };
-    let (value, oldest_block, warning) = open_ledger(caller)?
-        .with_index(&TerminalProgress::new(), read_with_coverage)
+    let (value, oldest_block, unreadable_warning) = open_ledger(caller)?
+        .with_index(&TerminalProgress::new(), read_with_gaps)
         .await
         .map_err(with_remedy)?;
 
-    if let Some(warning) = warning {
-        project_args.reporter.print_error(advice!(
+    if let Some(warning) = unreadable_warning {
+        project_args.reporter.print_diagnostic(advice!(
             "warning: {warning}\n  \
              help: ask the chaincode with {}",
             command::on_cluster("chaincode query")
         ));
     }
     if oldest_block > 0 {
-        project_args.reporter.print_error(format!(
+        project_args.reporter.print_diagnostic(format!(
             "warning: this covers only the blocks from {oldest_block} on, because the peers began \
              from a snapshot\n  help: use `--org` with an organization that has all blocks"
         ));
@@ -367,6 +392,7 @@ pub(super) fn cache_dir(live: &Live) -> anyhow::Result<Dir> {
         .or_else(|| Some(std::env::home_dir()?.join(".cache")))
         .ok_or_else(|| anyhow!("no home folder found\n  help: set `XDG_CACHE_HOME`"))?;
 
+    // The digest tells apart networks of the same name in other clusters or namespaces.
     let context_and_namespace = format!(
         "{}\n{}",
         live.cluster.context,

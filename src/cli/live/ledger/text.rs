@@ -32,7 +32,7 @@ pub(crate) fn blocks_heading() -> String {
 }
 
 /// The line of `ledger blocks` for one transaction.
-pub(crate) fn blocks_row(summary: &Summary) -> String {
+pub(crate) fn transaction_row(summary: &Summary) -> String {
     let function = if summary.is_unreadable {
         "(unreadable)"
     } else if summary.is_config {
@@ -60,6 +60,7 @@ fn is_terminal_narrow() -> bool {
 /// known yet.
 fn align_block_columns(cells: [&str; 7]) -> String {
     const MAX_CALL_CHARS: usize = 16;
+    const CALL_WIDTH_WITH_ELLIPSIS: usize = MAX_CALL_CHARS + 1;
 
     let [block, time, id, sender, chaincode, function, validity] =
         cells.map(|cell| one_line(if cell.is_empty() { EMPTY_CELL } else { cell }));
@@ -70,7 +71,9 @@ fn align_block_columns(cells: [&str; 7]) -> String {
             format!("{chaincode} {function}")
         };
         let call = truncate_redacted(&call, MAX_CALL_CHARS);
-        return format!("{block:5}  {time:20}  {id:12.12}  {call:17}  {validity}\n");
+        return format!(
+            "{block:5}  {time:20}  {id:12.12}  {call:CALL_WIDTH_WITH_ELLIPSIS$}  {validity}\n"
+        );
     }
 
     format!(
@@ -125,14 +128,19 @@ pub(crate) fn history_table(changes: &[KeyChange]) -> String {
 
 /// Why a transaction is invalid, as indented lines: the reason, its facts, and the remedy.
 pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter) -> String {
+    const MAX_LISTED_ENDORSERS: usize = 10;
+
     let mut lines = vec![explanation.message.clone()];
-    if let Some(conflicting_tx) = &explanation.winner {
-        lines.push(format!("the other transaction: {}", conflicting_tx.id));
-        let position = format_position(conflicting_tx.height);
-        let function = &conflicting_tx.function;
+    if let Some(conflicting_transaction) = &explanation.invalidated_by {
+        lines.push(format!(
+            "the other transaction: {}",
+            conflicting_transaction.id
+        ));
+        let position = format_height(conflicting_transaction.height);
+        let function = &conflicting_transaction.function;
         lines.push(format!(
             "  `{function}` by {}, {position}",
-            conflicting_tx.sender
+            conflicting_transaction.sender
         ));
     }
     if let Some(policy) = &explanation.policy {
@@ -142,7 +150,7 @@ pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter)
     if !missing_endorsers.is_empty() {
         lines.push(format!(
             "not endorsed by: {}",
-            list_at_most(10, missing_endorsers.iter())
+            list_at_most(MAX_LISTED_ENDORSERS, missing_endorsers.iter())
         ));
     }
 
@@ -156,6 +164,7 @@ pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter)
 /// The text of `ledger tx`: a transaction's validity, who called what, and its reads and writes.
 pub(crate) fn format_transaction(transaction: &TransactionDetails, reporter: &Reporter) -> String {
     const MAX_NAME_CHARS: usize = 200;
+    const LABEL_WIDTH: usize = 11;
 
     let summary = &transaction.summary;
     // Config transactions have no ID, so `short_id` returns their position instead.
@@ -176,7 +185,7 @@ pub(crate) fn format_transaction(transaction: &TransactionDetails, reporter: &Re
 
     text += "\n";
     for (label, value) in transaction_fields(transaction) {
-        text += &format!("{label:11}  {}\n", one_line(&value));
+        text += &format!("{label:LABEL_WIDTH$}  {}\n", one_line(&value));
     }
 
     let is_invalid = transaction.explanation.is_some();
@@ -206,7 +215,7 @@ fn transaction_fields(transaction: &TransactionDetails) -> Vec<(&'static str, St
         "endorsed by"
     };
     let mut fields = vec![
-        ("place", format_position(summary.height)),
+        ("place", format_height(summary.height)),
         ("time", summary.time.clone()),
         ("sender", summary.sender.to_string()),
     ];
@@ -215,8 +224,8 @@ fn transaction_fields(transaction: &TransactionDetails) -> Vec<(&'static str, St
     for signer in &transaction.signers {
         fields.push((signer_label, signer.to_string()));
     }
-    for signer in &transaction.claimed_signers {
-        fields.push(("also names", signer.to_string()));
+    for unverified_signer in &transaction.claimed_signers {
+        fields.push(("also names", unverified_signer.to_string()));
     }
 
     fields.extend([
@@ -248,7 +257,7 @@ fn lines_for_reads(transaction: &TransactionDetails) -> Vec<String> {
     let reads = transaction.reads.iter().map(|read| {
         let name = read.key.name_relative_to(&transaction.summary.chaincode);
         match read.version {
-            Some(version) => format!("{name} (from {})", format_position(version)),
+            Some(version) => format!("{name} (from {})", format_height(version)),
             None => format!("{name} (did not exist)"),
         }
     });
@@ -282,7 +291,7 @@ fn abbreviate(value: &Value) -> String {
     value.truncated(MAX_CHARS_IN_TRANSACTION)
 }
 
-fn format_position(height: Height) -> String {
+fn format_height(height: Height) -> String {
     format!("block {}, position {}", height.block, height.index)
 }
 

@@ -110,7 +110,7 @@ impl Args {
                         .await
                         .is_err();
                     if timed_out {
-                        report::error(format!(
+                        report::print_error_or_warning(format!(
                             "the network is not healthy after {:?}",
                             self.timeout
                         ));
@@ -224,7 +224,7 @@ impl Monitor {
                     );
                 }
             }
-            let on_warning = report::error;
+            let on_warning = report::print_error_or_warning;
             status = self.next_status(on_warning).await;
         }
     }

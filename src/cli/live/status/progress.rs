@@ -39,6 +39,7 @@ impl WaitProgress {
         }
 
         let summary = progress_summary(status);
+        // Without a visible spinner, each new summary is printed as a line.
         if !self.spinner.is_hidden() {
             self.spinner.set_message(summary);
         } else if summary != self.last_summary {
@@ -49,7 +50,8 @@ impl WaitProgress {
 
     /// Prints a warning to stderr, above the progress line.
     pub(super) fn warn(&self, warning: String) {
-        self.spinner.suspend(|| report::error(warning));
+        self.spinner
+            .suspend(|| report::print_error_or_warning(warning));
     }
 
     fn print_line(&self, text: &str) {

@@ -19,17 +19,19 @@ const MAX_UNGROUPED_NODES: usize = 16;
 const MAX_LISTED_CHANNELS: usize = 4;
 
 /// The output of `fabkube status`: the health, the problems, and the tables of nodes, channels and
-/// chaincodes. `context` is the kubeconfig context, for the first line.
-pub(super) fn status_text(status: &Status, context: &str, reporter: &Reporter) -> Text {
+/// chaincodes. `kube_context` is the kubeconfig context, for the first line.
+pub(super) fn status_text(status: &Status, kube_context: &str, reporter: &Reporter) -> Text {
+    const MAX_LISTED_NAMESPACES: usize = 3;
     let health = match status.health {
         Health::Healthy => bold_text(AnsiColor::Green, "healthy"),
         Health::Unhealthy => bold_text(AnsiColor::Red, "not healthy"),
         Health::Unknown => bold_text(AnsiColor::Yellow, "only partly visible"),
     };
-    let namespaces = list_at_most(3, status.namespaces.iter());
+    let namespaces = list_at_most(MAX_LISTED_NAMESPACES, status.namespaces.iter());
     let mut text = Text::from(format!("network `{}` is ", status.network));
-    text.push(health)
-        .push(format!(" (context {context}, namespace {namespaces})\n"));
+    text.push(health).push(format!(
+        " (context {kube_context}, namespace {namespaces})\n"
+    ));
 
     for finding in &status.problems {
         text.push("\n").push(format_finding(finding, reporter));
@@ -78,6 +80,8 @@ pub(crate) fn format_finding(finding: &Finding, reporter: &Reporter) -> Text {
 }
 
 fn node_table(status: &Status) -> Table {
+    const MAX_NAMES_PER_ROW: usize = 2;
+
     struct Row<'a> {
         nodes: Vec<&'a NodeStatus>,
         state_cells: [String; 5],
@@ -87,7 +91,9 @@ fn node_table(status: &Status) -> Table {
     let is_large_network = status.nodes.len() > MAX_UNGROUPED_NODES;
     let mut rows: Vec<Row<'_>> = Vec::new();
     for node in &status.nodes {
-        let ledgers = ledgers_by_node.remove(&*node.name).unwrap_or_default();
+        let ledgers = ledgers_by_node
+            .remove(node.name.as_str())
+            .unwrap_or_default();
         let heights = if is_large_network || ledgers.len() > MAX_LISTED_CHANNELS {
             format_lagging_heights(&ledgers)
         } else {
@@ -119,7 +125,7 @@ fn node_table(status: &Status) -> Table {
 
     let mut table = Table::new(&["NODE", "READY", "VERSION", "RESTARTS", "OUTDATED", "HEIGHT"]);
     for Row { nodes, state_cells } in rows {
-        let names = list_at_most(2, nodes.iter().map(|node| &node.name));
+        let names = list_at_most(MAX_NAMES_PER_ROW, nodes.iter().map(|node| &node.name));
         let mut row_cells = vec![names];
         row_cells.extend(state_cells);
         table.add_row(&row_cells);
@@ -233,9 +239,9 @@ fn chaincode_table(status: &Status) -> Table {
 fn chaincode_row(
     chaincode: &ChaincodeStatus,
     definition: Option<&ObservedDefinition>,
-    ready_servers: Option<String>,
+    ready_servers_ratio: Option<String>,
 ) -> [String; 7] {
-    let has_servers = ready_servers.is_some();
+    let has_servers = ready_servers_ratio.is_some();
     let restarts = has_servers.then_some(chaincode.restarts);
     [
         chaincode.name.clone(),
@@ -243,7 +249,7 @@ fn chaincode_row(
         cell_or_dash(definition.map(|definition| &definition.version)),
         cell_or_dash(definition.and_then(|definition| definition.sequence)),
         cell_or_dash(definition.and_then(|definition| format_ratio(&definition.approvals))),
-        cell_or_dash(ready_servers),
+        cell_or_dash(ready_servers_ratio),
         cell_or_dash(restarts),
     ]
 }

@@ -44,17 +44,17 @@ pub(super) fn find_module(
     source_folder: &SourceFolder,
 ) -> Result<Option<Module>, Stop> {
     let project_dir = source_folder.open_project_dir()?;
-    let parent_dirs = package_dir
+    let parents_in_work_tree = package_dir
         .real_path()
         .ancestors()
         .skip(1)
         .map_while(|path| project_dir.dir_in_work_tree(path).ok());
 
-    for root in std::iter::once(package_dir.clone()).chain(parent_dirs) {
-        let Some(bytes) = root.read(Path::new("go.mod"))? else {
+    for root in std::iter::once(package_dir.clone()).chain(parents_in_work_tree) {
+        let Some(go_mod) = root.read(Path::new("go.mod"))? else {
             continue;
         };
-        let name = String::from_utf8_lossy(&bytes)
+        let name = String::from_utf8_lossy(&go_mod)
             .lines()
             .find_map(parse_module_name);
         return Ok(name.map(|name| Module { root, name }));

@@ -27,21 +27,21 @@ pub(super) struct Source {
 
 /// Reads the files in a folder's `META-INF`, such as CouchDB indexes, and warns of invalid indexes.
 /// Empty if the folder has no `META-INF`.
-pub(super) fn read_indexes(
+pub(super) fn read_metadata_files(
     source_folder: &SourceFolder,
     problems: &mut Problems,
 ) -> Result<Vec<PathAndContent>, Stop> {
-    let opened_dir = &source_folder.open()?;
+    let source_dir = &source_folder.open()?;
     let metadata_dir = Path::new(METADATA_DIR);
-    if contains_project(opened_dir, source_folder)? {
+    if contains_project(source_dir, source_folder)? {
         // The chaincode's folder contains the project, so a link could pack any project file.
-        opened_dir.subdir(metadata_dir)?.check_no_links()?;
+        source_dir.subdir(metadata_dir)?.check_no_links()?;
     }
 
     let mut files = Vec::new();
-    let filter = Filter::for_indexes(opened_dir, source_folder)?;
+    let filter = Filter::for_indexes(source_dir, source_folder)?;
     let exclude_nothing = |_: &Path| false;
-    for path in list_files(opened_dir, metadata_dir, filter, exclude_nothing, problems)? {
+    for path in list_files(source_dir, metadata_dir, filter, exclude_nothing, problems)? {
         // Fabric's packager skips hidden files.
         let is_hidden = path
             .file_name()
@@ -50,13 +50,13 @@ pub(super) fn read_indexes(
             continue;
         }
 
-        opened_dir.check_link_type(&path)?;
-        let content = source_folder.read(opened_dir, &path)?;
+        source_dir.check_not_disguised_by_link(&path)?;
+        let content = source_folder.read_refusing_private_keys(source_dir, &path)?;
         let is_json = path
             .extension()
             .is_some_and(|extension| extension == "json");
         if is_json && path.starts_with(metadata_dir.join("statedb/couchdb")) {
-            index::check(&opened_dir.display_path(&path), &content, problems);
+            index::check(&source_dir.display_path(&path), &content, problems);
         }
         files.push((to_slash_path(&path), content));
     }
@@ -101,13 +101,13 @@ pub(super) fn read(
     let packed_dir = go_module
         .as_ref()
         .map_or(chaincode_dir, |go_module| &go_module.root);
-    // `META-INF` belongs at the root of the archive, not in `src`, so `read_indexes` reads it.
+    // `META-INF` is read separately, because it belongs at the root of the archive, not in `src`.
     let metadata_dir = chaincode_dir.real_path().join(METADATA_DIR);
     let is_excluded = |path: &Path| {
         let is_metadata_dir = || packed_dir.real_path().join(path) == metadata_dir;
         is_ignored_folder(path, language) || is_metadata_dir()
     };
-    let mut files = read_indexes(folder, problems)?;
+    let mut archive_entries = read_metadata_files(folder, problems)?;
     let filter = Filter::new(packed_dir, folder)?;
     let packed_paths = list_files(packed_dir, Dir::itself(), filter, is_excluded, problems)?;
 
@@ -126,18 +126,21 @@ pub(super) fn read(
     for path in packed_paths {
         let slash_path = to_slash_path(&path);
         if is_accepted_source(&slash_path, language, lifecycle) {
-            files.push((
+            archive_entries.push((
                 format!("{archive_prefix}/{slash_path}"),
-                folder.read(packed_dir, &path)?,
+                folder.read_refusing_private_keys(packed_dir, &path)?,
             ));
         }
     }
-    files.sort();
+    archive_entries.sort();
 
     let import_path = go_module.map_or_else(String::new, |go_module| {
         go_module.import_path(chaincode_dir)
     });
-    Ok(Some(Source { import_path, files }))
+    Ok(Some(Source {
+        import_path,
+        files: archive_entries,
+    }))
 }
 
 fn go_module_for(
@@ -207,7 +210,7 @@ fn missing_folder_problem(folder: &SourceFolder) -> Problem {
 }
 
 fn missing_build_file_problem(language: Language, folder: &SourceFolder) -> Problem {
-    let (build_file, remedy) = match language {
+    let (build_file, hint) = match language {
         Language::Golang => (
             "go.mod",
             "create it with `go mod init NAME`, then run `go mod tidy`",
@@ -226,7 +229,7 @@ fn missing_build_file_problem(language: Language, folder: &SourceFolder) -> Prob
         folder.display_path().display()
     );
     Problem::new(Code::UnbuildableSources, message).help(format!(
-        "{remedy}; if the file exists elsewhere or the chaincode is in another language, correct \
+        "{hint}; if the file exists elsewhere or the chaincode is in another language, correct \
          `path` or `language` in network.yaml"
     ))
 }
@@ -311,8 +314,8 @@ fn list_files(
         for name in root.list(&dir)? {
             let path = dir.join(name);
             // `root.is_dir` would fail on a link that leaves `root`, as `node_modules` often does.
-            let is_dir = || root.real_path().join(&path).is_dir();
-            if (is_excluded(&path) && is_dir()) || filter.skips(&path)? {
+            let is_excluded_dir = is_excluded(&path) && root.real_path().join(&path).is_dir();
+            if is_excluded_dir || filter.skips(&path)? {
                 continue;
             }
             if !root.is_dir(&path)? {

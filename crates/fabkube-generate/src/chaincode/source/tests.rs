@@ -208,13 +208,13 @@ fn unbuildable_folder_is_reported() {
         [Code::UnbuildableSources]
     );
     assert_eq!(
-        read_indexes(&named(dir.path()), &mut Problems::new())
+        read_metadata_files(&named(dir.path()), &mut Problems::new())
             .unwrap()
             .len(),
         1
     );
     assert!(
-        read_indexes(&named(&dir.path().join("none")), &mut Problems::new())
+        read_metadata_files(&named(&dir.path().join("none")), &mut Problems::new())
             .unwrap()
             .is_empty()
     );

@@ -172,7 +172,7 @@ pub(crate) struct ConfigBlock {
     /// The number of updates that have led to this configuration.
     pub sequence: u64,
     /// The root group of the configuration: `/Channel`.
-    pub group: ConfigGroup,
+    pub root_group: ConfigGroup,
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.
@@ -201,14 +201,14 @@ pub(crate) fn read_received(bytes: &[u8]) -> Result<ConfigBlock, String> {
 /// state from the metadata, such as the IDs of Raft's nodes. Only its first two entries are
 /// deployed (see [`Block::clear_node_metadata`]), and early releases write only four.
 fn check_no_history(block: Block) -> Result<(), String> {
-    let entries = block.metadata.unwrap_or_default().metadata;
+    let metadata_entries = block.metadata.unwrap_or_default().metadata;
     let [
         orderer_entry,
         last_config_entry,
         _transaction_filter,
         _legacy_orderer_entry,
         ..,
-    ] = entries.as_slice()
+    ] = metadata_entries.as_slice()
     else {
         return Err("its metadata is incomplete".into());
     };
@@ -216,8 +216,10 @@ fn check_no_history(block: Block) -> Result<(), String> {
         |entry: &[u8]| decode_part::<Metadata>(entry, "metadata").map(|metadata| metadata.value);
 
     let orderer_state = decode_value(orderer_entry)?;
-    let is_initial_state = orderer_state.is_empty() || orderer_state == initial_orderer_state();
-    let is_first_block = is_initial_state
+    let has_initial_orderer_state =
+        orderer_state.is_empty() || orderer_state == initial_orderer_state();
+    // Protobuf omits zeros, so a `LastConfig` that points to block 0 is empty.
+    let is_first_block = has_initial_orderer_state
         && decode_value(last_config_entry)?.is_empty()
         && block.header.unwrap_or_default().previous_hash.is_empty();
     if is_first_block {
@@ -250,7 +252,8 @@ pub(crate) fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
     if header.data_hash != Sha256::digest(envelope_bytes)[..] {
         return Err("its hash does not match its data".into());
     }
-    if block.metadata.unwrap_or_default().metadata.is_empty() {
+    let metadata_entries = block.metadata.unwrap_or_default().metadata;
+    if metadata_entries.is_empty() {
         return Err("it has no metadata".into());
     }
 
@@ -274,7 +277,7 @@ pub(crate) fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
         number: header.number,
         channel_id: channel_header.channel_id,
         sequence: config.sequence,
-        group,
+        root_group: group,
     })
 }
 

@@ -92,7 +92,8 @@ fn elements_with_new_versions<T: Element>(
     let mut elements = BTreeMap::new();
     for (key, element) in updated {
         let has_same_content = |original_element: &T| {
-            element.with_version(original_element.version()) == *original_element
+            let at_original_version = element.with_version(original_element.version());
+            at_original_version == *original_element
         };
         let version = match original.get(key) {
             Some(original_element) if has_same_content(original_element) => {
@@ -183,6 +184,7 @@ fn split_unchanged_and_changed<T: Element>(
             .get(key)
             .is_some_and(|original_element| original_element.version() == version);
         if is_unchanged {
+            // An update refers to an unchanged element only by its version.
             let version_only = T::default().with_version(version);
             unchanged_elements.insert(key.clone(), version_only);
         } else {

@@ -17,7 +17,7 @@ pub struct Membership {
     pub consenter_keys: Vec<String>,
     /// The number of anchor peers, by the name of the organization.
     pub anchor_peer_counts: BTreeMap<String, usize>,
-    /// The certificates that each member has revoked, as [`Revocations::cert_names`] names them, by MSP
+    /// The certificates that each member has revoked, as [`Revocations::revoked_cert_names`] names them, by MSP
     /// ID.
     pub revoked_certs: BTreeMap<String, BTreeSet<String>>,
 }
@@ -40,7 +40,7 @@ impl Membership {
             .map(|consenter| key_fingerprint(&consenter.server_tls_cert).unwrap_or_default())
             .collect();
         let anchor_peer_counts = root
-            .groups_at(&["Application"])
+            .subgroups_at(&["Application"])
             .iter()
             .map(|(name, org)| {
                 let value: AnchorPeers = org.value("AnchorPeers").unwrap_or_default();
@@ -51,7 +51,7 @@ impl Membership {
             .filter_map(msp_of)
             .map(|msp| {
                 let revocations = Revocations::from_msp(&MspFolder::from_channel_msp(&msp));
-                (msp.name, revocations.cert_names().collect())
+                (msp.name, revocations.revoked_cert_names().collect())
             })
             .collect();
 
@@ -82,6 +82,11 @@ impl Membership {
     /// on (SmartBFT `internal/bft/heartbeatmonitor.go`).
     pub fn tolerated_lag(&self, role: Role) -> u64 {
         u64::from(self.is_bft() && role == Role::Orderer)
+    }
+
+    /// Whether the channel is ordered without consenters.
+    pub fn is_solo_or_kafka(&self) -> bool {
+        self.quorum().is_none()
     }
 
     /// How many consenters must agree; `None` for Solo and Kafka.

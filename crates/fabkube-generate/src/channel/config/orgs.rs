@@ -35,13 +35,13 @@ pub(crate) fn to_msp_value(msp: &FabricMspConfig) -> MspConfig {
 
 /// The root certificates of an org's CAs and TLS CAs, as a block contains them.
 #[derive(Clone, Debug)]
-pub struct KnownRoots {
+pub struct OrgRoots {
     pub msp_id: String,
     roots: Vec<Vec<u8>>,
     tls_roots: Vec<Vec<u8>>,
 }
 
-impl KnownRoots {
+impl OrgRoots {
     pub(in crate::channel) fn from_msp(msp: FabricMspConfig) -> Self {
         Self {
             msp_id: msp.name,
@@ -79,6 +79,16 @@ impl KnownRoots {
         }
         mismatched_kinds
     }
+
+    /// Whether the identity CA is among the [`Self::mismatched_ca_kinds`].
+    pub(crate) fn has_other_identity_ca(
+        &self,
+        folder: &MspFolder,
+        retired_ca_key_ids: &[String],
+    ) -> bool {
+        self.mismatched_ca_kinds(folder, retired_ca_key_ids)
+            .contains(&"CA")
+    }
 }
 
 /// The MSP version with which nodes read a channel's MSPs. The channel's capabilities decide it.
@@ -109,7 +119,7 @@ pub(crate) fn org_section_paths(group: &ConfigGroup) -> Vec<Vec<String>> {
             paths.push(vec![name.to_owned()]);
         }
     }
-    for name in group.groups_at(&["Consortiums"]).keys() {
+    for name in group.subgroups_at(&["Consortiums"]).keys() {
         paths.push(vec!["Consortiums".to_owned(), name.clone()]);
     }
     paths
@@ -120,21 +130,21 @@ pub(crate) fn orgs_in<'a>(
     root: &'a ConfigGroup,
     section: &str,
 ) -> impl Iterator<Item = &'a ConfigGroup> {
-    root.groups_at(&[section]).values()
+    root.subgroups_at(&[section]).values()
 }
 
 /// The groups of the orgs in all sections.
 pub(crate) fn all_orgs(root: &ConfigGroup) -> impl Iterator<Item = &ConfigGroup> {
     org_section_paths(root)
         .into_iter()
-        .flat_map(|section| root.groups_at(&section).values())
+        .flat_map(|section| root.subgroups_at(&section).values())
 }
 
 /// The groups of the orgs in all sections, each with its path below `/Channel`.
 pub(crate) fn orgs_with_paths(root: &ConfigGroup) -> Vec<(Vec<String>, &ConfigGroup)> {
     let mut orgs = Vec::new();
     for section in org_section_paths(root) {
-        for (name, org) in root.groups_at(&section) {
+        for (name, org) in root.subgroups_at(&section) {
             let mut path = section.clone();
             path.push(name.clone());
             orgs.push((path, org));

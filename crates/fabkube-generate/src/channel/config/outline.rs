@@ -26,7 +26,8 @@ pub struct Outline {
     /// its setting.
     pub batch_timeout: String,
     /// The maximum number of transactions in a block: `MaxMessageCount`.
-    pub batch_size: u32,
+    #[serde(rename = "batchSize")]
+    pub max_message_count: u32,
     /// The rule of each policy as text, by its path below `/Channel`, such as `Application/Admins`.
     /// The policies of single organizations are left out.
     pub policies: BTreeMap<String, String>,
@@ -58,7 +59,7 @@ impl Outline {
             consensus,
             consenters: consenters(root).iter().map(Consenter::address).collect(),
             batch_timeout,
-            batch_size: batch_size.unwrap_or_default().max_message_count,
+            max_message_count: batch_size.unwrap_or_default().max_message_count,
             policies: describe_top_level_policies(root),
         }
     }
@@ -75,11 +76,11 @@ impl Outline {
 
 /// The rules of the policies of `/Channel` and its sections as text, by their paths.
 fn describe_top_level_policies(root: &ConfigGroup) -> BTreeMap<String, String> {
-    let groups_by_prefix = root
-        .groups
-        .iter()
-        .map(|(name, group)| (format!("{name}/"), group))
-        .chain([(String::new(), root)]);
+    let mut groups_by_prefix = Vec::new();
+    for (name, section) in &root.groups {
+        groups_by_prefix.push((format!("{name}/"), section));
+    }
+    groups_by_prefix.push((String::new(), root));
 
     let mut rules_by_path = BTreeMap::new();
     for (path_prefix, group) in groups_by_prefix {

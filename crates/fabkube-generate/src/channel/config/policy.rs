@@ -84,6 +84,7 @@ pub(crate) fn accept_all_policy() -> Policy {
 pub(crate) fn bft_block_validation(consenters: &[Consenter]) -> Policy {
     let consenter_count = consenters.len();
     let max_faulty = consenter_count.saturating_sub(1) / 3;
+    // Any two quorums of this size share at least one consenter that is not faulty.
     let quorum = (consenter_count + max_faulty + 1).div_ceil(2);
 
     let identities = consenters.iter().map(|consenter| {
@@ -193,7 +194,7 @@ pub(crate) fn find_policy<'a>(
     base_path: &[&'a str],
     reference: &'a str,
 ) -> Option<(Vec<&'a str>, &'a Policy)> {
-    let mut segments: Vec<_> = match reference.strip_prefix("/Channel/") {
+    let mut path: Vec<_> = match reference.strip_prefix("/Channel/") {
         Some(path_from_root) => path_from_root.split('/').collect(),
         None => base_path
             .iter()
@@ -201,8 +202,8 @@ pub(crate) fn find_policy<'a>(
             .chain(reference.split('/'))
             .collect(),
     };
-    let policy_name = segments.pop()?;
-    let group_path = segments;
+    let policy_name = path.pop()?;
+    let group_path = path;
     let group = root.group_at(&group_path)?;
     let policy = group.policies.get(policy_name)?.policy.as_ref()?;
     Some((group_path, policy))
@@ -234,7 +235,11 @@ pub(crate) fn resolve_policy<P>(
     if policy.r#type != POLICY_IMPLICIT_META {
         return leaf_policy_to_rule(policy);
     }
-    let Some(network::Policy::ImplicitMeta { rule, sub_policy }) = decode_policy(policy) else {
+    let Some(network::Policy::ImplicitMeta {
+        rule: meta_rule,
+        sub_policy,
+    }) = decode_policy(policy)
+    else {
         return leaf_policy_to_rule(policy);
     };
 
@@ -244,14 +249,14 @@ pub(crate) fn resolve_policy<P>(
     }
 
     let subgroup_rules: Vec<_> = root
-        .groups_at(&group_path)
+        .subgroups_at(&group_path)
         .keys()
         .map(|subgroup| {
             let subgroup_path = [&group_path[..], &[subgroup]].concat();
             resolve_policy(root, &subgroup_path, &sub_policy, leaf_policy_to_rule)
         })
         .collect();
-    Rule::from_sub_policies(rule.threshold(subgroup_rules.len()), subgroup_rules)
+    Rule::from_sub_policies(meta_rule.threshold(subgroup_rules.len()), subgroup_rules)
 }
 
 /// The signatures that satisfy the endorsement policy of a chaincode or a collection. `None` if it
@@ -272,14 +277,14 @@ pub fn commit_policy(root: &ConfigGroup) -> Rule {
     if find_policy(root, &path, "LifecycleEndorsement").is_some() {
         return simplify_rule(required_signatures(root, &path, "LifecycleEndorsement"));
     }
-    Rule::default_for_commits(root.groups_at(&path).values().filter_map(msp_id_of))
+    Rule::default_for_commits(root.subgroups_at(&path).values().filter_map(msp_id_of))
 }
 
 /// By MSP ID, who must endorse writes to a member's implicit collection, such as its approvals
 /// (fabric `core/chaincode/lifecycle/deployedcc_infoprovider.go`).
 pub fn implicit_collection_policies(root: &ConfigGroup) -> BTreeMap<String, Rule> {
     let mut policies = BTreeMap::new();
-    for (name, org) in root.groups_at(&["Application"]) {
+    for (name, org) in root.subgroups_at(&["Application"]) {
         let Some(msp_id) = msp_id_of(org) else {
             continue;
         };

@@ -42,8 +42,8 @@ pub fn verify_signatures(transaction: &BlockTransaction, config: &Config) -> Vec
         .collect();
 
     // Each verification hashes the signed bytes again, so large transactions get a lower limit.
-    let bytes_per_signature = transaction.signed_bytes.len().max(1);
-    let max_verifications = MAX_SIGNATURES.min(MAX_SIGNED_BYTES / bytes_per_signature);
+    let bytes_per_verification = transaction.signed_bytes.len().max(1);
+    let max_verifications = MAX_SIGNATURES.min(MAX_SIGNED_BYTES / bytes_per_verification);
     for (verdict, signature) in verdicts
         .iter_mut()
         .zip(&transaction.signatures)
@@ -75,14 +75,14 @@ pub(crate) fn verify(
     signer: &SerializedIdentity,
     message: &[u8],
     signature: &[u8],
-    root: &ConfigGroup,
+    channel_config: &ConfigGroup,
 ) -> Result<Certificate, Verdict> {
     let certificate = certificate_of(signer).ok_or(Verdict::Unverified)?;
     let channel_accepts_key = match &certificate.key_kind {
-        KeyKind::Ecdsa(curve) if matches!(&**curve, "P-256" | "P-384") => true,
+        KeyKind::Ecdsa(curve) if matches!(curve.as_str(), "P-256" | "P-384") => true,
         // fabkube cannot verify signatures on other curves.
         KeyKind::Ecdsa(_) => return Err(Verdict::Unverified),
-        KeyKind::Ed25519 => root
+        KeyKind::Ed25519 => channel_config
             .value::<Capabilities>("Capabilities")
             .is_some_and(|value| value.capabilities.contains_key("V3_0")),
         KeyKind::Rsa(_) | KeyKind::Other(_) => false,

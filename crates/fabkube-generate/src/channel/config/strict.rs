@@ -45,41 +45,46 @@ impl ConfigPosition<'_> {
         let wire_fields =
             WireFields::parse(bytes).map_err(|_| format!("its `{message_name}` is damaged"))?;
         let mut seen_slots = BTreeSet::new();
-        for (number, raw_value) in wire_fields.iter() {
+        for (number, wire_value) in wire_fields.iter() {
             let field = schema()
                 .fields
                 .iter()
-                .find(|field| field.number == number && field.accepts_wire_type(raw_value))
+                .find(|field| field.number == number && field.accepts_wire_type(wire_value))
                 .ok_or_else(|| format!("its `{message_name}` has the unknown field {number}"))?;
-            let (key, value) = match (field.label, raw_value) {
+            let (key_or_name, value) = match (field.label, wire_value) {
                 (Label::Map, WireValue::Bytes(entry_bytes)) => parse_map_entry(entry_bytes)
                     .ok_or_else(|| format!("its `{message_name}` has a damaged entry"))?,
-                _ => (field.name, raw_value),
+                _ => (field.name, wire_value),
             };
 
             // The fields of a `oneof` exclude each other, so they share one slot.
             let slot = match field.label {
                 Label::Oneof => FieldSlot::Oneof,
-                _ => FieldSlot::Field { number, key },
+                _ => FieldSlot::Field {
+                    number,
+                    key: key_or_name,
+                },
             };
             let is_duplicate = field.label != Label::Repeated && !seen_slots.insert(slot);
             if is_duplicate {
-                let key = key.escape_debug();
-                return Err(format!("its `{message_name}` has a duplicate `{key}`"));
+                let key_or_name = key_or_name.escape_debug();
+                return Err(format!(
+                    "its `{message_name}` has a duplicate `{key_or_name}`"
+                ));
             }
             if let WireValue::Bytes(field_bytes) = value {
-                self.check_field(field_bytes, field, key, &wire_fields)?;
+                self.check_field(field_bytes, field, key_or_name, &wire_fields)?;
             }
         }
         Ok(())
     }
 
-    /// Checks a field of the message `parent`, or the entry `key` if the field is a map.
+    /// Checks a field of the message `parent`, or the entry `map_key` if the field is a map.
     fn check_field(
         mut self,
         bytes: &[u8],
         field: &FieldSchema,
-        key: &str,
+        map_key: &str,
         parent: &WireFields<'_>,
     ) -> Result<(), String> {
         // `last_update` is a client's request. Nodes use only its result, so it needs no check.
@@ -88,14 +93,14 @@ impl ConfigPosition<'_> {
         }
 
         let unknown_key_error =
-            |kind: &str| format!("it has the unknown {kind} `{}`", key.escape_debug());
+            |kind: &str| format!("it has the unknown {kind} `{}`", map_key.escape_debug());
         match field.kind {
             FieldKind::Text if str::from_utf8(bytes).is_err() => {
                 Err(format!("its `{}` is not valid UTF-8", field.name))
             }
             FieldKind::RootGroup => self.check_message(bytes, ConfigGroup::schema),
             FieldKind::Groups => {
-                let group_path = [self.group_path, &[key]].concat();
+                let group_path = [self.group_path, &[map_key]].concat();
                 if !is_known_group(&group_path) {
                     return Err(unknown_key_error("group"));
                 }
@@ -108,7 +113,8 @@ impl ConfigPosition<'_> {
             }
             FieldKind::Message(wrapper_schema) if field.name == "values" => {
                 // The key selects the schema, which the nested `ConfigValue` field will need.
-                let content_schema = value_schema(self.group_path, key, MajorVersion::V3)
+                // Fabric 3 knows every value of the earlier versions.
+                let content_schema = value_schema(self.group_path, map_key, MajorVersion::V3)
                     .ok_or_else(|| unknown_key_error("value"))?;
                 self.value_schema = Some(content_schema);
                 self.check_message(bytes, wrapper_schema)

@@ -32,14 +32,15 @@ pub(super) fn check_project_org_admins(
     key_store: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let stored_roles = MspRoleSupport::read(org, key_store)?;
-    let Some(mut problem) = unrecognized_admins_problem(channel, member, stored_roles) else {
+    let stored_role_support = MspRoleSupport::read(org, key_store)?;
+    let Some(mut problem) = unrecognized_admins_problem(channel, member, stored_role_support)
+    else {
         return Ok(());
     };
 
-    let roles_with_new_keys = MspRoleSupport::for_new_msp(org);
+    let new_role_support = MspRoleSupport::for_new_msp(org);
     let is_fixed_by_new_keys =
-        unrecognized_admins_problem(channel, member, roles_with_new_keys).is_none();
+        unrecognized_admins_problem(channel, member, new_role_support).is_none();
     if is_fixed_by_new_keys {
         problem.help = problem.help.map(help_with_new_network_hint);
     }
@@ -61,24 +62,22 @@ impl MspRoleSupport {
 
     fn read(org: &Org, key_store: &Store) -> Result<Self, Stop> {
         let folder = MspFolder::read_admin_files(key_store, &org.dir().join("msp"))?;
-        let is_not_generated = folder.config_yaml.is_none() && folder.admincerts.is_empty();
-        if is_not_generated {
+        let msp_exists = folder.config_yaml.is_some() || !folder.admincerts.is_empty();
+        if !msp_exists {
             return Ok(Self::for_new_msp(org));
         }
 
         // An invalid config.yaml is ignored here, because the `crypto` module reports it.
-        let node_ous = OuConfig::parse_or_default(folder.config_yaml.as_ref())
+        let ou_config = OuConfig::parse_or_default(folder.config_yaml.as_ref());
+        let node_ous = ou_config
             .node_ous
+            .as_ref()
             .filter(|node_ous| node_ous.enable == Some(true));
-        Ok(MspRoleSupport {
+        Ok(Self {
             has_admin_certs: !folder.admincerts.is_empty(),
             has_node_ous: node_ous.is_some(),
-            has_admin_ou: node_ous
-                .as_ref()
-                .is_some_and(|node_ous| node_ous.admin.is_some()),
-            has_orderer_ou: node_ous
-                .as_ref()
-                .is_some_and(|node_ous| node_ous.orderer.is_some()),
+            has_admin_ou: node_ous.is_some_and(|node_ous| node_ous.admin.is_some()),
+            has_orderer_ou: node_ous.is_some_and(|node_ous| node_ous.orderer.is_some()),
         })
     }
 }
@@ -99,18 +98,19 @@ pub(super) fn check_external_msp_admins(
     let Some(msp) = config.fabric_config() else {
         return;
     };
+    // An MSP without root certificates has been reported already.
     if msp.root_certs.is_empty() {
         return;
     }
 
     let node_ous = msp.fabric_node_ous.as_ref();
-    let roles = MspRoleSupport {
+    let role_support = MspRoleSupport {
         has_admin_certs: !msp.admins.is_empty(),
         has_node_ous: node_ous.is_some(),
         has_admin_ou: node_ous.is_some_and(|node_ous| node_ous.admin_ou_identifier.is_some()),
         has_orderer_ou: node_ous.is_some_and(|node_ous| node_ous.orderer_ou_identifier.is_some()),
     };
-    if let Some(problem) = unrecognized_admins_problem(channel, member, roles) {
+    if let Some(problem) = unrecognized_admins_problem(channel, member, role_support) {
         problems.push(problem);
     }
 }
@@ -169,20 +169,20 @@ pub(super) fn check_policies(
 ) -> Result<(), Stop> {
     let channel_supports_roles = msp_version(channel) != MspVersion::V1_0;
     let mut locked_out_orgs: Vec<&MemberOrg> = Vec::new();
-    let mut has_stored_msp = false;
-    for (_, member) in channel.config.orgs() {
+    let mut has_existing_certificates = false;
+    for (_group_path, member) in channel.config.orgs() {
         let Some(org) = member.local_org_id().map(|id| network.org(id)) else {
             continue;
         };
         let has_usable_roles =
             channel_supports_roles && MspRoleSupport::read(org, key_store)?.has_node_ous;
         let has_peers = org.kind == OrgKind::Peer && !org.nodes.is_empty();
-        let is_locked_out = has_peers && !has_usable_roles && needs_roles(channel, member);
-        let is_listed = locked_out_orgs
+        let is_locked_out = has_peers && !has_usable_roles && policies_need_roles(channel, member);
+        let is_duplicate = locked_out_orgs
             .iter()
             .any(|listed_org| listed_org.msp_id == member.msp_id);
-        if is_locked_out && !is_listed {
-            has_stored_msp |= key_store.exists(&org.dir().join("msp"))?;
+        if is_locked_out && !is_duplicate {
+            has_existing_certificates |= key_store.exists(&org.dir().join("msp"))?;
             locked_out_orgs.push(member);
         }
     }
@@ -211,7 +211,7 @@ pub(super) fn check_policies(
             .local_org_id()
             .map_or(NodeOus::Off, |id| network.org(id).node_ous);
         let enable_help = enable_node_ous_help(locked_out_orgs.len());
-        if !has_stored_msp {
+        if !has_existing_certificates {
             enable_help
         } else if configured_node_ous == NodeOus::On {
             renew_certificates_help()
@@ -256,7 +256,7 @@ fn renew_certificates_help() -> Advice {
 }
 
 /// Whether an org has policies that its peers and clients can only satisfy by their roles.
-fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
+fn policies_need_roles(channel: &Channel, org: &MemberOrg) -> bool {
     use PrincipalRole::{Client, Member, Peer};
     let uses_endorsement_policy = channel
         .config
@@ -274,10 +274,10 @@ fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
 
     org.policies.iter().any(|(name, policy)| match policy {
         Policy::Signature(rule) => {
-            let is_used = name == "Readers"
+            let applies_to_peers_or_clients = name == "Readers"
                 || name == "Writers"
                 || (name == "Endorsement" && uses_endorsement_policy);
-            is_used && is_satisfied_only_with_roles(rule)
+            applies_to_peers_or_clients && is_satisfied_only_with_roles(rule)
         }
         Policy::ImplicitMeta { .. } => false,
     })
@@ -291,7 +291,7 @@ pub(super) fn check_consenter_host(
     certificate_pem: &[u8],
     problems: &mut Problems,
 ) {
-    let address = consenter.address.deployed();
+    let address = consenter.address.deployed_host_port();
     let Ok(certificate) = Certificate::parse(certificate_pem) else {
         return;
     };

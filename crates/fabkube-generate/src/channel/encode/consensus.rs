@@ -1,7 +1,7 @@
 //! Encodes the consensus type and the consenters of a channel. `network` decides which consensus
 //! types a Fabric version supports.
 
-use super::input::Encoding;
+use super::input::EncodingInput;
 use crate::channel::config::consensus::{OrdererType, to_bft_consenter};
 use crate::channel::file::none_if_folder;
 use crate::crypto::{keep_public_pem_blocks, key_fingerprint};
@@ -21,7 +21,7 @@ const STATE_NORMAL: i32 = 0;
 /// whole certificate files, unchanged (fabric `common/channelconfig`, `MarshalEtcdRaftMetadata`).
 pub(super) fn consensus_type(
     consensus: &Consensus,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConsensusType, Stop> {
     let metadata = match consensus {
@@ -51,7 +51,7 @@ pub(super) fn consensus_type(
 /// The `Orderers` value: BFT's consenters, in the order of the file.
 pub(super) fn bft_orderers(
     consenters: &[BftConsenter],
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<Orderers, Stop> {
     let mut consenter_mapping = Vec::new();
@@ -63,12 +63,12 @@ pub(super) fn bft_orderers(
             &consenter.place,
             problems,
         )?;
-        let address_and_tls = raft_consenter(consenter, encoding, problems)?;
+        let raft_fields = raft_consenter(consenter, encoding, problems)?;
         consenter_mapping.push(smartbft::Consenter {
             id: bft_consenter.id,
             msp_id: bft_consenter.msp_id.clone(),
             identity,
-            ..to_bft_consenter(address_and_tls)
+            ..to_bft_consenter(raft_fields)
         });
     }
     Ok(Orderers { consenter_mapping })
@@ -76,7 +76,7 @@ pub(super) fn bft_orderers(
 
 fn raft_consenter(
     consenter: &Consenter,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<RaftConsenter, Stop> {
     let address = encoding.address_form.host_port_of(&consenter.address);
@@ -91,30 +91,18 @@ fn raft_consenter(
 
 fn certificate_pem(
     source: &CertificateSource,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Vec<u8>, Stop> {
+    let material = encoding.public_material;
     match source {
-        CertificateSource::NodeTls(node) => Ok(encoding
-            .public_material
-            .node(*node)
-            .tls
-            .certificate
-            .pem
-            .clone()),
-        CertificateSource::NodeSigning(node) => Ok(encoding
-            .public_material
-            .node(*node)
-            .signing_cert
-            .pem
-            .clone()),
+        CertificateSource::NodeTls(node) => Ok(material.node(*node).tls.certificate.pem.clone()),
+        CertificateSource::NodeSigning(node) => Ok(material.node(*node).signing_cert.pem.clone()),
         CertificateSource::File(path) => {
-            let Some(pem) = read_certificate_file(path, place, problems)? else {
-                // The error is reported. Continue with a placeholder to find the other errors.
-                return Ok(Vec::new());
-            };
-            Ok(pem)
+            let pem = read_certificate_file(path, place, problems)?;
+            // If a problem was reported, continue with a placeholder to find the other errors.
+            Ok(pem.unwrap_or_default())
         }
     }
 }

@@ -27,7 +27,8 @@ const NO_MOD_POLICY: &str = "";
 pub(crate) fn creation_transaction(channel: &Channel) -> Result<Vec<u8>, Stop> {
     let channel_id = &channel.name;
     let config = &channel.config;
-    let (Some(consortium), Some(application)) = (&config.consortium, &config.application) else {
+    let (Some(consortium_name), Some(application)) = (&config.consortium, &config.application)
+    else {
         return Err(Stop::Internal(format!(
             "the channel `{channel_id}` has no consortium or no Application section"
         )));
@@ -60,8 +61,10 @@ pub(crate) fn creation_transaction(channel: &Channel) -> Result<Vec<u8>, Stop> {
         .values
         .insert("Consortium".to_owned(), ConfigValue::default());
     let write_set = update.write_set.get_or_insert_default();
-    let name = consortium.clone();
-    write_set.add_value("Consortium", &Consortium { name }, NO_MOD_POLICY);
+    let consortium = Consortium {
+        name: consortium_name.clone(),
+    };
+    write_set.add_value("Consortium", &consortium, NO_MOD_POLICY);
     Ok(wrap_in_transaction(
         channel_id,
         &update,
@@ -117,19 +120,18 @@ pub(crate) fn anchor_peers_transaction(
 ) -> Result<ArtifactFile, Stop> {
     check_needs_anchor_transaction(channel, request, problems);
     let member = find_member(channel, request, problems)?;
-    check_has_anchor_peers(member, request.network, problems);
+    check_can_set_anchor_peers(member, request.network, problems);
     problems.stop_on_errors()?;
 
     let has_extra_policies = member
         .policies
         .iter()
         .any(|(name, _)| !STANDARD_ORG_POLICIES.contains(&name.as_str()));
-    let mimics_configtxgen = request.address_form == AddressForm::AsWritten;
+    let may_remove_policies = request.address_form == AddressForm::AsWritten;
     // The format of Fabric 1.4 would remove the extra policies.
-    let must_keep_extra_policies = has_extra_policies && !mimics_configtxgen;
-    let uses_v2_format =
-        request.network.fabric_version.is_at_least(2, 0) || must_keep_extra_policies;
-    if has_extra_policies && !uses_v2_format {
+    let uses_fabric_2_format = request.network.fabric_version.is_at_least(2, 0)
+        || (has_extra_policies && !may_remove_policies);
+    if has_extra_policies && !uses_fabric_2_format {
         let message = format!(
             "the transaction removes all policies of `{}` except {}",
             member.name,
@@ -141,12 +143,12 @@ pub(crate) fn anchor_peers_transaction(
     }
 
     let channel_name = &channel.name;
-    let bytes = if uses_v2_format {
-        let update = anchor_update_v2(channel_name, member, request.address_form)
+    let bytes = if uses_fabric_2_format {
+        let update = configtxgen_v2_anchor_update(channel_name, member, request.address_form)
             .ok_or_else(|| Stop::Internal(format!("`{}` has no anchor peers", member.name)))?;
         wrap_in_transaction(channel_name, &update, Some(current_timestamp()))
     } else {
-        let update = anchor_update_v1(channel_name, member, request.address_form);
+        let update = configtxgen_v1_anchor_update(channel_name, member, request.address_form);
         let no_timestamp = None;
         wrap_in_transaction(channel_name, &update, no_timestamp)
     };
@@ -199,10 +201,10 @@ fn find_member<'a>(
     let org_name = request.org_name;
     let members = channel.config.application_orgs();
     for member in members {
-        let project_org = member.local_org_id().map(|id| request.network.org(id));
+        let local_org = member.local_org_id().map(|id| request.network.org(id));
         if member.name.eq_ignore_ascii_case(org_name)
             || member.msp_id.eq_ignore_ascii_case(org_name)
-            || project_org.is_some_and(|org| org.has_name(org_name))
+            || local_org.is_some_and(|org| org.has_name(org_name))
         {
             return Ok(member);
         }
@@ -215,7 +217,7 @@ fn find_member<'a>(
     Err(Stop::Reported)
 }
 
-fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut Problems) {
+fn check_can_set_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut Problems) {
     if let Some(skip_as_foreign_place) = &member.skip_as_foreign {
         let message = format!(
             "`{}` is marked `SkipAsForeign`, so its policies are unknown, but the transaction \
@@ -231,14 +233,16 @@ fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut 
         );
     } else if member.anchor_peers.is_empty() {
         let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
-        let problem = Problem::new(Code::NoAnchorPeer, message).at(&member.place);
         let first_peer = member
             .local_org_id()
             .and_then(|id| network.org(id).nodes.first());
         let host = first_peer.map_or("HOST", |peer| &peer.common_name);
-        problems.push(problem.help(format!(
-            "add one of its peers: `AnchorPeers: [{{Host: {host}, Port: 7051}}]`"
-        )));
+        let help = format!("add one of its peers: `AnchorPeers: [{{Host: {host}, Port: 7051}}]`");
+        problems.push(
+            Problem::new(Code::NoAnchorPeer, message)
+                .at(&member.place)
+                .help(help),
+        );
     }
 }
 
@@ -248,7 +252,7 @@ const STANDARD_ORG_POLICIES: [&str; 3] = ["Readers", "Writers", "Admins"];
 /// The anchor peer update of configtxgen 2.x: the difference between the org without and with its
 /// anchor peers, in a channel of version 1 (`cmd/configtxgen/main.go`,
 /// `doOutputAnchorPeersUpdate`).
-fn anchor_update_v2(
+fn configtxgen_v2_anchor_update(
     channel_id: &str,
     org: &MemberOrg,
     address_form: AddressForm,
@@ -272,7 +276,11 @@ fn anchor_update_v2(
 
 /// The anchor peer update of configtxgen 1.4: built by hand, with exactly three policies for every
 /// org (fabric 1.4 `common/tools/configtxgen/main.go`).
-fn anchor_update_v1(channel_id: &str, org: &MemberOrg, address_form: AddressForm) -> ConfigUpdate {
+fn configtxgen_v1_anchor_update(
+    channel_id: &str,
+    org: &MemberOrg,
+    address_form: AddressForm,
+) -> ConfigUpdate {
     let policies = STANDARD_ORG_POLICIES.map(|name| (name.to_owned(), ConfigPolicy::default()));
     let org_read_set = ConfigGroup {
         values: BTreeMap::from([(groups::MSP.to_owned(), ConfigValue::default())]),

@@ -27,8 +27,8 @@ pub(crate) fn chaincode_definition(
         }),
         name: chaincode.name.clone(),
         version: chaincode.version.clone(),
-        endorsement_plugin: plugins.endorsement.as_deref().unwrap_or("escc").to_owned(),
-        validation_plugin: plugins.validation.as_deref().unwrap_or("vscc").to_owned(),
+        endorsement_plugin: plugins.endorsement_or_default().to_owned(),
+        validation_plugin: plugins.validation_or_default().to_owned(),
         validation_parameter: encode_endorsement(channel_settings.endorsement.as_ref()),
         collections: Some(CollectionConfigPackage {
             config: chaincode
@@ -71,7 +71,8 @@ pub fn to_instantiation(
     let mut spec = chaincode_spec(id, language.unwrap_or(Language::Golang));
     spec.input.get_or_insert_default().args = arguments;
 
-    let policy = ApplicationPolicy::decode(&*definition.validation_parameter).unwrap_or_default();
+    let policy =
+        ApplicationPolicy::decode(definition.validation_parameter.as_slice()).unwrap_or_default();
     Instantiation {
         spec,
         policy: policy.signature_policy.unwrap_or_default(),
@@ -86,6 +87,7 @@ pub fn to_instantiation(
 fn collection_config(collection: &Collection) -> CollectionConfig {
     let member_policy = match &collection.policy {
         Policy::Signature(rule) => Some(signature_policy(rule)),
+        // The policy of a collection is always parsed as a signature rule.
         Policy::ImplicitMeta { .. } => None,
     };
     let config = StaticCollectionConfig {
@@ -93,7 +95,8 @@ fn collection_config(collection: &Collection) -> CollectionConfig {
         member_orgs_policy: Some(CollectionPolicyConfig {
             signature_policy: member_policy,
         }),
-        required_peer_count: i32::try_from(collection.required_peers.value).unwrap_or(i32::MAX),
+        required_peer_count: i32::try_from(collection.required_peer_count.value)
+            .unwrap_or(i32::MAX),
         maximum_peer_count: collection.max_peers,
         block_to_live: collection.block_to_live,
         member_only_read: collection.member_only_read.unwrap_or_default(),

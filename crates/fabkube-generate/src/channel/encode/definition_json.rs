@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 /// `templates/job/_compare.jq` computes from the output of `peer`. For Fabric 1.4, `peer` shows
 /// only the version.
 pub(crate) fn definition_json(definition: &Definition, lifecycle: Lifecycle) -> Value {
+    // The Job compares this with the output of `peer`, which has only the version in Fabric 1.4.
     if lifecycle == Lifecycle::Instantiation {
         return json!({"version": definition.version});
     }
@@ -36,11 +37,7 @@ pub(crate) fn definition_json(definition: &Definition, lifecycle: Lifecycle) -> 
 }
 
 fn collection_json(config: &StaticCollectionConfig) -> Value {
-    let member_policy = config
-        .member_orgs_policy
-        .as_ref()
-        .and_then(|policy| policy.signature_policy.as_ref())
-        .map(policy_json);
+    let member_policy = config.member_policy().map(policy_json);
     let endorsement = config.endorsement_policy.as_ref().map(|policy| {
         let policy_fields = without_empty_fields(json!({
             "SignaturePolicy": policy.signature_policy.as_ref().map(policy_json),

@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 /// channel. Other companies have chosen the values, so they are written as JSON.
 pub fn definition_yaml(definition: &Definition, channel: &str) -> String {
     let mut lines = vec![format!("version: {}", quoted(&definition.version))];
-    let has_sequence = definition.sequence > 0;
-    if has_sequence {
+    // A chaincode that Fabric 1.4 has instantiated has no sequence.
+    if definition.sequence > 0 {
         lines.push(format!("sequence: {}", definition.sequence));
     }
     lines.push(format!("initRequired: {}", definition.init_required));
@@ -62,13 +62,9 @@ fn quoted(text: &str) -> Value {
 }
 
 fn collection_yaml(config: &StaticCollectionConfig) -> String {
-    let member_policy = config
-        .member_orgs_policy
-        .as_ref()
-        .and_then(|policy| policy.signature_policy.as_ref());
     let mut lines = vec![
         format!("- name: {}", quoted(&config.name)),
-        format!("policy: {}", quoted_rule(member_policy)),
+        format!("policy: {}", quoted_rule(config.member_policy())),
         format!("requiredPeerCount: {}", config.required_peer_count),
         format!("maxPeerCount: {}", config.maximum_peer_count),
         format!("blockToLive: {}", config.block_to_live),

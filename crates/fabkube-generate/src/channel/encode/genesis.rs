@@ -1,7 +1,7 @@
 //! Creates a genesis block, like configtxgen's `-outputBlock`.
 
 use super::groups;
-use super::input::Encoding;
+use super::input::EncodingInput;
 use crate::channel::config::block;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::Channel;
@@ -9,7 +9,7 @@ use fabkube_model::network::Channel;
 /// Creates a new genesis block for one channel without storing it. Every call returns another one.
 pub(crate) fn genesis_block(
     channel: &Channel,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<u8>, Stop> {
     let group = groups::new_channel_group(channel, encoding, problems)?;

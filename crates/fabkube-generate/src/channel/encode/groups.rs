@@ -2,7 +2,7 @@
 //! own encoder (`internal/configtxgen/encoder/encoder.go`). `consensus`, `msp` and `policy` encode
 //! the longer values.
 
-use super::input::{AddressForm, Encoding};
+use super::input::{AddressForm, EncodingInput};
 use super::{consensus, msp};
 use crate::channel::config::consensus::set_bft_block_validation;
 use crate::channel::config::policy;
@@ -34,14 +34,19 @@ pub(super) const ANCHOR_PEERS: &str = "AnchorPeers";
 /// The policy that controls everything that belongs to the ordering service, in every group.
 const ORDERER_ADMINS: &str = "/Channel/Orderer/Admins";
 
-/// The `mod_policy` that this module gives to a value of the group at `path`, or else to that group
-/// and its policies.
-pub(crate) fn default_mod_policy(path: &[&str], value: Option<&str>) -> &'static str {
-    match (path, value) {
-        ([], Some("OrdererAddresses")) | (["Consortiums"] | ["Consortiums", _], _) => {
-            ORDERER_ADMINS
-        }
+/// The `mod_policy` that this module gives to the group at `path` and to its policies.
+pub(crate) fn default_group_mod_policy(path: &[&str]) -> &'static str {
+    match path {
+        ["Consortiums"] | ["Consortiums", _] => ORDERER_ADMINS,
         _ => ADMINS,
+    }
+}
+
+/// The `mod_policy` that this module gives to a value of the group at `path`.
+pub(crate) fn default_value_mod_policy(path: &[&str], key: &str) -> &'static str {
+    match (path, key) {
+        ([], "OrdererAddresses") => ORDERER_ADMINS,
+        _ => default_group_mod_policy(path),
     }
 }
 
@@ -49,7 +54,7 @@ pub(crate) fn default_mod_policy(path: &[&str], value: Option<&str>) -> &'static
 /// certificates, and fails if the result contains a private key.
 pub(crate) fn new_channel_group(
     channel: &Channel,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
     let ChannelConfig {
@@ -107,11 +112,12 @@ pub(crate) fn new_channel_group(
 /// Builds the group `/Channel/Orderer` with its orgs.
 pub(super) fn new_orderer_group(
     orderer: &OrdererConfig,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
     let OrdererConfig {
         consensus,
+        // The addresses are a value of the channel's group.
         addresses: _,
         batch_timeout,
         batch_size,
@@ -162,7 +168,7 @@ pub(super) fn new_orderer_group(
 /// Builds the group `/Channel/Orderer/<org>`: an org's MSP, policies and endpoints.
 pub(super) fn new_orderer_org_group(
     org: &MemberOrg,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
     let mut group = new_org_group(org, &msp::new_msp_config(org, encoding, problems)?);
@@ -176,7 +182,7 @@ pub(super) fn new_orderer_org_group(
 /// Builds the group `/Channel/Application` with its orgs.
 pub(super) fn new_application_group(
     application: &ApplicationConfig,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
     let mut group = new_application_group_without_orgs(application);
@@ -197,14 +203,14 @@ pub(super) fn new_application_group_without_orgs(application: &ApplicationConfig
     } = application;
     let mut group = new_group(policies);
     if !acls.is_empty() {
-        let mut encoded_acls = Acls::default();
-        for acl in acls {
-            let policy_ref = acl.policy_ref.clone();
-            encoded_acls
-                .acls
-                .insert(acl.resource.clone(), ApiResource { policy_ref });
-        }
-        group.add_value("ACLs", &encoded_acls, ADMINS);
+        let acls = acls
+            .iter()
+            .map(|acl| {
+                let policy_ref = acl.policy_ref.clone();
+                (acl.resource.clone(), ApiResource { policy_ref })
+            })
+            .collect();
+        group.add_value("ACLs", &Acls { acls }, ADMINS);
     }
     add_capabilities(&mut group, capabilities);
     group
@@ -213,7 +219,7 @@ pub(super) fn new_application_group_without_orgs(application: &ApplicationConfig
 /// Builds the group `/Channel/Application/<org>`: an org's MSP, policies and anchor peers.
 pub(super) fn new_application_org_group(
     org: &MemberOrg,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
     let msp = msp::new_msp_config(org, encoding, problems)?;
@@ -249,7 +255,7 @@ pub(super) fn new_application_org_group_with_msp(
 /// within the channel's Admins policy, and always agrees.
 pub(super) fn new_consortiums_group(
     consortiums: &[fabkube_model::network::Consortium],
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
     let mut group = ConfigGroup {
@@ -277,7 +283,7 @@ pub(super) fn new_consortiums_group(
 /// Builds the group `/Channel/Consortiums/<consortium>` with its orgs.
 pub(super) fn new_consortium_group(
     consortium: &fabkube_model::network::Consortium,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
     let mut group = ConfigGroup {

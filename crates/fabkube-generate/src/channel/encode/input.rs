@@ -8,7 +8,7 @@ pub use fabkube_model::project::AddressForm;
 /// The input for encoding a channel's configuration: the network, its certificates, and the form of
 /// addresses.
 #[derive(Clone, Copy)]
-pub(crate) struct Encoding<'a> {
+pub(crate) struct EncodingInput<'a> {
     pub network: &'a Network,
     /// The certificates and MSP folders of the network's orgs, without private keys.
     pub public_material: &'a PublicMaterial,
@@ -16,7 +16,7 @@ pub(crate) struct Encoding<'a> {
     pub address_form: AddressForm,
 }
 
-impl<'a> Encoding<'a> {
+impl<'a> EncodingInput<'a> {
     pub(crate) fn new(
         network: &'a Network,
         public_material: &'a PublicMaterial,

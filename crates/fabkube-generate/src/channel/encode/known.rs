@@ -1,10 +1,12 @@
 //! The identities and chaincodes with which a channel's configuration is tried.
 
-use super::input::Encoding;
+use super::input::EncodingInput;
 use crate::channel::config::policy::encode_endorsement;
 use crate::channel::config::trial::{Identity, IdentityKind, TrialInputs};
 use crate::crypto::Certificate;
-use fabkube_model::network::{Channel, Lifecycle, Org, OrgKind, Role, chaincodes_in_channels};
+use fabkube_model::network::{
+    ChaincodeInChannel, Channel, Lifecycle, Org, OrgKind, Role, chaincodes_in_channels,
+};
 use std::collections::BTreeMap;
 
 /// The most clients of one organization with which a configuration is tried. Policies seldom tell
@@ -12,7 +14,7 @@ use std::collections::BTreeMap;
 const MAX_CLIENTS: usize = 2;
 
 /// Collects the project's identities and endorsement policies for a channel.
-pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialInputs {
+pub(crate) fn trial_inputs(channel: &Channel, encoding: EncodingInput<'_>) -> TrialInputs {
     let network = encoding.network;
     let mut identities = Vec::new();
     for org in &network.orgs {
@@ -33,7 +35,7 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialIn
 }
 
 /// An org's nodes, and its administrators and first clients that are not revoked.
-fn org_identities(org: &Org, encoding: Encoding<'_>) -> Vec<Identity> {
+fn org_identities(org: &Org, encoding: EncodingInput<'_>) -> Vec<Identity> {
     let org_material = encoding.public_material.org(org.id);
     let new_identity = |kind: IdentityKind, certificate: &Certificate| Identity {
         msp_id: org.msp_id.clone(),
@@ -58,6 +60,7 @@ fn org_identities(org: &Org, encoding: Encoding<'_>) -> Vec<Identity> {
     for (_, material) in admins {
         identities.push(new_identity(IdentityKind::Admin, &material.signing_cert));
     }
+    // Policies seldom tell clients apart, and an org can have thousands.
     for (_, material) in clients.into_iter().take(MAX_CLIENTS) {
         identities.push(new_identity(IdentityKind::Client, &material.signing_cert));
     }
@@ -65,17 +68,19 @@ fn org_identities(org: &Org, encoding: Encoding<'_>) -> Vec<Identity> {
 }
 
 fn endorsement_policies_by_chaincode(
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     channel: &Channel,
 ) -> BTreeMap<String, Vec<u8>> {
     let installed_chaincodes: Vec<_> = encoding.network.installed_chaincodes().collect();
     let mut policies = BTreeMap::new();
-    for definition in chaincodes_in_channels(&installed_chaincodes, Some(&channel.name)) {
-        if definition.chaincode.lifecycle == Lifecycle::Definition
-            && channel.supports_v2_lifecycle()
-        {
-            let policy = encode_endorsement(definition.channel_settings.endorsement.as_ref());
-            policies.insert(definition.chaincode.name.clone(), policy);
+    for ChaincodeInChannel {
+        chaincode,
+        channel_settings,
+    } in chaincodes_in_channels(&installed_chaincodes, Some(&channel.name))
+    {
+        if chaincode.lifecycle == Lifecycle::Definition && channel.supports_v2_lifecycle() {
+            let policy = encode_endorsement(channel_settings.endorsement.as_ref());
+            policies.insert(chaincode.name.clone(), policy);
         }
     }
     policies

@@ -1,7 +1,7 @@
 //! Encodes the `MSP` value of an org: the public part of its MSP folder (fabric
 //! `msp/configbuilder.go`).
 
-use super::input::Encoding;
+use super::input::EncodingInput;
 use crate::channel::file::none_if_folder;
 use crate::crypto::{self, MspFolder, OuConfig, OuIdentifier, PemFile, RoleOus};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 /// Encodes the MSP of an org, from the store or from a folder elsewhere. Reports missing files.
 pub(super) fn new_msp_config(
     org: &MemberOrg,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<MspConfig, Stop> {
     match &org.msp {
@@ -68,7 +68,7 @@ fn read_idemix_key(
     problems: &mut Problems,
 ) -> Result<Vec<u8>, Stop> {
     let path = Path::new(file_name);
-    dir.check_link_type(path)?;
+    dir.check_not_disguised_by_link(path)?;
     if let Some(bytes) = none_if_folder(dir.read(path))? {
         return Ok(bytes);
     }
@@ -103,8 +103,7 @@ pub(super) fn external_msp_config(
     problems: &mut Problems,
 ) -> Result<MspConfig, Stop> {
     let external_dir = Dir::at_any_path(msp_path)?;
-    let exists = external_dir.is_dir(Dir::itself())?;
-    if !exists {
+    if !external_dir.is_dir(Dir::itself())? {
         problems.push(missing_msp_folder_problem(org, msp_path).help(advice!(
             "if the org is yours, list it in crypto-config.yaml, and end `MSPDir` with \
              `peerOrganizations/<Domain>/msp` or `ordererOrganizations/<Domain>/msp`\n\
@@ -138,7 +137,7 @@ struct MspEncoder<'a> {
 
 impl MspEncoder<'_> {
     /// Reports problems of a folder elsewhere. `crypto` has already reported those of the store.
-    fn report_if_external(&self, problem: Problem, problems: &mut Problems) {
+    fn report_if_outside_store(&self, problem: Problem, problems: &mut Problems) {
         if self.external_dir.is_some() {
             problems.push(problem);
         }
@@ -147,7 +146,7 @@ impl MspEncoder<'_> {
     fn encode(&self, problems: &mut Problems) -> Result<MspConfig, Stop> {
         let root_certs = file_contents(&self.files.cacerts);
         if root_certs.is_empty() {
-            self.report_if_external(self.missing_ca_problem(), problems);
+            self.report_if_outside_store(self.missing_ca_problem(), problems);
         }
 
         let tls_root_certs = file_contents(&self.files.tlscacerts);
@@ -227,11 +226,11 @@ impl MspEncoder<'_> {
                     organizational_unit_identifier: ou_name.unwrap_or_default(),
                 });
             } else {
-                let owner = "an organizational unit identifier";
+                let config_entry = "an organizational unit identifier";
                 self.report_missing_certificate(
                     Code::MissingCertificate,
                     &certificate_path,
-                    owner,
+                    config_entry,
                     problems,
                 );
             }
@@ -273,11 +272,11 @@ impl MspEncoder<'_> {
         // A node OU does not have to name a certificate.
         let names_certificate = !certificate_path.is_empty();
         if names_certificate && certificate.is_none() {
-            let owner = format!("the node OU `{ou_name}`");
+            let config_entry = format!("the node OU `{ou_name}`");
             self.report_missing_certificate(
                 Code::MissingOuCertificate,
                 &certificate_path,
-                &owner,
+                &config_entry,
                 problems,
             );
         }
@@ -292,11 +291,11 @@ impl MspEncoder<'_> {
         &self,
         code: Code,
         path: &str,
-        owner: &str,
+        config_entry: &str,
         problems: &mut Problems,
     ) {
         let message = format!(
-            "the certificate `{path}` of {owner} was not found in `{}`",
+            "the certificate `{path}` of {config_entry} was not found in `{}`",
             self.msp_path.display()
         );
         let config_place = Place::file(&self.msp_path.join("config.yaml"));
@@ -306,7 +305,8 @@ impl MspEncoder<'_> {
                 "set `Certificate` to a file that exists in the MSP folder, such as \
                  `cacerts/FILE.pem`",
             );
-        self.report_if_external(problem, problems);
+        // For an MSP in the store, the checks of the store have already reported this.
+        self.report_if_outside_store(problem, problems);
     }
 
     /// Reads a certificate that `config.yaml` names by its path within the MSP folder.

@@ -2,7 +2,7 @@
 //! added to a running channel.
 
 use super::groups;
-use super::input::{AddressForm, Encoding};
+use super::input::{AddressForm, EncodingInput};
 use super::msp::missing_msp_folder_problem;
 use crate::channel::inspect::json;
 use crate::crypto::PublicMaterial;
@@ -26,8 +26,9 @@ pub(crate) fn org_group_json(
 ) -> Result<String, Stop> {
     // The org's MSP is read from disk, so no material is needed.
     let empty_material = PublicMaterial { orgs: Vec::new() };
-    let encoding = Encoding::new(network, &empty_material, address_form);
+    let encoding = EncodingInput::new(network, &empty_material, address_form);
     let section = match org {
+        // A foreign org's group is empty, so either section would decode it.
         StandaloneOrg::Foreign | StandaloneOrg::Orderer(_) => "Orderer",
         StandaloneOrg::Application(_) => "Application",
     };
@@ -62,18 +63,18 @@ fn with_msp_on_disk(
     crypto_dir: &UserPath,
     problems: &mut Problems,
 ) -> Result<MemberOrg, Stop> {
-    if let MspSource::Org(id) = org.msp {
-        let dir = crypto_dir.join(network.org(id).dir()).join("msp");
-        let exists = Dir::from_user_path(&dir)?.is_dir(Dir::itself())?;
+    if let MspSource::Org(org_id) = org.msp {
+        let msp_dir = crypto_dir.join(network.org(org_id).dir()).join("msp");
+        let exists = Dir::from_user_path(&msp_dir)?.is_dir(Dir::itself())?;
         if !exists {
-            let problem = missing_msp_folder_problem(&org, &dir);
+            let problem = missing_msp_folder_problem(&org, &msp_dir);
             problems.push(problem.help(advice!(
                 "run {} to generate it",
                 command::fabkube("crypto generate")
             )));
             return Err(Stop::Reported);
         }
-        org.msp = MspSource::Folder(dir.to_path_buf());
+        org.msp = MspSource::Folder(msp_dir.to_path_buf());
     }
     Ok(org)
 }

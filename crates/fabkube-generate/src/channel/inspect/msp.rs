@@ -74,10 +74,10 @@ pub struct NodeOu {
 
 impl MspContent {
     /// Reads the value `MSP` from configtxlator's JSON.
-    pub(super) fn from_json(value: &Value) -> Self {
-        let config = &value["config"];
+    pub(super) fn from_json(msp: &Value) -> Self {
+        let config = &msp["config"];
         let certificates = |field: &str| json_array(&config[field]).iter().map(canonical_pem);
-        let bytes_if_string = |field: &Value| field.is_string().then(|| json_bytes(field));
+        let bytes_if_string = |value: &Value| value.is_string().then(|| json_bytes(value));
         let ou_identifiers = json_array(&config["organizational_unit_identifiers"]);
 
         let mut parts = revocation_parts(config);
@@ -108,7 +108,7 @@ impl MspContent {
         // A `config` that could not be decoded is a base64 string instead of an object.
         if config.is_string() {
             parts.insert(MspPart::Unreadable {
-                msp_type: value["type"].as_i64().unwrap_or_default(),
+                msp_type: msp["type"].as_i64().unwrap_or_default(),
                 config: json_bytes(config),
             });
         }
@@ -178,7 +178,7 @@ fn root_ca_keys(config: &Value) -> BTreeSet<String> {
     let keys_by_entry = |field: &str| {
         json_array(&config[field])
             .iter()
-            .map(|entry| TrustedItem::from_pem("", &json_bytes(entry)))
+            .map(|entry| TrustedItem::all_from_pem("", &json_bytes(entry)))
     };
     // An MSP reads only the first certificate of each entry, and TLS reads all.
     keys_by_entry("root_certs")

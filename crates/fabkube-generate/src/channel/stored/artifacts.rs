@@ -6,7 +6,7 @@ use super::overrides::{OrdererHistory, orderer_endpoints};
 use super::{drift, followed, imported, ownership};
 use crate::channel::config::block;
 use crate::channel::encode::groups;
-use crate::channel::encode::input::{AddressForm, Encoding};
+use crate::channel::encode::input::{AddressForm, EncodingInput};
 use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::fs::FileMode;
@@ -50,8 +50,8 @@ impl Artifacts {
     pub fn record_in_lock(&self, lock: &mut Lock) {
         for block in &self.blocks {
             let entry = ChannelLock {
-                block: block.sha256.clone(),
-                unchecked: false,
+                block_hash: block.sha256.clone(),
+                has_unchecked_rights: false,
             };
             lock.channels.insert(block.channel.clone(), entry);
         }
@@ -94,7 +94,7 @@ pub(crate) fn ensure_genesis_blocks(
     store: &Store,
     problems: &mut Problems,
 ) -> Result<Artifacts, Stop> {
-    let encoding = Encoding::new(network, public_material, AddressForm::Deployed);
+    let encoding = EncodingInput::new(network, public_material, AddressForm::Deployed);
     let mut blocks = Vec::new();
     let mut created_files = Vec::new();
     let mut orderer_history = OrdererHistory::new(network);
@@ -110,20 +110,19 @@ pub(crate) fn ensure_genesis_blocks(
             .cloned()
             .unwrap_or_default();
 
-        let is_ordered_by_partner = channel.followed.is_some();
-        if is_ordered_by_partner {
+        if channel.belongs_to_other_party() {
             let Some(stored_genesis) = stored_genesis else {
                 problems.push(followed::missing_followed_block_problem(channel));
                 continue;
             };
-            check_followed_genesis(&stored_genesis, channel, encoding, problems);
+            check_partner_genesis(&stored_genesis, channel, encoding, problems);
             if let Some(newest_block) = &stored_genesis.newest_block {
                 let genesis_endpoints = orderer_endpoints(&stored_genesis.group);
                 orderer_history.add_followed_channel(
                     &channel.name,
                     genesis_endpoints,
                     locked_orderer_states,
-                    newest_block.content.orderers(),
+                    newest_block.content.orderer_endpoints(),
                 );
             }
             blocks.push(ChannelBlock {
@@ -172,10 +171,10 @@ pub(crate) fn ensure_genesis_blocks(
     })
 }
 
-fn check_followed_genesis(
+fn check_partner_genesis(
     genesis: &StoredGenesis,
     channel: &Channel,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) {
     drift::check(genesis, channel, encoding, problems);
@@ -195,7 +194,7 @@ fn check_own_genesis(
     genesis: &StoredGenesis,
     channel: &Channel,
     desired_config: ConfigGroup,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) {
     drift::check(genesis, channel, encoding, problems);

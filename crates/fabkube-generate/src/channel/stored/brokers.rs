@@ -91,10 +91,10 @@ fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
             host_ports.insert(format!("{}-{ordinal}.{headless_address}", pods.name));
         }
     }
-    if let Some(shared_service) = &kafka.service {
+    if let Some(shared_service) = &kafka.shared_service {
         host_ports.extend(service_addresses(shared_service));
     }
-    for broker_service in &kafka.services {
+    for broker_service in &kafka.broker_services {
         host_ports.extend(service_addresses(&broker_service.name));
     }
     host_ports
@@ -122,7 +122,7 @@ mod tests {
         let mut group = ConfigGroup::default();
         group.groups.insert("Orderer".to_owned(), orderer);
         StoredGenesis {
-            has_unchecked_rights: false,
+            is_unchecked_import: false,
             newest_block: None,
             path: "mychannel.block".into(),
             bytes: Vec::new(),

@@ -4,7 +4,7 @@
 
 use super::genesis::BlockContent;
 use crate::channel::config::orgs::msp_of;
-use crate::channel::encode::groups::default_mod_policy;
+use crate::channel::encode::groups::{default_group_mod_policy, default_value_mod_policy};
 use crate::channel::inspect::summary::ConsensusFact;
 use crate::channel::update::wanted::WantedConfig;
 use crate::channel::update::{changes, words};
@@ -57,11 +57,11 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
     let path_text = absolute_path(path);
     let mut lines = Vec::new();
     let mut note_if_unusual =
-        |element: &str, version: u64, mod_policy: &str, default_policy: &str| {
-            if mod_policy != default_policy {
+        |element: &str, version: u64, mod_policy: &str, default_mod_policy: &str| {
+            if mod_policy != default_mod_policy {
                 lines.push(format!(
-                    "{element} can be changed by `{mod_policy}` instead of `{default_policy}` \
-                 (mod_policy)"
+                    "{element} can be changed by `{mod_policy}` instead of `{default_mod_policy}` \
+                     (mod_policy)"
                 ));
             }
             if version != 0 {
@@ -69,17 +69,31 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
             }
         };
 
-    let no_value_key = None;
-    let group_default = default_mod_policy(path, no_value_key);
-    note_if_unusual(&path_text, group.version, &group.mod_policy, group_default);
+    let default_for_group = default_group_mod_policy(path);
+    note_if_unusual(
+        &path_text,
+        group.version,
+        &group.mod_policy,
+        default_for_group,
+    );
     for (name, policy) in &group.policies {
         let element = format!("{path_text} policy {name}");
-        note_if_unusual(&element, policy.version, &policy.mod_policy, group_default);
+        note_if_unusual(
+            &element,
+            policy.version,
+            &policy.mod_policy,
+            default_for_group,
+        );
     }
     for (key, value) in &group.values {
         let element = format!("{path_text} {key}");
-        let value_default = default_mod_policy(path, Some(key));
-        note_if_unusual(&element, value.version, &value.mod_policy, value_default);
+        let default_for_value = default_value_mod_policy(path, key);
+        note_if_unusual(
+            &element,
+            value.version,
+            &value.mod_policy,
+            default_for_value,
+        );
     }
     if msp_of(group).is_some_and(|msp| msp.signing_identity.is_some()) {
         lines.push(format!("{path_text} MSP has a signing identity"));
@@ -134,7 +148,7 @@ fn describe_extra_values(
             .unwrap_or_default();
         for (fact_name, text) in changes::decode_facts(path, key, &entry.value) {
             let is_in_baseline = baseline_facts.get(&fact_name) == Some(&text);
-            if decides_rights(key, &fact_name) && !is_in_baseline {
+            if affects_permissions(key, &fact_name) && !is_in_baseline {
                 let fact = format!("{fact_name} {text}");
                 lines.push(format!("{path_text} {key} {}", fact.trim()));
             }
@@ -167,7 +181,7 @@ fn describe_extra_policies(
 }
 
 /// Sizes, timeouts and the addresses for clients give no rights, so their edits keep a short diff.
-fn decides_rights(key: &str, fact: &str) -> bool {
+fn affects_permissions(key: &str, fact: &str) -> bool {
     match key {
         "ACLs" | "Capabilities" | "ChannelCreationPolicy" | "KafkaBrokers" | "MSP" | "Orderers" => {
             true

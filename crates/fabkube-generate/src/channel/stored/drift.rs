@@ -4,8 +4,8 @@
 use super::genesis::StoredGenesis;
 use super::ownership::SAME_MSP_ID_HELP;
 use crate::channel::config::addresses::orderer_addresses;
-use crate::channel::config::orgs::{KnownRoots, stored_msp};
-use crate::channel::encode::input::Encoding;
+use crate::channel::config::orgs::{OrgRoots, stored_msp};
+use crate::channel::encode::input::EncodingInput;
 use fabkube_model::diag::{Code, Place, Problems, Severity, help_with_new_network_hint};
 use fabkube_model::network::addresses::is_loopback;
 use fabkube_model::network::{Channel, MspSource, Network};
@@ -16,16 +16,15 @@ use std::collections::BTreeSet;
 pub(super) fn check(
     genesis: &StoredGenesis,
     channel: &Channel,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) {
     let errors_before = problems.count(Severity::Error);
     check_root_cas(genesis, channel, encoding, problems);
     let roots_match = problems.count(Severity::Error) == errors_before;
 
-    // A partner's orderers may share our nodes' host names, so only our own are checked.
-    let has_own_orderers = channel.followed.is_none();
-    if roots_match && has_own_orderers {
+    // A partner's orderers may share our nodes' host names, so its channels are skipped.
+    if roots_match && !channel.belongs_to_other_party() {
         check_hosts(genesis, channel, encoding.network, problems);
     }
 }
@@ -48,11 +47,14 @@ fn check_hosts(
         return;
     }
 
-    let hosts: Vec<&str> = unresolvable_hosts.iter().copied().collect();
     let message = format!(
         "the genesis block of channel `{}` names hosts that do not resolve in the cluster: `{}`",
         channel.name,
-        hosts.join("`, `")
+        unresolvable_hosts
+            .iter()
+            .copied()
+            .collect::<Vec<_>>()
+            .join("`, `")
     );
 
     let are_domain_names = unresolvable_hosts
@@ -78,7 +80,7 @@ fn check_hosts(
 fn check_root_cas(
     genesis: &StoredGenesis,
     channel: &Channel,
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) {
     for (section_path, org) in channel.config.orgs() {
@@ -90,7 +92,7 @@ fn check_root_cas(
         };
 
         let org_material = encoding.public_material.org(org_id);
-        let mismatched_kinds = KnownRoots::from_msp(block_msp)
+        let mismatched_kinds = OrgRoots::from_msp(block_msp)
             .mismatched_ca_kinds(&org_material.msp, &org_material.retired_ca_fingerprints());
         for ca_kind in mismatched_kinds {
             let message = format!(

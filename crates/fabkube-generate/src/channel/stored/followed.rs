@@ -44,7 +44,7 @@ pub struct ImportedOrderer {
 
 impl BlockContent {
     pub(super) fn imported_orderers(&self) -> impl Iterator<Item = ImportedOrderer> {
-        self.orderers()
+        self.orderer_endpoints()
             .into_iter()
             .map(|(address, roots)| ImportedOrderer {
                 channel: self.channel.clone(),
@@ -54,23 +54,25 @@ impl BlockContent {
     }
 
     /// The addresses at which peers and clients dial the block's orderers, each with its TLS CAs.
-    pub(crate) fn orderers(&self) -> Endpoints {
+    pub(crate) fn orderer_endpoints(&self) -> Endpoints {
         orderer_endpoints(&self.group)
     }
 
     /// Whether peers can join the channel.
     pub(crate) fn can_peers_join(&self) -> bool {
         let has_section = |section| self.group.groups.contains_key(section);
-        has_section("Application") && !has_section("Consortiums") && !self.orderers().is_empty()
+        has_section("Application")
+            && !has_section("Consortiums")
+            && !self.orderer_endpoints().is_empty()
     }
 
     /// Why a block from another company is unsafe to use in files, output or nodes; `None` if it is
     /// safe.
     pub(crate) fn rejection_reason(&self) -> Option<&'static str> {
-        let is_printable = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
         let has_printable_msp_ids = || {
-            let msp_ids = self.lock_entry().members;
-            msp_ids.iter().all(is_printable)
+            all_orgs(&self.group)
+                .filter_map(msp_id_of)
+                .all(|msp_id| msp_id.chars().all(|c| c.is_ascii_graphic() || c == ' '))
         };
         if self.channel.len() > MAX_CHANNEL_NAME_LENGTH || !has_printable_msp_ids() {
             return Some("the channel's name is too long, or an MSP ID has odd characters");
@@ -90,12 +92,13 @@ impl BlockContent {
             }
         }
 
-        let orderer_entries_size: usize = self
-            .orderers()
+        let size_in_connection_profile: usize = self
+            .orderer_endpoints()
             .into_values()
             .map(|roots| roots.pem.len() + ORDERER_ENTRY_SIZE)
             .sum();
-        (orderer_entries_size > MAX_ORDERERS_SIZE).then_some("it has too many orderers or TLS CAs")
+        (size_in_connection_profile > MAX_ORDERERS_SIZE)
+            .then_some("it has too many orderers or TLS CAs")
     }
 
     /// The channel's entry for the lock file: its members and whether it uses BFT, without the
@@ -112,16 +115,16 @@ impl BlockContent {
     fn unsupported_capability(&self, network: &Network) -> Option<String> {
         let root_path: &[&str] = &[];
         // Peers do not need the capabilities of the `Orderer` group.
-        for path in [root_path, &["Application"]] {
-            let value: Capabilities = self
+        for group_path in [root_path, &["Application"]] {
+            let required: Capabilities = self
                 .group
-                .group_at(path)?
+                .group_at(group_path)?
                 .value("Capabilities")
                 .unwrap_or_default();
-            let unsupported_name = value
+            let unsupported_name = required
                 .capabilities
                 .into_keys()
-                .find(|name| !network.fabric_version.has_capability(path, name));
+                .find(|name| !network.fabric_version.has_capability(group_path, name));
             if unsupported_name.is_some() {
                 return unsupported_name;
             }
@@ -138,7 +141,7 @@ pub(crate) fn stored_newest_block(
     genesis: &[u8],
     store: &Store,
 ) -> Result<Option<ReceivedBlock>, Stop> {
-    let locked_hash = &lock_entry.newest;
+    let locked_hash = &lock_entry.newest_config_hash;
     let is_genesis_newest = locked_hash.is_empty();
     let bytes = if is_genesis_newest {
         Some(genesis.to_vec())
@@ -160,7 +163,7 @@ pub(crate) fn stored_newest_block(
 /// lack.
 pub(super) fn read_newest_block(
     channel: &Channel,
-    genesis: &[u8],
+    genesis_bytes: &[u8],
     network: &Network,
     store: &Store,
     problems: &mut Problems,
@@ -169,7 +172,7 @@ pub(super) fn read_newest_block(
         return Ok(None);
     };
     let name = &channel.name;
-    let Some(newest_block) = stored_newest_block(name, lock_entry, genesis, store)? else {
+    let Some(newest_block) = stored_newest_block(name, lock_entry, genesis_bytes, store)? else {
         let message = format!("this is not the block of `{name}` that `fabkube.lock` lists");
         let help = advice!(
             "restore the file from git, or import the channel's newest config block: {}",
@@ -180,9 +183,13 @@ pub(super) fn read_newest_block(
         return Ok(None);
     };
 
-    if let Some(field) =
-        mismatched_lock_field(name, lock_entry, genesis, &newest_block.content, store)?
-    {
+    if let Some(field) = mismatched_lock_field(
+        name,
+        lock_entry,
+        genesis_bytes,
+        &newest_block.content,
+        store,
+    )? {
         let message = format!(
             "`importedChannels.{name}.{field}` in `fabkube.lock` does not match the channel's blocks"
         );
@@ -228,7 +235,7 @@ fn mismatched_lock_field(
     newest_block: &BlockContent,
     store: &Store,
 ) -> Result<Option<&'static str>, Stop> {
-    let lock_lists_only_genesis = lock_entry.newest.is_empty();
+    let lock_lists_only_genesis = lock_entry.newest_config_hash.is_empty();
     let is_block_after_genesis = |bytes: Vec<u8>| {
         read_config_block(&bytes)
             .is_ok_and(|block| block.channel == channel_name && block.number > 0)
@@ -240,7 +247,7 @@ fn mismatched_lock_field(
 
     let expected_entry = newest_block.lock_entry();
     let genesis_hash = sha256(&without_peer_metadata(genesis.to_vec()));
-    let mismatched_field = if lock_entry.block != genesis_hash {
+    let mismatched_field = if lock_entry.genesis_hash != genesis_hash {
         Some("block")
     } else if has_unlisted_block {
         Some("newest")

@@ -38,12 +38,11 @@ pub(crate) fn report_if_shared(channel: &Channel, problems: &mut Problems) {
 /// The name of an org, or else the address of a consenter, that is in the channel but whose
 /// certificates are not generated here. `None` if the channel is not shared.
 pub(crate) fn first_external_participant(channel: &Channel) -> Option<String> {
-    let is_ordered_by_partner = channel.followed.is_some();
-    if is_ordered_by_partner {
+    if channel.belongs_to_other_party() {
         return channel.external_msp_ids().pop_first();
     }
 
-    for (_, org) in channel.config.orgs() {
+    for (_group_path, org) in channel.config.orgs() {
         let is_external = matches!(org.msp, MspSource::Folder(_));
         if is_external {
             return Some(org.name.clone());

@@ -1,6 +1,6 @@
 //! A genesis block that already exists: its content and its hash.
 
-use crate::channel::config::orgs::{KnownRoots, all_orgs, msp_of};
+use crate::channel::config::orgs::{OrgRoots, all_orgs, msp_of};
 use crate::channel::config::{addresses, block};
 use fabkube_model::network::{HostPort, check_channel_name};
 use fabric_proto::common::Block;
@@ -15,7 +15,7 @@ pub(super) struct StoredGenesis {
     /// The root group of the block's configuration: `/Channel`.
     pub group: ConfigGroup,
     /// Whether the block was imported, and still has to be compared with configtx.yaml.
-    pub has_unchecked_rights: bool,
+    pub is_unchecked_import: bool,
     /// The newest imported config block, which can be the genesis block. `None` unless the channel
     /// belongs to other companies.
     pub newest_block: Option<ReceivedBlock>,
@@ -37,7 +37,7 @@ pub struct BlockContent {
     /// The addresses of all consenters, orderer endpoints and anchor peers in the block.
     pub addresses: Vec<HostPort>,
     /// The MSP ID and the root CAs of each org in the block.
-    pub org_roots: Vec<KnownRoots>,
+    pub org_roots: Vec<OrgRoots>,
     /// The number of updates that have led to this configuration.
     pub(super) sequence: u64,
     /// The root group of the block's configuration: `/Channel`.
@@ -59,7 +59,7 @@ fn to_block_content(block: block::ConfigBlock) -> Result<BlockContent, String> {
         channel_id,
         number,
         sequence,
-        group,
+        root_group: group,
     } = block;
     check_channel_name(&channel_id)?;
     Ok(BlockContent {
@@ -68,7 +68,7 @@ fn to_block_content(block: block::ConfigBlock) -> Result<BlockContent, String> {
         addresses: addresses::node_addresses(&group),
         org_roots: all_orgs(&group)
             .filter_map(msp_of)
-            .map(KnownRoots::from_msp)
+            .map(OrgRoots::from_msp)
             .collect(),
         sequence,
         group,

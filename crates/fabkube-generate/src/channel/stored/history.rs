@@ -68,7 +68,7 @@ impl StoredChannels {
     ) {
         self.consenter_keys
             .extend(consenter_keys(network, channel, genesis));
-        for org_in_block in orgs_in_blocks(channel, genesis) {
+        for org_in_block in own_orgs_in_genesis(channel, genesis) {
             let is_already_listed = self
                 .orgs_in_blocks
                 .iter()
@@ -94,8 +94,8 @@ impl StoredChannels {
         for (channel, genesis) in network.channels_with_block().zip(&self.genesis_per_channel) {
             if let Some(genesis) = genesis {
                 let entry = ChannelLock {
-                    block: sha256(&genesis.bytes),
-                    unchecked: genesis.has_unchecked_rights,
+                    block_hash: sha256(&genesis.bytes),
+                    has_unchecked_rights: genesis.is_unchecked_import,
                 };
                 lock.channels.insert(channel.name.clone(), entry);
             }
@@ -115,13 +115,10 @@ pub(crate) fn read_stored_channels(
         orderer_states: lock.orderer_history.clone(),
         ..StoredChannels::default()
     };
-    let has_system_channel = network
-        .channels
-        .iter()
-        .any(|channel| channel.created_by == CreatedBy::SystemBlock);
-    if !has_system_channel {
-        let locked_name = (!lock.system_channel.is_empty()).then(|| lock.system_channel.clone());
-        stored.former_system_channel = stored_system_channel(store)?.or(locked_name);
+    if network.system_channel().is_none() {
+        let name_in_lock_file =
+            (!lock.system_channel.is_empty()).then(|| lock.system_channel.clone());
+        stored.former_system_channel = stored_system_channel(store)?.or(name_in_lock_file);
     }
 
     for channel in network.channels_with_block() {
@@ -160,7 +157,7 @@ pub(crate) fn stored_system_channel(store: &Store) -> Result<Option<String>, Sto
     let bytes = store.read(Path::new(SYSTEM_BLOCK_FILE))?;
     Ok(bytes
         .and_then(|bytes| block::read_genesis(&bytes).ok())
-        .filter(|block| block.group.groups.contains_key("Consortiums"))
+        .filter(|block| block.root_group.groups.contains_key("Consortiums"))
         .map(|block| block.channel_id))
 }
 
@@ -194,7 +191,7 @@ fn parse_stored_genesis(
     let place = Place::file(&path);
     let bytes = without_peer_metadata(bytes);
     let hash = sha256(&bytes);
-    if let Some(locked_hash) = channel_lock.map(|channel_lock| &channel_lock.block)
+    if let Some(locked_hash) = channel_lock.map(|channel_lock| &channel_lock.block_hash)
         && *locked_hash != hash
     {
         problems.push(changed_block_problem(&channel.name, locked_hash).at(&place));
@@ -211,8 +208,8 @@ fn parse_stored_genesis(
         Ok(block) if block.channel_id == channel.name => Some(StoredGenesis {
             path,
             bytes,
-            group: block.group,
-            has_unchecked_rights: channel_lock.is_some_and(|entry| entry.unchecked),
+            group: block.root_group,
+            is_unchecked_import: channel_lock.is_some_and(|entry| entry.has_unchecked_rights),
             newest_block: None,
         }),
         Ok(block) => {
@@ -299,7 +296,8 @@ fn is_project_consenter(
         address.host == consenter.host && u32::from(address.port) == consenter.port
     };
     let configtx_entry = channel.config.consenters().into_iter().find(|entry| {
-        is_same_address(&entry.address.written) || is_same_address(entry.address.deployed())
+        is_same_address(&entry.address.written)
+            || is_same_address(entry.address.deployed_host_port())
     });
     match configtx_entry {
         Some(entry) => entry.local_node_id().is_some(),
@@ -312,7 +310,7 @@ fn is_project_consenter(
 }
 
 /// The orgs of this network that have an MSP in the block.
-fn orgs_in_blocks(channel: &Channel, genesis: &StoredGenesis) -> Vec<OrgInBlock> {
+fn own_orgs_in_genesis(channel: &Channel, genesis: &StoredGenesis) -> Vec<OrgInBlock> {
     channel
         .config
         .orgs()

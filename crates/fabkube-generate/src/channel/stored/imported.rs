@@ -45,7 +45,7 @@ pub(super) fn unexpected_rights_problem(
     network: &Network,
     desired_config: ConfigGroup,
 ) -> Option<Problem> {
-    if !genesis.has_unchecked_rights {
+    if !genesis.is_unchecked_import {
         return None;
     }
 
@@ -105,20 +105,20 @@ fn differences_in_rights(
     differences
 }
 
-/// Copies the revocation list of each MSP from the block to `desired_config`, so that the
+/// Copies the revocation list of each MSP from the block to `desired_group`, so that the
 /// comparison ignores them. A revocation cannot grant rights.
-fn adopt_revocations(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
-    if let Some(block_msp) = msp_of(block_config)
-        && let Some(mut desired_msp) = msp_of(desired_config)
+fn adopt_revocations(block_group: &ConfigGroup, desired_group: &mut ConfigGroup) {
+    if let Some(block_msp) = msp_of(block_group)
+        && let Some(mut desired_msp) = msp_of(desired_group)
         && desired_msp.revocation_list != block_msp.revocation_list
     {
         desired_msp.revocation_list = block_msp.revocation_list;
-        desired_config.replace_value("MSP", &to_msp_value(&desired_msp));
+        desired_group.replace_value("MSP", &to_msp_value(&desired_msp));
     }
 
-    for (name, desired_group) in &mut desired_config.groups {
-        if let Some(block_group) = block_config.groups.get(name) {
-            adopt_revocations(block_group, desired_group);
+    for (name, desired_subgroup) in &mut desired_group.groups {
+        if let Some(block_subgroup) = block_group.groups.get(name) {
+            adopt_revocations(block_subgroup, desired_subgroup);
         }
     }
 }
@@ -145,9 +145,12 @@ fn changes_members_or_consensus(change: &ConfigChange) -> bool {
     }
     match &change.element {
         ChangedElement::Group => true,
-        ChangedElement::Value { key, part } if key == "ConsensusType" => {
-            let is_whole_value = part.is_none();
-            let fact = part.as_deref().and_then(ConsensusFact::from_name);
+        ChangedElement::Value {
+            key,
+            part: fact_name,
+        } if key == "ConsensusType" => {
+            let is_whole_value = fact_name.is_none();
+            let fact = fact_name.as_deref().and_then(ConsensusFact::from_name);
             is_whole_value || matches!(fact, Some(ConsensusFact::Type | ConsensusFact::Consenter))
         }
         ChangedElement::Value { key, .. } => key == "Orderers",

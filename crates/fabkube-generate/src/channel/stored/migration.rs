@@ -56,7 +56,7 @@ pub(crate) fn check_migration(
             && let Some(bytes) = store.read(&file)?
             && let Ok(block) = block::read_genesis(&bytes)
             && let Some(problem) =
-                migration_problem(network, channel, &block.group, &store.path(&file))
+                migration_problem(network, channel, &block.root_group, &store.path(&file))
         {
             first_problem.get_or_insert(problem);
         }

@@ -43,6 +43,7 @@ impl TlsRoots {
             .map(|block| pem::write(block.label, &block.der))
             .collect();
 
+        // The certificates are sorted, so that the ID does not depend on their order.
         let sorted_ders: BTreeSet<Vec<u8>> =
             pem_blocks.iter().map(|block| block.der.to_vec()).collect();
         let digest_input: Vec<u8> = sorted_ders.into_iter().flatten().collect();
@@ -171,7 +172,7 @@ impl OrdererHistory {
             .channels
             .iter()
             .flat_map(|channel| channel.config.endpoints())
-            .map(|address| address.deployed().to_string())
+            .map(|address| address.deployed_host_port().to_string())
             .collect();
         Self {
             configured_addresses,
@@ -222,7 +223,7 @@ impl OrdererHistory {
     /// got other TLS CAs, if a current orderer can take its place.
     pub fn overrides(&self) -> Vec<AddressOverride<'_>> {
         let mut overrides = self.own_overrides();
-        overrides.extend(self.followed_overrides());
+        overrides.extend(self.overrides_for_followed_channels());
         overrides
     }
 
@@ -230,7 +231,7 @@ impl OrdererHistory {
     /// peer, and others choose the addresses of a followed channel. So such a channel never
     /// redirects an address of our own channels, and leads only to an orderer of every channel that
     /// has had the address.
-    fn followed_overrides(&self) -> Vec<AddressOverride<'_>> {
+    fn overrides_for_followed_channels(&self) -> Vec<AddressOverride<'_>> {
         let mut overrides = BTreeMap::new();
         for channel in self.followed_channels.values() {
             for (index, old_address) in channel.states_since_genesis.keys().enumerate() {
@@ -254,6 +255,7 @@ impl OrdererHistory {
         channel: &'a ChannelOrderers,
         old_address: &str,
     ) -> Vec<(&'a String, &'a TlsRoots)> {
+        // A redirect applies to all channels of a peer, so it must suit each that had the address.
         let is_own_address = self.configured_addresses.contains(old_address)
             || self
                 .own_channels
@@ -264,20 +266,20 @@ impl OrdererHistory {
             .values()
             .filter(|followed| followed.ever_had_address(old_address))
             .collect();
-        let is_in_use = affected_channels
+        let is_still_in_use = affected_channels
             .iter()
             .any(|affected| affected.current_endpoints.contains_key(old_address));
-        if is_own_address || is_in_use {
+        if is_own_address || is_still_in_use {
             return Vec::new();
         }
 
         channel
             .current_endpoints
             .iter()
-            .filter(|(new_address, roots)| {
+            .filter(|(new_address, tls_roots)| {
                 affected_channels
                     .iter()
-                    .all(|affected| affected.has_current_orderer(new_address, roots))
+                    .all(|affected| affected.has_current_orderer(new_address, tls_roots))
             })
             .collect()
     }
@@ -287,7 +289,7 @@ impl OrdererHistory {
     pub(super) fn warnings(&self) -> Vec<Problem> {
         let redirected_addresses = self.redirected_addresses();
         let mut problems = Vec::new();
-        for (name, orderers) in &self.followed_channels {
+        for (channel, orderers) in &self.followed_channels {
             for address in orderers.states_since_genesis.keys() {
                 let is_reachable = orderers.current_endpoints.contains_key(address)
                     || redirected_addresses.contains(address.as_str());
@@ -299,18 +301,18 @@ impl OrdererHistory {
                     .own_channels
                     .iter()
                     .chain(&self.followed_channels)
-                    .find(|(other_name, other_orderers)| {
-                        *other_name != name && other_orderers.ever_had_address(address)
+                    .find(|(other_channel, other_orderers)| {
+                        *other_channel != channel && other_orderers.ever_had_address(address)
                     });
-                let Some((other_name, _)) = channel_with_same_address else {
+                let Some((other_channel, _)) = channel_with_same_address else {
                     continue;
                 };
 
                 let message = format!(
-                    "new peers may not catch up with `{name}`: its former orderer {address} cannot \
-                     be redirected, because `{other_name}` names it too"
+                    "new peers may not catch up with `{channel}`: its former orderer {address} \
+                     cannot be redirected, because `{other_channel}` names it too"
                 );
-                let help = if self.own_channels.contains_key(other_name) {
+                let help = if self.own_channels.contains_key(other_channel) {
                     "if your network has never run, give it another namespace, or other hosts; \
                      otherwise, start new peers with `joinBy: snapshot` from one that has caught \
                      up, or join with a new organization in another namespace"
@@ -367,7 +369,9 @@ impl OrdererHistory {
         let mut overrides = Vec::new();
         for (index, from) in changed_addresses.into_iter().enumerate() {
             // Round-robin keeps a new peer from depending on a single orderer.
-            if let Some((to, roots)) = pick_round_robin(&self.own_redirect_targets(from), index) {
+            if let Some((to, roots)) =
+                pick_round_robin(&self.redirect_targets_in_own_channels(from), index)
+            {
                 overrides.push(AddressOverride { from, to, roots });
             }
         }
@@ -377,7 +381,7 @@ impl OrdererHistory {
     /// The current orderers to which an address may be redirected. An override applies to all
     /// channels of a peer. So an address that any channel still uses is its own successor, and
     /// others get the orderers that serve most of their channels.
-    fn own_redirect_targets(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
+    fn redirect_targets_in_own_channels(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
         // An orderer that still exists keeps its address, and only gets its current TLS roots.
         for channel in self.own_channels.values() {
             if let Some(same_orderer) = channel.current_endpoints.get_key_value(address) {

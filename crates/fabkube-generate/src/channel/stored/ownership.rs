@@ -2,7 +2,7 @@
 //! organizations can be ours, but the others may have the same default names as our own orderers.
 
 use super::genesis::BlockContent;
-use crate::channel::config::orgs::{KnownRoots, all_orgs, msp_id_of, msp_of, orgs_in};
+use crate::channel::config::orgs::{OrgRoots, all_orgs, msp_id_of, msp_of, orgs_in};
 use crate::crypto::{MspFolder, PublicMaterial};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Channel, Network, Org, OrgKind};
@@ -24,9 +24,8 @@ impl BlockContent {
             && orgs_in(&self.group, "Orderer")
                 .filter_map(msp_of)
                 .any(|block_msp| {
-                    let mismatched_kinds = KnownRoots::from_msp(block_msp.clone())
-                        .mismatched_ca_kinds(msp, retired_cas);
-                    block_msp.name == org.msp_id && !mismatched_kinds.contains(&"CA")
+                    let roots = OrgRoots::from_msp(block_msp.clone());
+                    block_msp.name == org.msp_id && !roots.has_other_identity_ca(msp, retired_cas)
                 })
     }
 
@@ -68,13 +67,13 @@ impl BlockContent {
 
         self.org_roots = all_orgs(&self.group)
             .filter_map(msp_of)
-            .map(KnownRoots::from_msp)
+            .map(OrgRoots::from_msp)
             .collect();
     }
 
     /// The problem of a followed channel whose orderer has the address of one of our nodes.
     pub(crate) fn address_clash_problem(&self, network: &Network) -> Option<Problem> {
-        let (node, address) = self.orderers().into_keys().find_map(|address| {
+        let (node, address) = self.orderer_endpoints().into_keys().find_map(|address| {
             let host_port = address.parse().ok()?;
             let node = network.node_at(&host_port)?;
             Some((node, address))
@@ -108,13 +107,13 @@ pub(super) fn conflict_problem(
     network: &Network,
     public_material: &PublicMaterial,
 ) -> Option<Problem> {
-    let name = &channel.name;
+    let channel_name = &channel.name;
     for org in &network.orgs {
         let org_material = public_material.org(org.id);
         let retired_cas = org_material.retired_ca_fingerprints();
         if newest_block.is_ordered_by(org, &org_material.msp, &retired_cas) {
             let message = format!(
-                "the channel `{name}` needs a profile, because your `{}` orders for it",
+                "the channel `{channel_name}` needs a profile, because your `{}` orders for it",
                 org.short_name
             );
             let help = "write its `profile` in network.yaml, and share that profile of \
@@ -137,11 +136,11 @@ pub(super) fn conflict_problem(
             .org_roots
             .iter()
             .filter(|roots| roots.msp_id == org.msp_id)
-            .flat_map(|roots| roots.mismatched_ca_kinds(&org_material.msp, &retired_cas))
-            .any(|ca_kind| ca_kind == "CA");
+            .any(|roots| roots.has_other_identity_ca(&org_material.msp, &retired_cas));
         if has_other_identity_ca {
             let message = format!(
-                "`{name}` has an organization with other CAs, but the same MSP ID as your `{}`: `{}`",
+                "`{channel_name}` has an organization with other CAs, but the same MSP ID as your \
+                 `{}`: `{}`",
                 org.short_name, org.msp_id
             );
             return Some(

@@ -51,7 +51,7 @@ impl RunningConfig {
         let mut root_group = match (block::read_config(&bytes), bare_config_root) {
             (Ok(block), _) => {
                 self.check_same_channel(&block.channel_id, &place, problems)?;
-                block.group
+                block.root_group
             }
             (Err(_), Some(root)) => root,
             (Err(reason), None) => {

@@ -22,12 +22,19 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct OwnOrg {
     msp_id: String,
     /// The number of the channel's sections that have the organization.
-    expected_copies: usize,
+    expected_section_count: usize,
     policies: Vec<(String, Policy)>,
     msp: MspFolder,
     ou_issuers: OuIssuers,
     /// What the project has kept of the organization's earlier MSPs.
     former_msps: Vec<MspFolder>,
+}
+
+/// A setting of a running channel that gives a foreign right.
+#[derive(Clone, Debug)]
+pub struct GrantingSetting {
+    pub key: SettingKey,
+    pub digest: String,
 }
 
 /// A right over one of our organizations that our files do not grant.
@@ -38,7 +45,7 @@ pub struct ForeignRight {
     pub text: String,
     /// The setting that gives the right, and its digest. `None` unless our own administrators can
     /// take the right back by making that setting match the files.
-    pub fixable_setting: Option<(SettingKey, String)>,
+    pub fixable_setting: Option<GrantingSetting>,
     /// Whether an older definition of our own explains the right, such as one from before a
     /// revocation.
     pub may_be_from_old_definition: bool,
@@ -77,13 +84,13 @@ impl DetectedRight {
 
 /// Whether an older definition of our own explains a difference in an MSP.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Origin {
+enum DifferenceOrigin {
     FormerDefinition,
     Unexplained,
 }
 
-impl Origin {
-    fn former_if(is_former: bool) -> Self {
+impl DifferenceOrigin {
+    fn former_definition_if(is_former: bool) -> Self {
         if is_former {
             Self::FormerDefinition
         } else {
@@ -103,7 +110,7 @@ impl OwnOrg {
         Self {
             msp_id: msp_id.to_owned(),
             // An org without an entry in configtx.yaml may still be defined once in the channel.
-            expected_copies: configtx_entries.len().max(1),
+            expected_section_count: configtx_entries.len().max(1),
             policies: configtx_entries
                 .iter()
                 .flat_map(|entry| &entry.policies)
@@ -120,14 +127,14 @@ impl OwnOrg {
         let mut org_groups = orgs_with_paths(root);
         org_groups.retain(|(_, group)| msp_id_of(group).as_ref() == Some(msp_id));
 
-        let mut rights = Vec::new();
+        let mut foreign_rights = Vec::new();
         for (path, group) in &org_groups {
             let path: Vec<_> = path.iter().map(String::as_str).collect();
             let mut detected_rights = self.rights_from_mod_policies(&path, group);
             detected_rights.extend(self.rights_from_policies(root, &path, group));
             detected_rights.extend(self.rights_from_msp(group));
             // All copies of an MSP must change together, so an extra copy can block our changes.
-            let has_extra_copies = org_groups.len() > self.expected_copies;
+            let has_extra_copies = org_groups.len() > self.expected_section_count;
             if has_extra_copies {
                 detected_rights.push(DetectedRight::not_fixable_by_files(format!(
                     "`{msp_id}` is defined several times, once as `/Channel/{}`",
@@ -139,22 +146,25 @@ impl OwnOrg {
             }
 
             let settings = flatten_settings(root);
-            let setting_if_fixable = |part| {
-                let key = SettingKey::new(&path, part);
+            let setting_if_fixable = |setting_part| {
+                let key = SettingKey::new(&path, setting_part);
                 let setting = settings.get(&key)?;
                 let can_admins_change = setting
                     .required_signers
                     .is_satisfiable_by(|principal| self.is_admin(principal));
-                can_admins_change.then(|| (key, setting.digest.clone()))
+                can_admins_change.then(|| GrantingSetting {
+                    key,
+                    digest: setting.digest.clone(),
+                })
             };
-            rights.extend(detected_rights.into_iter().map(|right| ForeignRight {
+            foreign_rights.extend(detected_rights.into_iter().map(|right| ForeignRight {
                 msp_id: msp_id.clone(),
                 text: right.text,
                 fixable_setting: right.fixable_part.and_then(setting_if_fixable),
                 may_be_from_old_definition: right.may_be_from_old_definition,
             }));
         }
-        rights
+        foreign_rights
     }
 
     /// Whether an administrator of this organization can sign as a principal.
@@ -164,21 +174,25 @@ impl OwnOrg {
     }
 
     /// The elements whose changes need another policy than the organization's own `Admins`.
-    fn rights_from_mod_policies(&self, path: &[&str], group: &ConfigGroup) -> Vec<DetectedRight> {
+    fn rights_from_mod_policies(
+        &self,
+        group_path: &[&str],
+        group: &ConfigGroup,
+    ) -> Vec<DetectedRight> {
         let msp_id = &self.msp_id;
-        let mut elements = vec![("the group".to_owned(), &group.mod_policy)];
+        let mut mod_policies = vec![("the group".to_owned(), &group.mod_policy)];
         for (name, value) in &group.values {
             let element = format!("the value `{}`", name.escape_debug());
-            elements.push((element, &value.mod_policy));
+            mod_policies.push((element, &value.mod_policy));
         }
         for (name, policy) in &group.policies {
             let element = format!("the policy `{}`", name.escape_debug());
-            elements.push((element, &policy.mod_policy));
+            mod_policies.push((element, &policy.mod_policy));
         }
-        let admins_path = format!("/Channel/{}/{ADMINS}", path.join("/"));
+        let admins_path = format!("/Channel/{}/{ADMINS}", group_path.join("/"));
 
         let mut descriptions = Vec::new();
-        for (element, mod_policy) in elements {
+        for (element, mod_policy) in mod_policies {
             let needs_own_admins = mod_policy == ADMINS || *mod_policy == admins_path;
             if !needs_own_admins {
                 descriptions.push(format!(
@@ -188,8 +202,8 @@ impl OwnOrg {
             }
         }
 
-        let is_admins_configured = self.configured_policies(ADMINS).next().is_some();
-        if is_admins_configured && !group.policies.contains_key(ADMINS) {
+        let expects_admins_policy = self.configured_policies(ADMINS).next().is_some();
+        if expects_admins_policy && !group.policies.contains_key(ADMINS) {
             descriptions.push(format!("`{msp_id}` lacks its policy `{ADMINS}`"));
         }
         descriptions
@@ -231,22 +245,22 @@ impl OwnOrg {
                 });
             let channel_rule = required_signatures(root, path, name);
             let policy_label = format!("the policy `{}` of `{}`", name.escape_debug(), self.msp_id);
-            let text = if self.gives_others_more_rights(&channel_rule, configured_rule) {
-                self.describe_rights_of_others(&channel_rule, &policy_label)
+            let description = if self.gives_others_more_rights(&channel_rule, configured_rule) {
+                Some(self.describe_rights_of_others(&channel_rule, &policy_label))
             } else if name == ADMINS
                 && let Some(configured_rule) = configured_rule
-                && let Some(who_can_phrase) =
-                    self.describe_who_can_administer(&channel_rule, configured_rule)
             {
-                format!("{who_can_phrase} satisfy {policy_label}")
+                self.describe_who_can_administer(&channel_rule, configured_rule, &policy_label)
             } else {
-                continue;
+                None
             };
-            rights.push(DetectedRight {
-                text,
-                fixable_part: Some(SettingPart::Policy(name.clone())),
-                may_be_from_old_definition: false,
-            });
+            if let Some(text) = description {
+                rights.push(DetectedRight {
+                    text,
+                    fixable_part: Some(SettingPart::Policy(name.clone())),
+                    may_be_from_old_definition: false,
+                });
+            }
         }
         rights
     }
@@ -284,7 +298,8 @@ impl OwnOrg {
             channel_rule.is_satisfiable_by(is_signer)
                 && !configured_rule.is_satisfiable_by(is_signer)
         };
-        let newly_needs_no_signature = is_newly_open_to(&|_| false);
+        let nobody = |_: &Principal| false;
+        let newly_needs_no_signature = is_newly_open_to(&nobody);
         let names_new_principal = foreign_principals
             .iter()
             .any(|principal| !configured_rule.principals().contains(principal));
@@ -309,7 +324,8 @@ impl OwnOrg {
         &self,
         channel_rule: &Rule,
         configured_rule: &Rule,
-    ) -> Option<&'static str> {
+        policy_label: &str,
+    ) -> Option<String> {
         let is_open_to_users = |rule: &Rule| {
             rule.is_satisfiable_by(|principal| {
                 principal.msp_id == self.msp_id && principal.role != PrincipalRole::Admin
@@ -318,9 +334,11 @@ impl OwnOrg {
         let is_open_to_admins =
             |rule: &Rule| rule.is_satisfiable_by(|principal| self.is_admin(principal));
         if is_open_to_users(channel_rule) && !is_open_to_users(configured_rule) {
-            Some("users or nodes that are not administrators can")
+            Some(format!(
+                "users or nodes that are not administrators can satisfy {policy_label}"
+            ))
         } else if is_open_to_admins(configured_rule) && !is_open_to_admins(channel_rule) {
-            Some("your administrators cannot")
+            Some(format!("your administrators cannot satisfy {policy_label}"))
         } else {
             None
         }
@@ -337,11 +355,11 @@ impl OwnOrg {
 
         let channel_msp = MspFolder::from_channel_msp(&msp_config);
         let mut rights = Vec::new();
-        let mut add_right = |text, origin: Origin| {
+        let mut add_right = |text, origin: DifferenceOrigin| {
             rights.push(DetectedRight {
                 text,
                 fixable_part: Some(SettingPart::Value("MSP".to_owned())),
-                may_be_from_old_definition: origin == Origin::FormerDefinition,
+                may_be_from_old_definition: origin == DifferenceOrigin::FormerDefinition,
             });
         };
 
@@ -352,7 +370,7 @@ impl OwnOrg {
             });
             add_right(
                 format!("`{msp_id}` has the {extra_key}"),
-                Origin::former_if(was_once_trusted),
+                DifferenceOrigin::former_definition_if(was_once_trusted),
             );
         }
 
@@ -363,8 +381,9 @@ impl OwnOrg {
             add_right(text, origin);
         }
 
-        let channel_revocations: BTreeSet<_> =
-            Revocations::from_msp(&channel_msp).cert_names().collect();
+        let channel_revocations: BTreeSet<_> = Revocations::from_msp(&channel_msp)
+            .revoked_cert_names()
+            .collect();
         let channel_ca_keys = ca_keys(&channel_msp);
         for (cert_name, ca) in Revocations::from_msp(&self.msp).cert_names_with_issuers() {
             let channel_trusts_ca = channel_ca_keys.contains(ca.key_fingerprint.as_bytes());
@@ -373,7 +392,7 @@ impl OwnOrg {
                 // Any definition from before the revocation accepts the certificate.
                 add_right(
                     format!("`{msp_id}` accepts the revoked certificate {cert_name}"),
-                    Origin::FormerDefinition,
+                    DifferenceOrigin::FormerDefinition,
                 );
             }
         }
@@ -455,17 +474,17 @@ impl OwnOrg {
 
     /// Compares the OUs of an MSP with the files. `None` if they give no other roles, and otherwise
     /// whether an older definition of our own explains that.
-    fn origin_of_ou_difference(&self, config: &FabricMspConfig) -> Option<Origin> {
-        let channel_ous = ou_issuers_from_config(config);
+    fn origin_of_ou_difference(&self, channel_msp: &FabricMspConfig) -> Option<DifferenceOrigin> {
+        let channel_ous = ou_issuers_from_config(channel_msp);
         let has_same_ous = channel_ous.keys().eq(self.ou_issuers.keys());
         if !has_same_ous {
-            // An MSP from before a switch to NodeOUs has `admincerts`, so only such MSPs count.
+            // A switch to NodeOUs changes the OUs, and the MSPs from before it have `admincerts`.
             let matches_former_msp = self
                 .former_msps
                 .iter()
                 .filter(|msp| !msp.admincerts.is_empty())
                 .any(|msp| ou_issuers_from_folder(msp).keys().eq(channel_ous.keys()));
-            return Some(Origin::former_if(matches_former_msp));
+            return Some(DifferenceOrigin::former_definition_if(matches_former_msp));
         }
 
         let current_ca_keys = ca_keys(&self.msp);
@@ -488,7 +507,9 @@ impl OwnOrg {
         if added_ca_keys.is_empty() {
             return None;
         }
-        Some(Origin::former_if(added_ca_keys.is_subset(&former_ca_keys)))
+        Some(DifferenceOrigin::former_definition_if(
+            added_ca_keys.is_subset(&former_ca_keys),
+        ))
     }
 }
 
@@ -501,21 +522,20 @@ fn ca_keys(msp: &MspFolder) -> BTreeSet<Vec<u8>> {
 /// The rights over our organizations in a configuration, without those that an older definition of
 /// our own explains. Such a right counts only if the organization was free of it in `earlier`.
 pub(in crate::channel) fn find_foreign_rights(
-    root: &ConfigGroup,
+    config: &ConfigGroup,
     earlier: Option<&ConfigGroup>,
     own_orgs: &[OwnOrg],
 ) -> Vec<ForeignRight> {
     let mut rights = Vec::new();
     for org in own_orgs {
-        let contains_org = |config: &ConfigGroup| {
-            all_orgs(config)
-                .filter_map(msp_id_of)
-                .any(|id| id == org.msp_id)
-        };
         // If the earlier configuration lacks the org, no right over it counts as newly granted.
         let earlier_rights = earlier
-            .filter(|earlier_root| contains_org(earlier_root))
-            .map(|earlier_root| org.foreign_rights_in(earlier_root));
+            .filter(|earlier| {
+                all_orgs(earlier)
+                    .filter_map(msp_id_of)
+                    .any(|id| id == org.msp_id)
+            })
+            .map(|earlier| org.foreign_rights_in(earlier));
         let is_newly_granted = |right: &ForeignRight| {
             earlier_rights.as_ref().is_some_and(|earlier_rights| {
                 earlier_rights
@@ -526,7 +546,7 @@ pub(in crate::channel) fn find_foreign_rights(
 
         // A right may be left over from our old definition. If so, it counts only if it is new.
         rights.extend(
-            org.foreign_rights_in(root)
+            org.foreign_rights_in(config)
                 .into_iter()
                 .filter(|right| !right.may_be_from_old_definition || is_newly_granted(right)),
         );
@@ -548,30 +568,30 @@ impl RunningConfig {
 impl WantedConfig {
     /// Our organizations in this configuration, without their former MSPs.
     pub fn own_orgs(&self) -> Vec<OwnOrg> {
-        let mut orgs_by_id = BTreeMap::<String, OwnOrg>::new();
+        let mut orgs_by_msp_id = BTreeMap::<String, OwnOrg>::new();
         for group in all_orgs(self.root_group()) {
             let Some(msp_config) =
                 msp_of(group).filter(|msp_config| self.is_own_msp(&msp_config.name))
             else {
                 continue;
             };
-            let org = orgs_by_id
+            let org = orgs_by_msp_id
                 .entry(msp_config.name.clone())
                 .or_insert_with(|| OwnOrg {
                     msp_id: msp_config.name.clone(),
-                    expected_copies: 0,
+                    expected_section_count: 0,
                     policies: Vec::new(),
                     msp: MspFolder::from_channel_msp(&msp_config),
                     ou_issuers: ou_issuers_from_config(&msp_config),
                     former_msps: Vec::new(),
                 });
-            org.expected_copies += 1;
+            org.expected_section_count += 1;
             for (name, entry) in &group.policies {
                 if let Some(policy) = entry.policy.as_ref().and_then(decode_policy) {
                     org.policies.push((name.clone(), policy));
                 }
             }
         }
-        orgs_by_id.into_values().collect()
+        orgs_by_msp_id.into_values().collect()
     }
 }

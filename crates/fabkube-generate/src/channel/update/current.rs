@@ -72,7 +72,7 @@ impl RunningConfig {
             Ok(block) => Ok(Self {
                 channel: block.channel_id,
                 block_number: block.number,
-                root_group: block.group,
+                root_group: block.root_group,
                 place,
             }),
             Err(reason) => {

@@ -44,19 +44,25 @@ impl RunningConfig {
         problems: &mut Problems,
     ) -> Result<Option<Vec<u8>>, Stop> {
         let edited_config = match edit {
-            Edit::State(state) => self.target_with_state(*state, problems)?.root_group,
-            Edit::RemoveConsenter(fingerprint) => {
-                let target = wanted_config.clone().into_target(self, problems)?;
-                without_consenter(&self.root_group, &target.root_group, fingerprint)
+            Edit::State(consensus_state) => {
+                self.target_with_state(*consensus_state, problems)?
+                    .root_group
             }
-            Edit::Revoke { msp, serials } => {
-                let org_path = &msp.group;
+            Edit::RemoveConsenter(tls_fingerprint) => {
+                let target = wanted_config.clone().into_target(self, problems)?;
+                without_consenter(&self.root_group, &target.root_group, tls_fingerprint)
+            }
+            Edit::Revoke {
+                msp: msp_setting,
+                serials,
+            } => {
+                let org_path = &msp_setting.group;
                 let target = wanted_config.clone().into_target(self, problems)?;
                 let mut config = self.root_group.clone();
                 if let Some(target_org) = target.root_group.group_at(org_path)
                     && let Some(org) = config.group_at_mut(org_path)
                 {
-                    copy_revocations(serials, target_org, org);
+                    copy_crls_limited_to(serials, target_org, org);
                 }
                 config
             }
@@ -95,10 +101,8 @@ impl RunningConfig {
 
 /// Adds the revocation lists that have only these `serials` from the MSP in one org's group to the
 /// MSP in another.
-fn copy_revocations(serials: &BTreeSet<String>, from: &ConfigGroup, to: &mut ConfigGroup) {
-    let (Some(source_msp), Some(mut target_msp), Some(msp_entry)) =
-        (msp_of(from), msp_of(to), to.values.get_mut("MSP"))
-    else {
+fn copy_crls_limited_to(serials: &BTreeSet<String>, from: &ConfigGroup, to: &mut ConfigGroup) {
+    let (Some(source_msp), Some(mut target_msp)) = (msp_of(from), msp_of(to)) else {
         return;
     };
 
@@ -109,7 +113,7 @@ fn copy_revocations(serials: &BTreeSet<String>, from: &ConfigGroup, to: &mut Con
         }
     }
 
-    msp_entry.value = to_msp_value(&target_msp).encode_to_vec();
+    to.replace_value("MSP", &to_msp_value(&target_msp));
 }
 
 /// A copy of `current` in which the settings `keys` are as in `target`. Those that `target` lacks
@@ -134,10 +138,12 @@ pub(super) fn with_settings_from(
     let mut new_consenters = consenters(current);
     let mut consenters_changed = false;
     for key in keys {
-        let Some(parent) = key.parent() else { continue };
+        let Some(parent_key) = key.parent() else {
+            continue;
+        };
         let (Some(target_group), Some(edited_group)) = (
-            target.group_at(&parent.group),
-            edited_config.group_at_mut(&parent.group),
+            target.group_at(&parent_key.group),
+            edited_config.group_at_mut(&parent_key.group),
         ) else {
             continue;
         };
@@ -185,7 +191,8 @@ fn adopt_consenter(
     let mut replacements = consenters(target);
     replacements.retain(|consenter| tls_key_fingerprint(consenter) == fingerprint);
 
-    let running_fingerprint = running_tls_key(current, target, fingerprint);
+    // If the target replaces the consenter's TLS key, the list still has the old one.
+    let running_fingerprint = running_tls_key_fingerprint(current, target, fingerprint);
     let position = consenter_list
         .iter()
         .position(|consenter| tls_key_fingerprint(consenter) == running_fingerprint);
@@ -201,7 +208,7 @@ fn without_consenter(
     target: &ConfigGroup,
     fingerprint: &str,
 ) -> ConfigGroup {
-    let running_fingerprint = running_tls_key(current, target, fingerprint);
+    let running_fingerprint = running_tls_key_fingerprint(current, target, fingerprint);
     let mut remaining_consenters = consenters(current);
     remaining_consenters.retain(|consenter| tls_key_fingerprint(consenter) != running_fingerprint);
 
@@ -211,7 +218,11 @@ fn without_consenter(
 }
 
 /// The fingerprint of a consenter's TLS key in `current`, which differs if `target` replaces it.
-fn running_tls_key(current: &ConfigGroup, target: &ConfigGroup, fingerprint: &str) -> String {
+fn running_tls_key_fingerprint(
+    current: &ConfigGroup,
+    target: &ConfigGroup,
+    fingerprint: &str,
+) -> String {
     let old_fingerprints_by_new = replaced_tls_keys(current, target);
     match old_fingerprints_by_new.get(fingerprint) {
         Some(old_fingerprint) => old_fingerprint.clone(),

@@ -20,7 +20,7 @@ pub struct Faults {
     /// it, because only the cluster shows whether the channel is new.
     pub refusal: Option<Problem>,
     /// The message about a fatal fault that the genesis block has, and the files no longer have.
-    pub(crate) genesis_fault: Option<String>,
+    pub(crate) corrected_genesis_fault: Option<String>,
     objections: Objections,
 }
 
@@ -32,7 +32,7 @@ impl Faults {
             fatal_reason,
             doubts,
         } = &self.objections;
-        let is_about_rights = match &key.part {
+        let setting_affects_permissions = match &key.part {
             SettingPart::Value(_) => key.is_value_named("ACLs"),
             SettingPart::Group | SettingPart::Policy(_) | SettingPart::Consenter(_) => true,
         };
@@ -41,7 +41,7 @@ impl Faults {
             // Every update must fit into a batch, so this doubt concerns all settings.
             trial::SIGNED_SIZE_DOUBT_KEY => true,
             trial::ENDPOINTS_DOUBT_KEY | trial::SLOW_ELECTION_DOUBT_KEY => false,
-            _ => is_about_rights,
+            _ => setting_affects_permissions,
         };
         let relevant_doubt = doubts
             .iter()
@@ -62,7 +62,7 @@ impl WantedConfig {
     ) -> Faults {
         let mut chaincode_problems = trial::capability_problems(network, channel);
         let mut objections = Objections::default();
-        let mut genesis_fault = None;
+        let mut corrected_genesis_fault = None;
         if self.is_fully_defined_by_files() {
             let root = self.root_group();
             let identities = self.trial_inputs().identities.clone();
@@ -87,7 +87,7 @@ impl WantedConfig {
             if objections.fatal_reason.is_none()
                 && let Some(genesis_block) = genesis_block
             {
-                genesis_fault =
+                corrected_genesis_fault =
                     self.genesis_fault(genesis_block, inputs_without_chaincodes, certificates);
             }
         }
@@ -105,7 +105,7 @@ impl WantedConfig {
         }
         let mut problems = reported_objections.warnings(channel);
 
-        // The next two doubts must not become warnings, so they are added only now.
+        // The next two doubts are only for `Faults::risk_of_changing`, and must not be warnings.
         if let Some(problem) = first_serious_problem {
             objections.doubts.insert(
                 trial::DEFAULT_ENDORSEMENT_KEY_PREFIX.to_owned(),
@@ -116,9 +116,9 @@ impl WantedConfig {
             objections.doubts.insert(key, reason);
         }
 
-        let refusal = match &genesis_fault {
+        let refusal = match &corrected_genesis_fault {
             Some(message) => Some(unworkable_block_problem(channel, message)),
-            None => objections.refusal(self.channel(), &ChannelPlaces::for_channel(channel)),
+            None => objections.refusal(self.channel_name(), &ChannelPlaces::for_channel(channel)),
         };
         // An unknown MSP ID was already reported when its policy was read, so do not repeat it.
         chaincode_problems.retain(|problem| problem.code != Code::EndorserOutsideChannel);
@@ -126,7 +126,7 @@ impl WantedConfig {
         Faults {
             problems,
             refusal,
-            genesis_fault,
+            corrected_genesis_fault,
             objections,
         }
     }
@@ -138,7 +138,7 @@ impl WantedConfig {
         mut inputs: TrialInputs,
         certificates: &OwnCertificates<'_>,
     ) -> Option<String> {
-        let genesis_config = block::read_genesis(genesis_block).ok()?.group;
+        let genesis_config = block::read_genesis(genesis_block).ok()?.root_group;
         if genesis_config == *self.root_group() {
             return None;
         }
@@ -156,7 +156,7 @@ impl WantedConfig {
                 .fatal_reason?;
         Some(format!(
             "the genesis block of `{}` still has a fault that your files have corrected: {reason}",
-            self.channel()
+            self.channel_name()
         ))
     }
 }

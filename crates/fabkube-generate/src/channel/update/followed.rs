@@ -23,14 +23,14 @@ pub(super) fn only_application_orgs(mut root: ConfigGroup) -> ConfigGroup {
 /// The running configuration, with our members defined as in `wanted_config`. A member that the
 /// channel lacks is left out, because only the other companies can admit it.
 pub(super) fn with_own_members(
-    current: &ConfigGroup,
+    current_config: &ConfigGroup,
     mut wanted_config: ConfigGroup,
     own_msp_ids: &[String],
 ) -> ConfigGroup {
-    drop_cosmetic_changes(current, &mut wanted_config, own_msp_ids);
+    drop_cosmetic_changes(current_config, &mut wanted_config, own_msp_ids);
 
-    let mut target = current.clone();
-    for (name, wanted_org) in wanted_config.groups_at(&[APPLICATION]) {
+    let mut target = current_config.clone();
+    for (name, wanted_org) in wanted_config.subgroups_at(&[APPLICATION]) {
         if let Some(target_org) = target.group_at_mut(&[APPLICATION, name])
             && msp_id_of(target_org) == msp_id_of(wanted_org)
         {
@@ -49,17 +49,19 @@ pub(super) fn needs_consent(
     let changed_msp_id = current.group_at(&change.group_path).and_then(msp_id_of);
     let concerns_own_member = changed_msp_id.is_some_and(|changed_msp_id| {
         own_config
-            .groups_at(&[APPLICATION])
+            .subgroups_at(&[APPLICATION])
             .values()
             .filter_map(msp_id_of)
             .any(|own_msp_id| own_msp_id == changed_msp_id)
     });
-    let is_about_rights = match &change.element {
+    let is_sensitive_element = match &change.element {
         ChangedElement::Group | ChangedElement::Policy(_) => true,
         // Capabilities can stop our peers, and an MSP decides who can act for another member.
         ChangedElement::Value { key, .. } => {
             ["ACLs", "Capabilities", "MSP"].contains(&key.as_str())
         }
     };
-    concerns_own_member || is_about_rights || matches!(change.kind, ChangeKind::ModPolicy { .. })
+    concerns_own_member
+        || is_sensitive_element
+        || matches!(change.kind, ChangeKind::ModPolicy { .. })
 }

@@ -72,15 +72,19 @@ impl ForeignParts {
     /// stay, and the encoder reports what is missing.
     pub(super) fn extract_from(
         channel: &mut Channel,
-        current: Option<&RunningConfig>,
+        running_config: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let mut foreign_parts = Self::default();
         let config = &mut channel.config;
-        for (section, orgs) in config.org_lists_mut() {
+        for (group_path, orgs) in config.org_lists_mut() {
             for org in std::mem::take(orgs) {
-                let is_foreign =
-                    foreign_parts.add_org_if_foreign(&org, &section, current, problems)?;
+                let is_foreign = foreign_parts.add_org_if_foreign(
+                    &org,
+                    &group_path,
+                    running_config,
+                    problems,
+                )?;
                 if !is_foreign {
                     orgs.push(org);
                 }
@@ -88,7 +92,7 @@ impl ForeignParts {
         }
 
         if let Some(orderer) = &mut config.orderer {
-            foreign_parts.extract_consenters(&mut orderer.consensus, current, problems)?;
+            foreign_parts.extract_consenters(&mut orderer.consensus, running_config, problems)?;
         }
         Ok(foreign_parts)
     }
@@ -96,30 +100,34 @@ impl ForeignParts {
     fn extract_consenters(
         &mut self,
         consensus: &mut Consensus,
-        current: Option<&RunningConfig>,
+        running_config: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
         match consensus {
             Consensus::Raft { consenters, .. } => {
                 let no_bft_entry = None;
                 for consenter in std::mem::take(consenters) {
-                    let is_foreign =
-                        self.add_consenter_if_foreign(&consenter, no_bft_entry, current, problems)?;
+                    let is_foreign = self.add_consenter_if_foreign(
+                        &consenter,
+                        no_bft_entry,
+                        running_config,
+                        problems,
+                    )?;
                     if !is_foreign {
                         consenters.push(consenter);
                     }
                 }
             }
             Consensus::Bft { consenters, .. } => {
-                for entry in std::mem::take(consenters) {
+                for bft_entry in std::mem::take(consenters) {
                     let is_foreign = self.add_consenter_if_foreign(
-                        &entry.consenter,
-                        Some(&entry),
-                        current,
+                        &bft_entry.consenter,
+                        Some(&bft_entry),
+                        running_config,
                         problems,
                     )?;
                     if !is_foreign {
-                        consenters.push(entry);
+                        consenters.push(bft_entry);
                     }
                 }
             }
@@ -197,7 +205,7 @@ impl ForeignParts {
         &mut self,
         consenter: &Consenter,
         bft_entry: Option<&BftConsenter>,
-        current: Option<&RunningConfig>,
+        running_config: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<bool, Stop> {
         let foreign_consenter = ForeignConsenter::new(consenter, bft_entry);
@@ -209,15 +217,19 @@ impl ForeignParts {
             return Ok(false);
         };
 
-        let is_new_consenter =
-            current.is_some_and(|current| foreign_consenter.find_in(&current.root_group).is_none());
+        // The running channel has no certificates to keep for a new consenter.
+        let is_new_consenter = running_config.is_some_and(|running_config| {
+            foreign_consenter
+                .find_in(&running_config.root_group)
+                .is_none()
+        });
         if is_new_consenter {
             return Ok(false);
         }
 
         let message = format!(
             "the update keeps the current certificates of consenter `{}`: `{}` was not found",
-            consenter.address.deployed(),
+            consenter.address.deployed_host_port(),
             missing_path.display()
         );
         problems.push(Problem::new(Code::PartUnchanged, message).at(&consenter.place));
@@ -236,7 +248,7 @@ impl ForeignParts {
         let mut missing_parts = Vec::new();
         for org in self.orgs {
             if let Some(key) = org_group_key(current, &org.section, &org.msp_id, &org.name)
-                && let Some(running_org) = current.groups_at(&org.section).get(&key)
+                && let Some(running_org) = current.subgroups_at(&org.section).get(&key)
                 && let Some(target_section) = target.group_at_mut(&org.section)
             {
                 target_section.groups.insert(key, running_org.clone());
@@ -267,7 +279,7 @@ impl ForeignParts {
 impl ForeignConsenter {
     fn new(consenter: &Consenter, bft_entry: Option<&BftConsenter>) -> Self {
         let mut addresses = vec![
-            consenter.address.deployed().to_string(),
+            consenter.address.deployed_host_port().to_string(),
             consenter.address.written.to_string(),
         ];
         addresses.dedup();
@@ -306,12 +318,12 @@ fn missing_certificate<'a>(
 /// by MSP ID, or by name if `msp_id` is empty.
 pub(super) fn org_group_key(
     root: &ConfigGroup,
-    section: &[String],
+    section_path: &[String],
     msp_id: &str,
     org_name: &str,
 ) -> Option<String> {
     let is_msp_id_unknown = msp_id.is_empty();
-    let (key, _) = root.groups_at(section).iter().find(|(key, org)| {
+    let (key, _) = root.subgroups_at(section_path).iter().find(|(key, org)| {
         if is_msp_id_unknown {
             *key == org_name
         } else {

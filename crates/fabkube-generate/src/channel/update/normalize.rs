@@ -18,12 +18,12 @@ use prost::Message;
 use std::collections::BTreeSet;
 
 /// Adapts `target`, encoded from the files, to the running configuration `current`, so that only
-/// real changes remain. `renewed_msps` has the IDs of MSPs whose renewed certificates are part of
-/// it; other MSPs keep certificates with the same keys.
+/// real changes remain. `renewed_msp_ids` has the IDs of MSPs whose renewed certificates are part
+/// of it; other MSPs keep certificates with the same keys.
 pub(crate) fn drop_cosmetic_changes(
     current: &ConfigGroup,
     target: &mut ConfigGroup,
-    renewed_msps: &[String],
+    renewed_msp_ids: &[String],
 ) {
     // Keep `Consortium`: it has no effect once the channel exists, and removing it would need the
     // members' signatures.
@@ -35,7 +35,7 @@ pub(crate) fn drop_cosmetic_changes(
     }
 
     normalize_consensus(current, target);
-    normalize_elements(current, target, renewed_msps);
+    normalize_elements(current, target, renewed_msp_ids);
     reuse_equivalent_values(current, target);
 
     // BFT's `BlockValidation` is set last, because the steps above may restore the current policy.
@@ -72,7 +72,7 @@ fn reuse_equivalent_values_at<'a>(
     }
 }
 
-fn normalize_elements(current: &ConfigGroup, target: &mut ConfigGroup, renewed_msps: &[String]) {
+fn normalize_elements(current: &ConfigGroup, target: &mut ConfigGroup, renewed_msp_ids: &[String]) {
     // The files cannot set a `mod_policy`, so the channel keeps its own.
     target.mod_policy.clone_from(&current.mod_policy);
     for (key, target_value) in &mut target.values {
@@ -84,7 +84,7 @@ fn normalize_elements(current: &ConfigGroup, target: &mut ConfigGroup, renewed_m
     }
 
     if let (Some(current_msp), Some(target_msp)) = (current.value("MSP"), target.value("MSP"))
-        && let Some(msp_config) = normalized_msp(&current_msp, &target_msp, renewed_msps)
+        && let Some(msp_config) = normalized_msp(&current_msp, &target_msp, renewed_msp_ids)
     {
         target.replace_value("MSP", &msp_config);
     }
@@ -97,13 +97,14 @@ fn normalize_elements(current: &ConfigGroup, target: &mut ConfigGroup, renewed_m
             .mod_policy
             .clone_from(&current_entry.mod_policy);
         if is_same_policy(current_entry, target_entry) {
+            // Keep the current encoding, so that an equivalent policy is not part of the update.
             target_entry.policy.clone_from(&current_entry.policy);
         }
     }
 
     for (key, target_subgroup) in &mut target.groups {
         if let Some(current_subgroup) = current.groups.get(key) {
-            normalize_elements(current_subgroup, target_subgroup, renewed_msps);
+            normalize_elements(current_subgroup, target_subgroup, renewed_msp_ids);
         }
     }
 }
@@ -120,11 +121,11 @@ pub(super) fn is_same_policy(left: &ConfigPolicy, right: &ConfigPolicy) -> bool 
 fn normalized_msp(
     current: &MspConfig,
     target: &MspConfig,
-    renewed_msps: &[String],
+    renewed_msp_ids: &[String],
 ) -> Option<MspConfig> {
     let mut current_msp = current.fabric_config()?;
     let mut target_msp = target.fabric_config()?;
-    let accepts_renewals = renewed_msps.contains(&target_msp.name);
+    let accepts_renewals = renewed_msp_ids.contains(&target_msp.name);
 
     // Both MSPs return their lists in the same order. Only those of the target are changed.
     let cert_lists = current_msp
@@ -132,9 +133,9 @@ fn normalized_msp(
         .into_iter()
         .zip(target_msp.certificates_mut());
     for (current_certs, target_certs) in cert_lists {
-        reuse_current_certs(current_certs, target_certs, |certificate| {
-            accepts_renewals && is_renewal(current_certs, certificate)
-        });
+        let is_accepted_renewal =
+            |certificate: &[u8]| accepts_renewals && is_renewal(current_certs, certificate);
+        reuse_current_certs(current_certs, target_certs, is_accepted_renewal);
     }
 
     // Fabric finds the CA of an OU by comparing bytes, so OUs must use the reused certificates too.
@@ -161,23 +162,23 @@ fn reuse_current_certs(
 ) {
     let has_renewal = target_certs
         .iter()
-        .any(|certificate| is_accepted_renewal(certificate));
+        .any(|target_pem| is_accepted_renewal(target_pem));
     // Keys are compared as sets, because a list may have several certificates for one key.
     if !has_renewal && fingerprint_set(current_certs) == fingerprint_set(target_certs) {
         current_certs.clone_into(target_certs);
         return;
     }
 
-    for certificate in target_certs {
-        if current_certs.contains(certificate) || is_accepted_renewal(certificate) {
+    for target_pem in target_certs {
+        if current_certs.contains(target_pem) || is_accepted_renewal(target_pem) {
             continue;
         }
-        let fingerprints = key_fingerprints(certificate);
+        let fingerprints = key_fingerprints(target_pem);
         let current_with_same_keys = current_certs
             .iter()
             .find(|pem| key_fingerprints(pem) == fingerprints);
         if let Some(current_pem) = current_with_same_keys {
-            certificate.clone_from(current_pem);
+            target_pem.clone_from(current_pem);
         }
     }
 }
@@ -191,7 +192,7 @@ fn fingerprint_set(certificates: &[Vec<u8>]) -> BTreeSet<Vec<String>> {
 
 /// All keys in an entry of an MSP, so that a TLS CA cannot hide behind a known one.
 pub(super) fn key_fingerprints(pem: &[u8]) -> Vec<String> {
-    TrustedItem::from_pem("", pem)
+    TrustedItem::all_from_pem("", pem)
         .into_iter()
         .map(|trusted| trusted.fingerprint)
         .collect()
@@ -201,7 +202,7 @@ pub(super) fn key_fingerprints(pem: &[u8]) -> Vec<String> {
 /// day, together with its CA.
 fn is_renewal(current_certs: &[Vec<u8>], certificate: &[u8]) -> bool {
     // Of two certificates that expire at the same time, the one that starts later is newer.
-    let end_and_start = |pem: &[u8]| {
+    let expiry_and_start = |pem: &[u8]| {
         let parsed = Certificate::parse(pem).ok()?;
         Some((parsed.not_after, parsed.not_before))
     };
@@ -209,12 +210,12 @@ fn is_renewal(current_certs: &[Vec<u8>], certificate: &[u8]) -> bool {
     let Some(newest_current) = current_certs
         .iter()
         .filter(|pem| public_key_id(pem) == key_id)
-        .filter_map(|pem| end_and_start(pem))
+        .filter_map(|pem| expiry_and_start(pem))
         .max()
     else {
         return false;
     };
-    end_and_start(certificate).is_some_and(|candidate| candidate > newest_current)
+    expiry_and_start(certificate).is_some_and(|candidate| candidate > newest_current)
 }
 
 /// Replaces a certificate by the first known one with the same key.

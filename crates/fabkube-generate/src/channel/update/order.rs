@@ -5,7 +5,7 @@
 
 use super::edit::with_settings_from;
 use super::setting_key::{SettingKey, SettingPart};
-use super::settings::{ChannelSettings, Setting, flatten_settings, running_settings};
+use super::settings::{ChannelSettings, Setting, flatten_settings, settings_keyed_like_target};
 use crate::channel::config::consensus::{consenters, is_bft, orderer_type, replace_consenters};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::BTreeSet;
@@ -121,7 +121,7 @@ pub(super) fn successive_configs(current: &ConfigGroup, target: ConfigGroup) -> 
         return vec![target];
     }
 
-    let current_settings = running_settings(current, &target);
+    let current_settings = settings_keyed_like_target(current, &target);
     let target_settings = flatten_settings(&target);
     let order = UpdateOrder {
         differences: sorted_differences(&current_settings, &target_settings),
@@ -167,6 +167,7 @@ fn sorted_differences<'a>(
         }
     }
 
+    // Add before replacing, and replace before removing, which keeps the most consenters voting.
     differences.sort_by_key(|&(key, operation)| {
         let setting = current_settings.get(key).or(target_settings.get(key));
         (operation, setting.and_then(Setting::consenter_address))

@@ -27,17 +27,8 @@ pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
 
     let mut issuers = OuIssuers::new();
     for (role, ou) in ous_with_role.chain(ous_without_role) {
-        let ca_path = ou.certificate.as_deref().unwrap_or_default();
-        let ca_file = msp
-            .resolve_certificate_path(ca_path)
-            .and_then(|(files, file_name)| {
-                files.iter().find(|file| file_name == file.name.as_str())
-            });
-        let ou_name = ou
-            .organizational_unit_identifier
-            .clone()
-            .unwrap_or_default();
-        let ca_key = match ca_file {
+        let ou_name = ou.name().to_owned();
+        let ca_key = match msp.file_at(ou.ca_path()) {
             Some(file) => public_key_id(&file.bytes),
             None => ANY_CA.to_vec(),
         };
@@ -47,6 +38,7 @@ pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
 }
 
 pub(super) fn ou_issuers_from_config(config: &FabricMspConfig) -> OuIssuers {
+    // These OUs apply to every identity, so they have no role.
     let mut roles_and_ous: Vec<(Option<PrincipalRole>, &FabricOuIdentifier)> = config
         .organizational_unit_identifiers
         .iter()

@@ -47,7 +47,7 @@ impl WantedConfig {
     pub(crate) fn own_org_definitions(&self) -> BTreeMap<String, Value> {
         let mut definitions = BTreeMap::new();
         if self.is_followed() {
-            for name in self.root_group().groups_at(&["Application"]).keys() {
+            for name in self.root_group().subgroups_at(&["Application"]).keys() {
                 let key = SettingKey::new(&["Application", name], SettingPart::Group);
                 if let Some(definition) = element_json(self.root_group(), &key) {
                     definitions.insert(name.clone(), definition);
@@ -102,6 +102,7 @@ pub(super) fn texts_by_subject(root: &ConfigGroup) -> BTreeMap<String, String> {
         texts.insert(key.to_string(), setting.digest);
     }
 
+    // The scripts compare the JSON of each setting that they can edit, rather than its digest.
     let root_path = &[];
     for key in editable_keys(root, root_path) {
         if key.part != SettingPart::Group
@@ -131,7 +132,7 @@ fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
             keys.insert(SettingKey::new(path, SettingPart::Value(name.clone())));
         }
     }
-    let is_member_org = matches!(path, ["Application", _] | ["Consortiums", _, _]);
+    let is_member_org = matches!(path, ["Application", _org] | ["Consortiums", _, _org]);
     if is_member_org {
         keys.insert(SettingKey::new(path, SettingPart::Group));
     }
@@ -174,6 +175,7 @@ fn json_path(key: &SettingKey) -> Vec<String> {
 fn element_json(root: &ConfigGroup, key: &SettingKey) -> Option<Value> {
     let path: Vec<_> = key.group.iter().map(String::as_str).collect();
     let group = root.group_at(&path)?;
+    // The `MajorVersion` only affects how empty fields of policies and member orgs are printed.
     match &key.part {
         SettingPart::Value(name) => {
             let entry = group.values.get(name)?;

@@ -93,7 +93,7 @@ impl RunningConfig {
         }
 
         let differences_from_files =
-            self.deviations_from_files(wanted_config, &updated_config, &changes);
+            self.differences_from_files(wanted_config, &updated_config, &changes);
         let mut hazards = hazards_between(&self.root_group, &updated_config);
         let deviations = if let Some(wanted_config) = wanted_config
             && wanted_config.is_followed()
@@ -115,7 +115,7 @@ impl RunningConfig {
             hazards.insert("differs from your files".to_owned());
         }
         if let Some(wanted_config) = wanted_config {
-            hazards.extend(self.new_foreign_right_hazards(wanted_config, &updated_config));
+            hazards.extend(self.hazards_of_added_foreign_rights(wanted_config, &updated_config));
         }
 
         let objections = self.objections_to(
@@ -133,7 +133,7 @@ impl RunningConfig {
         })
     }
 
-    fn new_foreign_right_hazards(
+    fn hazards_of_added_foreign_rights(
         &self,
         wanted_config: &WantedConfig,
         updated_config: &ConfigGroup,
@@ -143,16 +143,16 @@ impl RunningConfig {
         find_foreign_rights(updated_config, Some(&self.root_group), &own_orgs)
             .into_iter()
             .filter(|right| {
-                old_rights
+                !old_rights
                     .iter()
-                    .all(|old_right| old_right.text != right.text)
+                    .any(|old_right| old_right.text == right.text)
             })
             .map(|right| format!("afterwards, {}", right.text))
             .collect()
     }
 
     /// The differences between `updated_config` and the files that the proposed changes cause.
-    fn deviations_from_files(
+    fn differences_from_files(
         &self,
         wanted_config: Option<&WantedConfig>,
         updated_config: &ConfigGroup,
@@ -247,12 +247,11 @@ fn hazards_between(old_root: &ConfigGroup, new_root: &ConfigGroup) -> BTreeSet<S
         }
 
         // A consenter that gets a new key at the same address is not removed.
-        let address = old_setting.consenter_address();
-        let is_consenter = address.is_some();
-        let consenter_remains = is_consenter
-            && new_settings
+        let consenter_remains = old_setting.consenter_address().is_some_and(|address| {
+            new_settings
                 .values()
-                .any(|setting| setting.consenter_address() == address);
+                .any(|setting| setting.consenter_address() == Some(address))
+        });
         if !consenter_remains {
             let setting_hazards = Setting::hazards(key, Some(old_setting), new_setting);
             hazards.extend(setting_hazards.iter().map(ToString::to_string));

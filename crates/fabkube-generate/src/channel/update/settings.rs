@@ -208,7 +208,7 @@ impl RunningConfig {
         let membership = membership_with_new_keys(&self.root_group, &old_keys_by_new);
 
         Ok(Comparison {
-            running: running_settings(&self.root_group, &target.root_group),
+            running: settings_keyed_like_target(&self.root_group, &target.root_group),
             wanted: flatten_settings(&target.root_group),
             membership,
             new_tls_keys: old_keys_by_new.into_keys().collect(),
@@ -300,7 +300,10 @@ fn consenter_setting_key(tls_key: String) -> SettingKey {
 }
 
 /// The settings of `current`, with each consenter under the TLS key that it has in `target`.
-pub(super) fn running_settings(current: &ConfigGroup, target: &ConfigGroup) -> ChannelSettings {
+pub(super) fn settings_keyed_like_target(
+    current: &ConfigGroup,
+    target: &ConfigGroup,
+) -> ChannelSettings {
     let mut current_settings = flatten_settings(current);
     for (new_key, old_key) in replaced_tls_keys(current, target) {
         if let Some(setting) = current_settings.remove(&consenter_setting_key(old_key)) {

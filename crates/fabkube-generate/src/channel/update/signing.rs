@@ -114,10 +114,10 @@ impl SignableUpdate {
         known_msp_ids: &[String],
         problems: &mut Problems,
     ) -> Result<String, Stop> {
-        let written_msp_ids =
+        let write_set_msp_ids =
             mentioned_msp_ids(&self.config_update().write_set.unwrap_or_default());
         let lookalike_problems = lookalike_msp_id_warnings(
-            written_msp_ids.iter().map(String::as_str),
+            write_set_msp_ids.iter().map(String::as_str),
             known_msp_ids.iter().map(String::as_str),
         );
         for problem in lookalike_problems {
@@ -181,13 +181,13 @@ impl SignableUpdate {
 
     /// Fails if the update gives NodeOUs to an org whose administrator, among `admins`, has no
     /// role in its certificate yet. The org's nodes have none either, and would stop.
-    pub fn check_roles(
+    pub fn check_admins_have_roles(
         &self,
         admins: &[SigningIdentity],
         problems: &mut Problems,
     ) -> Result<(), Stop> {
         let write_set = self.config_update().write_set.unwrap_or_default();
-        for mut msp in all_orgs(&write_set).filter_map(msp_of) {
+        for msp in all_orgs(&write_set).filter_map(msp_of) {
             let Some(admin) = admins
                 .iter()
                 .rfind(|identity| identity.msp_id() == msp.name)
@@ -198,9 +198,8 @@ impl SignableUpdate {
             let common_name = &admin.certificate().common_name;
             let admin_ous = &admin.certificate().organizational_units;
             let has_node_ous = msp.fabric_node_ous.is_some();
-            // This only reads the OUs: `ou_identifiers_mut` has no immutable counterpart.
             let admin_has_role_ou = msp
-                .ou_identifiers_mut()
+                .ou_identifiers()
                 .any(|ou| admin_ous.contains(&ou.organizational_unit_identifier));
             if has_node_ous && !admin_has_role_ou {
                 let message = format!(

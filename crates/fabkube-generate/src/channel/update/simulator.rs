@@ -73,7 +73,7 @@ impl<'a> UpdateSimulator<'a> {
     }
 
     fn check_read_set(&mut self, path: &[&str], read_set: &ConfigGroup) {
-        let Some(current) = self
+        let Some(current_group) = self
             .root
             .group_at(path)
             .filter(|group| group.version == read_set.version)
@@ -83,19 +83,19 @@ impl<'a> UpdateSimulator<'a> {
         };
 
         for (key, value) in &read_set.values {
-            let is_up_to_date = current
+            let is_up_to_date = current_group
                 .values
                 .get(key)
-                .is_some_and(|entry| entry.version == value.version);
+                .is_some_and(|current_entry| current_entry.version == value.version);
             if !is_up_to_date {
                 self.note_outdated(path, key);
             }
         }
         for (key, policy) in &read_set.policies {
-            let is_up_to_date = current
+            let is_up_to_date = current_group
                 .policies
                 .get(key)
-                .is_some_and(|entry| entry.version == policy.version);
+                .is_some_and(|current_entry| current_entry.version == policy.version);
             if !is_up_to_date {
                 self.note_outdated(path, key);
             }
@@ -136,7 +136,7 @@ impl<'a> UpdateSimulator<'a> {
         write_set: &ConfigGroup,
     ) -> ConfigGroup {
         // A group that has the same version in both sets is only listed, not written.
-        let is_modified = read_set.is_none_or(|read_group| read_group.version != write_set.version);
+        let is_written = read_set.is_none_or(|read_group| read_group.version != write_set.version);
         let existing_group = self.root.group_at(path);
         let empty_group = ConfigGroup::default();
         let old_group = existing_group.unwrap_or(&empty_group);
@@ -165,8 +165,8 @@ impl<'a> UpdateSimulator<'a> {
         }
 
         // Only a written group can gain or lose elements, or change its `mod_policy`.
-        if is_modified {
-            retain_elements_of(write_set, &mut new_group);
+        if is_written {
+            retain_elements_listed_in(write_set, &mut new_group);
             new_group.mod_policy.clone_from(&write_set.mod_policy);
             let old_header = existing_group.map(|group| ElementHeader {
                 version: group.version,
@@ -174,7 +174,7 @@ impl<'a> UpdateSimulator<'a> {
             });
             self.record_write(path, GROUP_ITSELF, old_header, write_set.version);
         } else {
-            retain_elements_of(old_group, &mut new_group);
+            retain_elements_listed_in(old_group, &mut new_group);
         }
         new_group
     }
@@ -194,6 +194,7 @@ impl<'a> UpdateSimulator<'a> {
                 .read_set
                 .get(key)
                 .map(|read_element| header_of(read_element).version);
+            // The write set also lists unchanged elements, with the same version as the read set.
             let is_modified = read_version != Some(written_version);
             if is_modified {
                 self.record_write(
@@ -210,7 +211,7 @@ impl<'a> UpdateSimulator<'a> {
 }
 
 /// Removes the values, policies and subgroups of `group` that `listing` does not have.
-fn retain_elements_of(listing: &ConfigGroup, group: &mut ConfigGroup) {
+fn retain_elements_listed_in(listing: &ConfigGroup, group: &mut ConfigGroup) {
     group
         .values
         .retain(|key, _| listing.values.contains_key(key));

@@ -42,9 +42,10 @@ impl ChannelStart {
         else {
             // Some members have certificates neither in the files nor in the block, so the
             // configurations cannot be compared.
-            let initial_text = None;
+            let subject = "the members of other companies".to_owned();
+            let text_at_genesis = None;
             return Self {
-                differences: [("the members of other companies".to_owned(), initial_text)].into(),
+                differences: BTreeMap::from([(subject, text_at_genesis)]),
                 ..Self::default()
             };
         };
@@ -74,15 +75,16 @@ impl ChannelStart {
             return transactions_by_msp_id;
         }
 
-        for (name, org) in genesis.root_group.groups_at(&["Application"]) {
+        for (org_name, org) in genesis.root_group.subgroups_at(&["Application"]) {
             if org.values.contains_key(ANCHOR_PEERS) {
                 continue;
             }
-            let key = SettingKey::new(
-                &["Application", name],
+            let anchor_peers_key = SettingKey::new(
+                &["Application", org_name],
                 SettingPart::Value(ANCHOR_PEERS.into()),
             );
-            let config_with_anchors = with_settings_from(&genesis.root_group, target, &[key]);
+            let config_with_anchors =
+                with_settings_from(&genesis.root_group, target, &[anchor_peers_key]);
             let update =
                 delta::config_update(&genesis.channel, &genesis.root_group, &config_with_anchors);
             if let Some(msp_id) = msp_id_of(org)
@@ -105,6 +107,7 @@ impl ChannelStart {
         system_channel: Option<&WantedConfig>,
         wanted_config: &WantedConfig,
     ) -> Self {
+        // The channel starts with the system channel's Orderer section and without anchor peers.
         let mut initial_config = wanted_config.root_group().clone();
         if let Some(system_channel) = system_channel
             && let Some(orderer) = system_channel.root_group().group_at(&["Orderer"])
@@ -132,16 +135,16 @@ impl ChannelStart {
 /// without anchor peers.
 fn later_member_differences(
     genesis_config: &ConfigGroup,
-    own_config: &ConfigGroup,
+    wanted_config: &ConfigGroup,
 ) -> BTreeMap<String, Option<String>> {
     let mut differences = BTreeMap::new();
-    for name in own_config.groups_at(&["Application"]).keys() {
-        let path = ["Application", name];
+    for org_name in wanted_config.subgroups_at(&["Application"]).keys() {
+        let path = ["Application", org_name];
         let joined_later = genesis_config.group_at(&path).is_none();
         if joined_later {
+            // A later member is added without anchor peers, so the setting has no initial text.
             let key = SettingKey::new(&path, SettingPart::Value(ANCHOR_PEERS.into()));
-            let initial_text = None;
-            differences.insert(value_subject(&key), initial_text);
+            differences.insert(value_subject(&key), None);
         }
     }
     differences
@@ -160,14 +163,17 @@ fn differing_subjects(
     let target_texts = texts_by_subject(target);
     for subject in union_of_keys(initial_texts.keys(), target_texts.keys()) {
         let initial_text = initial_texts.get(subject);
-        // A subject is either a setting's key, such as `/Channel/Orderer`, or `value of KEY`.
-        let is_setting_key = subject.starts_with('/');
         // Setting up a channel always adds an org's first anchor peers, so they are not an edit.
-        let is_first_anchor_peers =
-            is_setting_key && subject.ends_with(ANCHOR_PEERS) && initial_text.is_none();
+        let is_first_anchor_peers = is_anchor_peers_key(subject) && initial_text.is_none();
         if initial_text != target_texts.get(subject) && !is_first_anchor_peers {
             differences.insert(subject.clone(), initial_text.cloned());
         }
     }
     differences
+}
+
+/// Whether a subject is the key of an org's anchor peers. A subject is either a setting's key, such
+/// as `/Channel/Orderer`, or `value of KEY`.
+fn is_anchor_peers_key(subject: &str) -> bool {
+    subject.starts_with('/') && subject.ends_with(ANCHOR_PEERS)
 }

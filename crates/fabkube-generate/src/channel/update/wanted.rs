@@ -9,7 +9,7 @@ use crate::channel::config::consensus::{consenters, orderer_type, replace_consen
 use crate::channel::config::orgs::{msp_id_of, msp_of, org_section_paths, public_key_id};
 use crate::channel::config::trial::{ChannelPlaces, TrialInputs};
 use crate::channel::encode::groups;
-use crate::channel::encode::input::Encoding;
+use crate::channel::encode::input::EncodingInput;
 use crate::channel::encode::known::trial_inputs;
 use crate::crypto::{Certificate, MspFolder, Usage};
 use fabkube_model::diag::{Code, Place, Problems, Stop};
@@ -26,12 +26,12 @@ const FORMAT_NAME: &str = "fabkube channel 1";
 /// A channel's configuration as the files define it, before it is adapted to the running channel.
 #[derive(Clone, Debug)]
 pub struct WantedConfig {
-    content: Content,
+    content: WantedContent,
     places: ChannelPlaces,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct Content {
+struct WantedContent {
     #[prost(string, tag = "1")]
     format_name: String,
     #[prost(string, tag = "2")]
@@ -87,7 +87,7 @@ pub(crate) fn local_parts(
 /// Encodes the configuration of each channel in `local_parts`, in their order. Fails if an MSP or a
 /// certificate is missing.
 pub(crate) fn wanted_configs(
-    encoding: Encoding<'_>,
+    encoding: EncodingInput<'_>,
     local_parts: LocalParts,
     problems: &mut Problems,
 ) -> Result<Vec<WantedConfig>, Stop> {
@@ -123,7 +123,7 @@ impl TargetConfig {
 impl WantedConfig {
     fn new(
         channel: &Channel,
-        encoding: Encoding<'_>,
+        encoding: EncodingInput<'_>,
         foreign_parts: ForeignParts,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
@@ -149,7 +149,7 @@ impl WantedConfig {
             })
             .collect();
 
-        let content = Content {
+        let content = WantedContent {
             format_name: FORMAT_NAME.to_owned(),
             channel: channel.name.clone(),
             group,
@@ -168,7 +168,7 @@ impl WantedConfig {
 
     /// Reads the output of [`WantedConfig::to_bytes`]. `None` for any other content.
     pub fn read(bytes: &[u8], place: &Place) -> Option<Self> {
-        let content = Content::decode(bytes)
+        let content = WantedContent::decode(bytes)
             .ok()
             .filter(|content| content.format_name == FORMAT_NAME)?;
         Some(Self {
@@ -183,7 +183,7 @@ impl WantedConfig {
     }
 
     /// The channel's name.
-    pub fn channel(&self) -> &str {
+    pub fn channel_name(&self) -> &str {
         &self.content.channel
     }
 
@@ -298,10 +298,10 @@ impl WantedConfig {
         problems: &mut Problems,
     ) -> Result<TargetConfig, Stop> {
         let Self { content, places } = self;
-        let Content {
+        let WantedContent {
             format_name: _,
             channel,
-            mut group,
+            group: mut target,
             foreign_parts,
             inherits_from_system_channel,
             own_msp_ids,
@@ -310,8 +310,8 @@ impl WantedConfig {
             is_followed,
         } = content;
 
-        adopt_org_names(&current.root_group, &mut group);
-        let missing_parts = foreign_parts.restore_into(&current.root_group, &mut group);
+        adopt_org_names(&current.root_group, &mut target);
+        let missing_parts = foreign_parts.restore_into(&current.root_group, &mut target);
         for missing_part in missing_parts {
             let message = format!(
                 "the update cannot add {missing_part} to channel `{channel}`: your files do not \
@@ -326,28 +326,28 @@ impl WantedConfig {
         }
         problems.stop_on_errors()?;
 
-        keep_anchor_peers(&current.root_group, &mut group);
+        keep_anchor_peers(&current.root_group, &mut target);
         if is_followed {
             // The channel belongs to other companies, so only our members can change.
-            group = followed::with_own_members(&current.root_group, group, &own_msp_ids);
+            target = followed::with_own_members(&current.root_group, target, &own_msp_ids);
         } else {
             if inherits_from_system_channel {
                 // Replace only the profile's sections, and keep what came from the system channel.
-                let wanted_sections = group.groups;
-                group = current.root_group.clone();
-                group.groups.extend(wanted_sections);
+                let wanted_sections = target.groups;
+                target = current.root_group.clone();
+                target.groups.extend(wanted_sections);
             }
             keep_foreign_orgs_and_consenters(
                 &current.root_group,
-                &mut group,
+                &mut target,
                 &own_msp_ids,
                 &accepted_consenter_keys,
             );
-            normalize::drop_cosmetic_changes(&current.root_group, &mut group, &own_msp_ids);
+            normalize::drop_cosmetic_changes(&current.root_group, &mut target, &own_msp_ids);
         }
 
         Ok(TargetConfig {
-            root_group: group,
+            root_group: target,
             places,
             trial_inputs,
         })
@@ -363,10 +363,11 @@ fn keep_foreign_orgs_and_consenters(
     accepted_consenter_keys: &[Vec<u8>],
 ) {
     let mut foreign_orderer_msps = Vec::new();
-    for path in org_section_paths(current) {
-        let (Some(current_section), Some(target_section)) =
-            (current.group_at(&path), target.group_at_mut(&path))
-        else {
+    for section_path in org_section_paths(current) {
+        let (Some(current_section), Some(target_section)) = (
+            current.group_at(&section_path),
+            target.group_at_mut(&section_path),
+        ) else {
             continue;
         };
         for (name, target_org) in &mut target_section.groups {
@@ -381,7 +382,7 @@ fn keep_foreign_orgs_and_consenters(
             }
 
             target_org.clone_from(current_org);
-            if path == ["Orderer"]
+            if section_path == ["Orderer"]
                 && let Some(msp) = msp_of(current_org)
             {
                 foreign_orderer_msps.push(MspFolder::from_channel_msp(&msp));
@@ -392,8 +393,8 @@ fn keep_foreign_orgs_and_consenters(
     if foreign_orderer_msps.is_empty() {
         return;
     }
-    let is_migration = orderer_type(current) != orderer_type(target);
-    if !is_migration {
+    let changes_consensus_type = orderer_type(current) != orderer_type(target);
+    if !changes_consensus_type {
         keep_foreign_consenters(
             current,
             target,
@@ -498,7 +499,7 @@ mod tests {
         let mut problems = Problems::new();
         let material = public(network);
         let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();
-        let encoding = Encoding::new(network, &material, AddressForm::AsWritten);
+        let encoding = EncodingInput::new(network, &material, AddressForm::AsWritten);
         let bytes = wanted_configs(encoding, local, &mut problems).unwrap()[0].to_bytes();
         let place = Place::cli_option("mychannel.wanted");
         let updates = WantedConfig::read(&bytes, &place)

@@ -9,8 +9,8 @@ use fabric_proto::configtx::ConfigGroup;
 /// groups in it. It has the same facts that a plan shows.
 pub(crate) fn describe_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
     let mut description = Mapping::new();
-    for (key, value) in &group.values {
-        let facts = changes::decode_facts(path, key, &value.value);
+    for (key, entry) in &group.values {
+        let facts = changes::decode_facts(path, key, &entry.value);
         description.insert(key.as_str().into(), facts_to_yaml(facts));
     }
 

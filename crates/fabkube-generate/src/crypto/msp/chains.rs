@@ -65,7 +65,7 @@ impl Authorities {
             authorities: self,
             // Fabric verifies a chain as of one second after the certificate becomes valid.
             verification_time: certificate.not_before.saturating_add(Duration::SECOND),
-            signature_checks: 0,
+            signature_check_count: 0,
             complete_chains: Vec::new(),
             last_error: ChainError::UnknownIssuer,
         };
@@ -82,7 +82,7 @@ impl Authorities {
 struct ChainBuilder<'c> {
     authorities: &'c Authorities,
     verification_time: OffsetDateTime,
-    signature_checks: usize,
+    signature_check_count: usize,
     complete_chains: Vec<Chain<'c>>,
     last_error: ChainError,
 }
@@ -97,7 +97,7 @@ impl<'c> ChainBuilder<'c> {
             intermediates,
         } = self.authorities;
         for (index, candidate) in roots.iter().chain(intermediates).enumerate() {
-            if self.signature_checks == MAX_SIGNATURE_CHECKS {
+            if self.signature_check_count == MAX_SIGNATURE_CHECKS {
                 return;
             }
             if candidate.subject != child.issuer {
@@ -111,7 +111,7 @@ impl<'c> ChainBuilder<'c> {
                 continue;
             }
 
-            self.signature_checks += 1;
+            self.signature_check_count += 1;
             if !child.is_issued_by(candidate) {
                 continue;
             }
@@ -189,14 +189,14 @@ impl ChainError {
         let name = &certificate.common_name;
         match self {
             ChainError::UnknownIssuer => format!("`{name}` was not issued by a CA of the MSP"),
-            ChainError::CaNotYetValid(ca) => {
+            ChainError::CaNotYetValid(ca_name) => {
                 format!(
-                    "`{name}` is valid from an earlier date than its CA `{ca}`, so Fabric rejects \
+                    "`{name}` is valid from an earlier date than its CA `{ca_name}`, so Fabric rejects \
                      it"
                 )
             }
-            ChainError::CaExpired(ca) => format!(
-                "`{name}` is valid from a date after its CA `{ca}` expired, so Fabric rejects it"
+            ChainError::CaExpired(ca_name) => format!(
+                "`{name}` is valid from a date after its CA `{ca_name}` expired, so Fabric rejects it"
             ),
             ChainError::MultipleChains(count) => {
                 format!("`{name}` has {count} chains to a root CA, but Fabric accepts only one")

@@ -34,6 +34,11 @@ impl PemFile {
         }
     }
 
+    /// PEM text that does not come from a file.
+    pub(crate) fn unnamed(bytes: Vec<u8>) -> Self {
+        Self::new(String::new(), bytes)
+    }
+
     /// The first certificate in the file, or the reason why it cannot be read.
     pub(crate) fn certificate(&self) -> Result<&Certificate, &str> {
         self.certificate
@@ -157,13 +162,11 @@ impl MspFolder {
         let store_root = Path::new("");
         let mut msp = Self::read(&store, store_root, problems)?;
         for (_, files) in msp.folders_mut() {
-            *files = std::mem::take(files)
-                .into_iter()
-                .filter_map(|file| {
-                    let public_pem = keep_public_pem_blocks(file.bytes)?;
-                    Some(PemFile::new(file.name, public_pem))
-                })
-                .collect();
+            for file in std::mem::take(files) {
+                if let Some(public_pem) = keep_public_pem_blocks(file.bytes) {
+                    files.push(PemFile::new(file.name, public_pem));
+                }
+            }
         }
         msp.check_readable(&store, store_root, problems);
         Ok(msp)
@@ -208,7 +211,7 @@ impl MspFolder {
         store: &Store,
         msp_dir: &Path,
         should_read: impl Fn(&str) -> bool,
-        mut check_files: impl FnMut(&Path, &mut Vec<PemFile>),
+        mut vet_files: impl FnMut(&Path, &mut Vec<PemFile>),
     ) -> Result<Self, Stop> {
         // One listing of `msp_dir` is faster than probing for each possible subfolder.
         let entry_names = store.list(msp_dir)?;
@@ -222,7 +225,7 @@ impl MspFolder {
             let dir = msp_dir.join(folder);
             let read_file = |name: &str| store.read(&dir.join(name));
             *files = read_files(store.list(&dir)?, read_file, PemFile::new)?;
-            check_files(&dir, files);
+            vet_files(&dir, files);
             files.retain(PemFile::contains_pem);
         }
 
@@ -321,14 +324,12 @@ impl MspFolder {
         let [folder, file_name] = parts.as_slice() else {
             return None;
         };
-        if *folder == "crls" {
-            return None;
-        }
         let (_, files) = self
             .folders()
             .into_iter()
             .find(|(name, _)| folder == name)?;
-        Some((files, file_name))
+        let holds_certificates = *folder != "crls";
+        holds_certificates.then_some((files, *file_name))
     }
 
     /// The certificate file at a path that `config.yaml` names; `None` if this MSP does not have
@@ -462,11 +463,11 @@ pub(crate) fn read_private_keys(store: &Store, dir: &Path) -> Result<Vec<Private
 }
 
 /// Reads the files (not folders) among these names.
-fn read_files<B, F>(
+fn read_files<Bytes, File>(
     names: Vec<String>,
-    read: impl Fn(&str) -> Result<Option<B>, fs::Error>,
-    new_file: impl Fn(String, B) -> F,
-) -> Result<Vec<F>, Stop> {
+    read: impl Fn(&str) -> Result<Option<Bytes>, fs::Error>,
+    new_file: impl Fn(String, Bytes) -> File,
+) -> Result<Vec<File>, Stop> {
     let mut files = Vec::new();
     for name in names {
         // Skip unfinished files of a killed run.

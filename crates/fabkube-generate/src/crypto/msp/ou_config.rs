@@ -90,6 +90,7 @@ impl OuConfig {
             }
         }
 
+        // A role can name only one CA, so the roles name none, which accepts both.
         let mut node_ous = json!({"Enable": self.has_node_ous()});
         for (role, ou) in self.role_ous() {
             // For example, `PeerOUIdentifier`.
@@ -98,7 +99,7 @@ impl OuConfig {
         }
 
         // JSON is valid YAML, so both values are embedded as JSON.
-        let required_ous = json!(required_ous);
+        let required_ous = serde_json::Value::Array(required_ous);
         format!("OrganizationalUnitIdentifiers: {required_ous}\nNodeOUs: {node_ous}\n").into_bytes()
     }
 }

@@ -77,19 +77,19 @@ impl Revocations {
         hex::decode(serial).is_ok_and(|serial| self.cas_by_serial.contains_key(&serial))
     }
 
-    /// Whether `name`, a text from [`Self::cert_names`], has the serial number of this certificate. The
+    /// Whether `name`, a text from [`Self::revoked_cert_names`], has the serial number of this certificate. The
     /// CA is not compared.
-    pub fn name_matches(name: &str, certificate: &Certificate) -> bool {
+    pub fn name_has_serial_of(name: &str, certificate: &Certificate) -> bool {
         name.split(' ').next() == Some(&hex::encode(&certificate.serial))
     }
 
     /// A name for each revoked certificate: its whole serial number in hex and its CA, as in `4f2a…
     /// of ca.org1.example.com`. Records store these names, so their form must not change.
-    pub fn cert_names(&self) -> impl Iterator<Item = String> {
+    pub fn revoked_cert_names(&self) -> impl Iterator<Item = String> {
         self.cert_names_with_issuers().map(|(name, _)| name)
     }
 
-    /// The name of each revoked certificate, as in [`Self::cert_names`], with the CA that has revoked
+    /// The name of each revoked certificate, as in [`Self::revoked_cert_names`], with the CA that has revoked
     /// it.
     pub fn cert_names_with_issuers(&self) -> impl Iterator<Item = (String, &Certificate)> {
         self.serials_with_issuers()

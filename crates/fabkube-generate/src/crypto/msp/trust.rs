@@ -34,7 +34,7 @@ impl fmt::Display for TrustedItem {
 impl TrustedItem {
     /// An entry for every certificate in a file, because Go's TLS trusts all of them, even though
     /// an MSP reads only the first. An unreadable file gets one entry with its digest.
-    pub fn from_pem(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
+    pub fn all_from_pem(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
         let mut items: Vec<_> = Certificate::parse_all(bytes)
             .into_iter()
             .map(|certificate| Self {
@@ -50,9 +50,9 @@ impl TrustedItem {
         items
     }
 
-    /// Like [`Self::from_pem`], for a file that is not used for TLS.
+    /// Like [`Self::all_from_pem`], for a file that is not used for TLS.
     fn from_identity_pem(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
-        let mut items = Self::from_pem(kind, bytes);
+        let mut items = Self::all_from_pem(kind, bytes);
         // Only TLS reads past the first certificate of a file. Elsewhere, a later one gains
         // rights if it moves to the front, so it must not compare equal.
         for later_item in items.iter_mut().skip(1) {
@@ -74,14 +74,7 @@ impl TrustedItem {
 impl MspFolder {
     /// The certificates and revocation lists of an MSP in a channel.
     pub fn from_channel_msp(msp: &FabricMspConfig) -> Self {
-        let to_files = |pems: &[Vec<u8>]| {
-            pems.iter()
-                .map(|pem| {
-                    let no_file_name = String::new();
-                    PemFile::new(no_file_name, pem.clone())
-                })
-                .collect()
-        };
+        let to_files = |pems: &[Vec<u8>]| pems.iter().cloned().map(PemFile::unnamed).collect();
         Self {
             cacerts: to_files(&msp.root_certs),
             intermediatecerts: to_files(&msp.intermediate_certs),
@@ -103,10 +96,13 @@ impl MspFolder {
             keys.extend(self.identity_ca_keys("intermediate CA", file));
         }
         for file in &self.tlscacerts {
-            keys.extend(TrustedItem::from_pem("TLS CA", &file.bytes));
+            keys.extend(TrustedItem::all_from_pem("TLS CA", &file.bytes));
         }
         for file in &self.tlsintermediatecerts {
-            keys.extend(TrustedItem::from_pem("intermediate TLS CA", &file.bytes));
+            keys.extend(TrustedItem::all_from_pem(
+                "intermediate TLS CA",
+                &file.bytes,
+            ));
         }
         for file in &self.admincerts {
             keys.extend(TrustedItem::from_identity_pem("administrator", &file.bytes));
@@ -202,7 +198,7 @@ fn node_ous(
     config: &FabricMspConfig,
     version: MspVersion,
 ) -> Vec<(PrincipalRole, &FabricOuIdentifier)> {
-    let supports_node_ous = version != MspVersion::V1_0;
+    let supports_node_ous = version > MspVersion::V1_0;
     let ous = match &config.fabric_node_ous {
         Some(ous) if ous.enable && supports_node_ous => ous,
         _ => return Vec::new(),
@@ -212,7 +208,7 @@ fn node_ous(
         (PrincipalRole::Client, &ous.client_ou_identifier),
         (PrincipalRole::Peer, &ous.peer_ou_identifier),
     ];
-    let supports_admin_and_orderer_ous = version != MspVersion::V1_1;
+    let supports_admin_and_orderer_ous = version > MspVersion::V1_1;
     if supports_admin_and_orderer_ous {
         role_ous.push((PrincipalRole::Admin, &ous.admin_ou_identifier));
         role_ous.push((PrincipalRole::Orderer, &ous.orderer_ou_identifier));
@@ -258,11 +254,12 @@ impl<'a> ChannelMsp<'a> {
             return BTreeSet::new();
         };
 
-        let matches_issuer = |ca_pem: &[u8]| {
-            let accepts_any_issuer = ca_pem.is_empty();
+        let matches_issuer = |required_issuer_pem: &[u8]| {
+            let accepts_any_issuer = required_issuer_pem.is_empty();
             accepts_any_issuer
-                || ca_pem == issuer.pem
-                || key_fingerprint(ca_pem).is_some_and(|key| key == issuer.key_fingerprint)
+                || required_issuer_pem == issuer.pem
+                || key_fingerprint(required_issuer_pem)
+                    .is_some_and(|key| key == issuer.key_fingerprint)
         };
         let has_ou = |ou: &FabricOuIdentifier| {
             certificate

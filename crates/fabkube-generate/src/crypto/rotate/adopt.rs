@@ -46,12 +46,9 @@ impl Adoption<'_> {
         })
     }
 
-    fn needs_adoption(&self, usage: Usage, stored_key: &str) -> bool {
-        let recorded_key = self.recorded_key(usage);
-        if recorded_key.is_some_and(|recorded_key| recorded_key != stored_key) {
-            return true;
-        }
-        match (usage, recorded_key) {
+    fn needs_adoption(&self, usage: Usage, stored_fingerprint: &str) -> bool {
+        match (usage, self.recorded_fingerprint(usage)) {
+            (_, Some(recorded_fingerprint)) if recorded_fingerprint != stored_fingerprint => true,
             (Usage::Tls, _) => false,
             // An old certificate in `admincerts` means that an earlier adoption is unfinished.
             (Usage::Identity, Some(_)) => self.has_old_cert_in_admincerts(),
@@ -73,10 +70,10 @@ impl Adoption<'_> {
 
     /// Whether the lock file has the member's key for this usage.
     pub(super) fn has_recorded_key(&self, usage: Usage) -> bool {
-        self.recorded_key(usage).is_some()
+        self.recorded_fingerprint(usage).is_some()
     }
 
-    fn recorded_key(&self, usage: Usage) -> Option<&String> {
+    fn recorded_fingerprint(&self, usage: Usage) -> Option<&String> {
         let org_lock = self.org_lock;
         let member = self.holder.member;
         let name = member.common_name();
@@ -106,7 +103,7 @@ impl Adoption<'_> {
                 certificates.extend(self.issued_certs.for_key(&recorded_cert.key));
             }
         }
-        if let Some(recorded_key) = self.recorded_key(Usage::Identity) {
+        if let Some(recorded_key) = self.recorded_fingerprint(Usage::Identity) {
             certificates.extend(self.issued_certs.for_key(recorded_key));
         }
 
@@ -120,7 +117,7 @@ impl Adoption<'_> {
 
     /// The help that says which certificates to get from the CA for these usages, and what to do
     /// then.
-    pub(super) fn certificate_order_help(&self, usages: &[Usage]) -> Advice {
+    pub(super) fn request_certificates_help(&self, usages: &[Usage]) -> Advice {
         let Holder {
             org,
             member,
@@ -163,11 +160,11 @@ impl Adoption<'_> {
                 let place = self
                     .request
                     .store
-                    .place(&stored_member.pair(pair.usage).path);
+                    .place(&stored_member.pair(pair.usage).certificate_path);
                 rejections.push(
                     Problem::new(Code::CannotAdopt, message)
                         .at(&place)
-                        .help(self.certificate_order_help(&[pair.usage])),
+                        .help(self.request_certificates_help(&[pair.usage])),
                 );
             }
         }

@@ -51,7 +51,7 @@ impl Renewal<'_> {
         }
 
         let stored_ca = stored_org.ca_pair(usage);
-        let place = self.request.store.place(&stored_ca.path);
+        let place = self.request.store.place(&stored_ca.certificate_path);
         let report_failure = |reason: &str, problems: &mut Problems| {
             let name = usage.ca_name(org);
             let message = format!("the CA `{name}` cannot be renewed here: {reason}");
@@ -107,7 +107,7 @@ impl Renewal<'_> {
             "renew it with {}, then update the channels (`fabkube explain keys`)",
             command::fabkube(format!("crypto renew --ca {name}"))
         );
-        let place = self.request.store.place(&stored_ca.path);
+        let place = self.request.store.place(&stored_ca.certificate_path);
         Some(
             Problem::new(Code::CaExpiresSoon, message)
                 .at(&place)
@@ -125,13 +125,10 @@ impl Renewal<'_> {
             if has_expired { "expired" } else { "expires" },
             old_cert.not_after.date()
         );
-        let deadline = if has_expired {
-            match usage {
-                Usage::Identity => "now, because channels reject new identities until then",
-                Usage::Tls => "now, because nodes of other orgs refuse connections until then",
-            }
-        } else {
-            "before that day"
+        let deadline = match usage {
+            _ if !has_expired => "before that day",
+            Usage::Identity => "now, because channels reject new identities until then",
+            Usage::Tls => "now, because nodes of other orgs refuse connections until then",
         };
         Problem::new(Code::OldCaInChannels, message).help(advice!(
             "add the new certificate with {} {deadline}",
@@ -155,16 +152,16 @@ impl Replacement {
             .into_iter()
             .filter(|(_, bytes)| bundle::contains_certificate(bytes, is_old_cert))
             .map(|(path, _)| path)
-            .filter(|path| path != &stored_ca.path)
+            .filter(|path| path != &stored_ca.certificate_path)
             .collect();
 
         Some(Replacement {
-            dir: org.dir(),
-            name: usage.ca_name(org),
-            path: stored_ca.path.clone(),
+            holder_dir: org.dir(),
+            holder_name: usage.ca_name(org),
+            cert_path: stored_ca.certificate_path.clone(),
             copy_paths: copy_paths.into_iter().collect(),
             admincerts_dirs: Vec::new(),
-            holder: CertificateHolder::Authority(org.kind),
+            holder: CertificateHolder::Ca(org.kind),
             new_cert: new_cert.clone(),
             old_cert,
         })
@@ -179,7 +176,7 @@ pub(super) fn files_with_ca_certificates<'f>(
 ) -> Vec<(PathBuf, &'f [u8])> {
     let mut files: Vec<(PathBuf, &[u8])> = Vec::new();
     for usage in Usage::BOTH {
-        let dir = layout::authority_dir(org, usage);
+        let dir = layout::ca_dir(org, usage);
         let StoredCa {
             pair,
             certificates_in_dir,
@@ -188,7 +185,7 @@ pub(super) fn files_with_ca_certificates<'f>(
             files.push((dir.join(&file.name), &file.bytes));
         }
         if let Some(certificate) = pair.certificate() {
-            files.push((pair.path.clone(), &certificate.pem));
+            files.push((pair.certificate_path.clone(), &certificate.pem));
         }
     }
 
@@ -206,7 +203,7 @@ pub(super) fn files_with_ca_certificates<'f>(
         }
         // The file of a TLS certificate can also contain its chain.
         if let Some(certificate) = stored_member.tls.certificate() {
-            files.push((stored_member.tls.path.clone(), &certificate.pem));
+            files.push((stored_member.tls.certificate_path.clone(), &certificate.pem));
         }
     }
     files

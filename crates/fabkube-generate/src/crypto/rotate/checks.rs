@@ -68,7 +68,7 @@ impl Renewal<'_> {
             if let Some(stored_ca) = find_ca(name, orgs, stored_orgs) {
                 let message = format!("`{name}` is a CA, not a node or a user");
                 let help = format!("to renew this CA, use `--ca '{name}'`");
-                let places = [&option_place, &store.place(&stored_ca.path)];
+                let places = [&option_place, &store.place(&stored_ca.certificate_path)];
                 problems.report_at_both(Code::UnknownName, places, message, help);
                 continue;
             }
@@ -88,7 +88,7 @@ impl Renewal<'_> {
                     "run {} to generate missing certificates",
                     command::fabkube("crypto generate")
                 );
-                let place = store.place(&stored_member.identity.path);
+                let place = store.place(&stored_member.identity.certificate_path);
                 problems.report_at(Code::UnknownName, &place, message, help);
             }
         }
@@ -102,7 +102,7 @@ impl Renewal<'_> {
         stored_org: &StoredOrg,
         problems: &mut Problems,
     ) {
-        if org.node_ous == NodeOus::Early {
+        if org.node_ous == NodeOus::ClientsAndPeersOnly {
             let message = format!("the channels of `{}` are too old for NodeOUs", org.domain);
             let help = "first raise their capabilities to `V2_0` (`fabkube explain upgrade`), \
                         then run this command again";
@@ -158,7 +158,7 @@ impl Renewal<'_> {
         // Refuse a certificate that was copied from another member: renewing it would add this
         // member's hosts, and let the other member impersonate this server.
         let name = task.member.common_name();
-        let is_server_cert = task.usage == Usage::Tls && !matches!(task.member, Member::User(_));
+        let is_server_cert = task.usage == Usage::Tls && task.member.is_server();
         let identifies_member = task.old_cert.common_name == name
             || task.old_cert.is_valid_for_host(name)
             || task

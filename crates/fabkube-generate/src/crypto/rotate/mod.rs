@@ -11,6 +11,7 @@ mod pairs;
 mod replace;
 mod revoke;
 
+use super::msp::folder::PemFile;
 use super::msp::ou_config::OuConfig;
 use super::store::check::{lock_file, missing_required_sans, missing_sans};
 use super::store::layout;
@@ -33,7 +34,7 @@ pub use new_authority::{CaReplacementSelection, ReplacedCa};
 pub use new_keys::{KeyReplacementSelection, ReplacedKeys};
 use rayon::prelude::*;
 use replace::Replacement;
-pub(crate) use replace::{archive_and_replace, newer_with_same_key, newer_with_same_subject};
+pub(crate) use replace::{archive_and_replace, newer_of_same_holder, newer_with_same_key};
 pub use revoke::Revoked;
 pub(crate) use revoke::revoke;
 use std::path::{Path, PathBuf};
@@ -80,7 +81,7 @@ pub struct Renewed {
 impl Renewed {
     fn new(store: &Store, replacement: &Replacement, archive_path: &Path) -> Self {
         Renewed {
-            path: store.path(&replacement.path),
+            path: store.path(&replacement.cert_path),
             archive_path: store.path(archive_path),
             copy_count: replacement.copy_paths.len(),
             admincerts_count: replacement.admincerts_dirs.len(),
@@ -103,7 +104,7 @@ fn sans_not_in(certificate: &Certificate, other_certificate: &Certificate) -> Ve
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CertificateHolder {
     /// A CA of an org of this kind.
-    Authority(OrgKind),
+    Ca(OrgKind),
     Node(Role),
     User,
     FabricCa,
@@ -119,7 +120,7 @@ pub(crate) fn renew(
 ) -> Result<Vec<Renewed>, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
-    let unusable_org_indices = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
+    let orgs_with_unusable_ca = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
     let renewal = Renewal {
         request,
         selection,
@@ -129,7 +130,7 @@ pub(crate) fn renew(
 
     let mut usable_orgs = Vec::new();
     for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
-        if unusable_org_indices.contains(&org.id.index()) {
+        if orgs_with_unusable_ca.contains(&org.id) {
             continue;
         }
         let renewed_cas = RenewedCas {
@@ -157,7 +158,7 @@ pub(crate) fn renew(
 
     let archive_paths = replace::archive_old_certificates(store, &replacements, renewal.now)?;
     store.sync_to_disk()?;
-    replace::write_all(store, &replacements, renewal.now, progress)?;
+    replace::write_replacements(store, &replacements, renewal.now, progress)?;
 
     let mut renewed = Vec::new();
     for (replacement, archive_path) in replacements.iter().zip(&archive_paths) {
@@ -276,11 +277,11 @@ impl<'a> Renewal<'a> {
             ..
         } = *first_task;
 
-        let name = first_task.member.common_name();
-        let shown_count = 1;
-        let and_others = and_more(tasks.len(), shown_count);
+        let first_name = first_task.member.common_name();
+        let named_count = 1;
+        let and_others = and_more(tasks.len(), named_count);
         let message = format!(
-            "`{name}`{and_others} cannot be renewed: {}",
+            "`{first_name}`{and_others} cannot be renewed: {}",
             obstacle.reason
         );
         let help = obstacle.help.unwrap_or_else(|| {
@@ -294,7 +295,10 @@ impl<'a> Renewal<'a> {
             };
             external_ca_order.help(tasks.iter().map(|task| (task.member, task.stored_member)))
         });
-        let place = self.request.store.place(&stored_org.ca_pair(usage).path);
+        let place = self
+            .request
+            .store
+            .place(&stored_org.ca_pair(usage).certificate_path);
         problems.report_at(Code::CaCannotIssue, &place, message, help);
     }
 
@@ -327,7 +331,7 @@ impl<'a> Renewal<'a> {
                     usage,
                     role_to_add: needs_role.then(|| member.role(org.node_ous)),
                     old_cert,
-                    path: &pair.path,
+                    path: &pair.certificate_path,
                 });
             }
         }
@@ -353,7 +357,10 @@ impl<'a> Renewal<'a> {
                     "run {}",
                     command::fabkube(format!("crypto renew --new-key --node {name}"))
                 );
-                let place = self.request.store.place(&stored_member.identity.path);
+                let place = self
+                    .request
+                    .store
+                    .place(&stored_member.identity.certificate_path);
                 problems.report_at(Code::RevokedButNeeded, &place, message, help);
             }
         }
@@ -432,9 +439,9 @@ impl<'a> Renewal<'a> {
             Member::Chaincode(_) => CertificateHolder::Chaincode,
         };
         Ok(Replacement {
-            dir: layout::member_dir(task.org, task.member),
-            name: task.member.common_name().to_owned(),
-            path: task.path.to_path_buf(),
+            holder_dir: layout::member_dir(task.org, task.member),
+            holder_name: task.member.common_name().to_owned(),
+            cert_path: task.path.to_path_buf(),
             old_cert: task.old_cert.clone(),
             new_cert,
             copy_paths: Vec::new(),
@@ -463,7 +470,7 @@ fn admincerts_dirs_containing(
     stored_org: &StoredOrg,
     old_cert: &Certificate,
 ) -> Vec<PathBuf> {
-    let contains_old_cert = |file: &crate::crypto::PemFile| {
+    let contains_old_cert = |file: &PemFile| {
         bundle::contains_certificate(&file.bytes, |candidate| {
             replace::has_same_key_and_issuer(old_cert, candidate)
         })
@@ -509,7 +516,7 @@ fn open_issuer(
                 );
                 return Err(IssuingObstacle::new(reason, help));
             }
-            Issuer::open(certificate, key).map_err(IssuingObstacle::needs_external_ca)
+            Issuer::new(certificate, key).map_err(IssuingObstacle::needs_external_ca)
         }
         PairState::Missing => Err(IssuingObstacle::new(
             "the CA's certificate was not found",

@@ -112,6 +112,7 @@ impl CaReplacementSelection<'_> {
         }
         problems.stop_on_errors()?;
 
+        // The lock is saved before the keys change, so that an interrupted run can be finished.
         let mut lock = request.lock.clone();
         for replacement in &new_replacements {
             replacement.archive_old_state(&mut lock)?;
@@ -160,10 +161,10 @@ impl<'a> CaReplacement<'a> {
             org, stored_org, ..
         } = *self;
         for &usage in &self.selected_usages {
-            let stored_ca = stored_org.ca_pair(usage);
+            let ca_pair = stored_org.ca_pair(usage);
             let refusal_problem = |reason: &str, help: Advice| {
                 let message = format!("`{}` cannot be replaced: {reason}", usage.ca_name(org));
-                let place = self.store.place(&stored_ca.path);
+                let place = self.store.place(&ca_pair.certificate_path);
                 Problem::new(Code::CannotRevoke, message)
                     .at(&place)
                     .help(help)
@@ -176,9 +177,7 @@ impl<'a> CaReplacement<'a> {
                     .any(|ca| rotation.former_ca_keys.contains(ca.key_fingerprint()));
                 rotation.stage == RotationStage::Switch || is_retiring_this_ca
             });
-            let is_root_ca = stored_ca
-                .certificate()
-                .is_some_and(|ca| ca.is_issued_by(ca));
+            let is_root_ca = ca_pair.certificate().is_some_and(|ca| ca.is_issued_by(ca));
             // The old TLS CA of orderers must certify the new one (`RetiredCa::successor_cert`).
             let must_cross_certify = usage == Usage::Tls && org.kind == OrgKind::Orderer;
             // If keys are sealed, a missing CA key is withheld from this user rather than lost.
@@ -219,8 +218,9 @@ impl<'a> CaReplacement<'a> {
             let Some(old_cert) = pair.certificate() else {
                 continue;
             };
+            // A CA certificate without its key proves nothing, as anybody could have committed it.
             let is_from_ca_with_key = match &self.stored_org.ca.pair.state {
-                PairState::WithKey(ca, _) => holder.is_certified_by(old_cert, ca),
+                PairState::WithKey(ca_cert, _key) => holder.is_own_cert_from_ca(old_cert, ca_cert),
                 _ => false,
             };
             if !is_from_ca_with_key {
@@ -230,7 +230,7 @@ impl<'a> CaReplacement<'a> {
                 );
                 let help = "restore the key of the CA that has issued this certificate; or replace \
                             the certificate with one from the org's current CA";
-                let place = self.store.place(&pair.path);
+                let place = self.store.place(&pair.certificate_path);
                 problems.report_at(Code::CaCannotIssue, &place, message, help);
             }
         }
@@ -253,7 +253,9 @@ impl<'a> CaReplacement<'a> {
                     "`{}` needs its old private key until channels trust the new CA",
                     member.common_name()
                 );
-                let place = self.store.place(&holder.stored_member.pair(usage).path);
+                let place = self
+                    .store
+                    .place(&holder.stored_member.pair(usage).certificate_path);
                 let help = advice!(
                     "restore it with {}, or from the cluster (`fabkube explain keys`)",
                     command::fabkube("crypto unseal -i KEY")
@@ -310,8 +312,8 @@ impl<'a> CaReplacement<'a> {
             stored_org,
             ..
         } = *self;
-        let ca_dir = layout::authority_dir(org, usage);
-        let ca_dir_name = Path::new(layout::authority_dir_name(usage));
+        let ca_dir = layout::ca_dir(org, usage);
+        let ca_dir_name = Path::new(layout::ca_dir_name(usage));
         let ca_files = read_secret_files(store, &ca_dir)?;
         let (key_files, non_key_files): (Vec<_>, Vec<_>) = ca_files
             .iter()
@@ -321,7 +323,10 @@ impl<'a> CaReplacement<'a> {
             .iter()
             .map(|file| (ca_dir_name.join(&file.name), file.bytes.expose()))
             .collect();
-        let is_cert_in_ca_dir = stored_org.ca_pair(usage).path.starts_with(&ca_dir);
+        let is_cert_in_ca_dir = stored_org
+            .ca_pair(usage)
+            .certificate_path
+            .starts_with(&ca_dir);
         if !is_cert_in_ca_dir {
             public_files.push((ca_dir_name.join("certificate.pem"), &old_cert.pem));
         }
@@ -358,9 +363,9 @@ impl<'a> CaReplacement<'a> {
         } = *self;
         let org_folder = lock::folder_key(&org.dir());
         let rotation = lock.ca_rotations.entry(org_folder).or_default();
-        let unfinished_ca_keys = std::mem::take(&mut rotation.unfinished_ca_keys);
+        let keys_being_replaced = std::mem::take(&mut rotation.unfinished_ca_keys);
         let mut retired_cas = retired::archived_cas(store, org)?;
-        retired_cas.retain(|retired_ca| unfinished_ca_keys.contains(retired_ca.key_fingerprint()));
+        retired_cas.retain(|retired_ca| keys_being_replaced.contains(retired_ca.key_fingerprint()));
         let replaced_usages: Vec<_> = retired_cas
             .iter()
             .map(|retired_ca| retired_ca.usage)
@@ -376,7 +381,7 @@ impl<'a> CaReplacement<'a> {
         // Even if the TLS CA is not replaced, it may have to certify members' new TLS keys.
         if let PairState::WithKey(certificate, key) = &stored_org.tlsca.pair.state
             && !replaced_usages.contains(&Usage::Tls)
-            && let Ok(issuer) = Issuer::open(certificate, key)
+            && let Ok(issuer) = Issuer::new(certificate, key)
         {
             issuers.push((Usage::Tls, issuer));
         }
@@ -403,7 +408,7 @@ impl<'a> CaReplacement<'a> {
 
         let retired_identity_ca = retired_cas.iter().find(|ca| ca.usage == Usage::Identity);
         if let Some(retired_ca) = retired_identity_ca {
-            let new_identities: Vec<_> = written_pairs
+            let new_signing_certs: Vec<_> = written_pairs
                 .iter()
                 .filter(|(_, pair)| pair.usage == Usage::Identity)
                 .map(|(holder, pair)| (*holder, &pair.certificate))
@@ -411,7 +416,7 @@ impl<'a> CaReplacement<'a> {
             self.replace_admincerts_and_crls(
                 retired_ca,
                 issuer_for(Usage::Identity)?,
-                &new_identities,
+                &new_signing_certs,
             )?;
         }
 
@@ -450,7 +455,7 @@ impl<'a> CaReplacement<'a> {
         let profile = CertProfile::for_ca(org, usage);
         let key = signer::new_key(org.ca.key_algorithm)?;
         let new_cert = reissue::root_ca_with_same_subject(old_cert, &profile, &key, now)?;
-        let issuer = Issuer::open(&new_cert, &key).map_err(Stop::Internal)?;
+        let issuer = Issuer::new(&new_cert, &key).map_err(Stop::Internal)?;
 
         if let Some(old_issuer) = retired_ca.open_issuer(store)? {
             let cross_cert = old_issuer.cross_certify(&profile, &issuer, now)?;
@@ -462,12 +467,12 @@ impl<'a> CaReplacement<'a> {
 
         self.replace_ca_copies(retired_ca, &new_cert)?;
 
-        let ca_dir = layout::authority_dir(org, usage);
+        let ca_dir = layout::ca_dir(org, usage);
         for file in read_secret_files(store, &ca_dir)? {
             store.remove(&ca_dir.join(file.name))?;
         }
         spare_keys::write_key(store, &ca_dir.join(layout::KEY_FILE), key.pem().as_bytes())?;
-        store.replace(&layout::authority_cert_path(org, usage), &new_cert.pem)?;
+        store.replace(&layout::ca_cert_path(org, usage), &new_cert.pem)?;
         Ok(issuer)
     }
 
@@ -476,10 +481,10 @@ impl<'a> CaReplacement<'a> {
         let is_outdated = |candidate: &Certificate| {
             candidate.is_ca && candidate.subject == old_ca.certificate.subject
         };
-        let ca_dir = layout::authority_dir(self.org, old_ca.usage);
+        let ca_dir = layout::ca_dir(self.org, old_ca.usage);
         for (path, bytes) in files_with_ca_certificates(self.org, self.stored_org) {
-            let is_copy = !path.starts_with(&ca_dir);
-            if is_copy && bundle::contains_certificate(bytes, is_outdated) {
+            let is_outside_ca_dir = !path.starts_with(&ca_dir);
+            if is_outside_ca_dir && bundle::contains_certificate(bytes, is_outdated) {
                 // Reread the file, because the org's other CA may just have been replaced in it.
                 let old_pem = self.store.read(&path)?.unwrap_or_default();
                 let new_pem = bundle::replace_certificates(&old_pem, is_outdated, &new_cert.pem);
@@ -494,7 +499,7 @@ impl<'a> CaReplacement<'a> {
         &self,
         retired_ca: &RetiredCa,
         issuer: &Issuer,
-        new_identities: &[(Holder<'_>, &Certificate)],
+        new_signing_certs: &[(Holder<'_>, &Certificate)],
     ) -> Result<(), Stop> {
         let Self {
             store,
@@ -505,13 +510,14 @@ impl<'a> CaReplacement<'a> {
         // Revoked users get a new certificate too. It is revoked at once, so they stay revoked.
         let old_revocations = retired_ca.revocations();
         let mut certs_to_revoke = Vec::new();
-        for (holder, new_cert) in new_identities {
+        for (holder, new_cert) in new_signing_certs {
             let archived =
                 retired::newest_archived_pair_issued_by(store, org, holder.member, retired_ca)?;
             let was_revoked = archived
                 .as_ref()
                 .and_then(|archived| archived.pair.certificate())
                 .is_some_and(|old_cert| old_revocations.is_revoked(old_cert));
+            // The network cannot work without its nodes and its administrator.
             if was_revoked && !holder.member.is_node_or_admin() {
                 certs_to_revoke.push(*new_cert);
             }
@@ -519,20 +525,20 @@ impl<'a> CaReplacement<'a> {
 
         let carried_over_crl_path = layout::org_msp_dir(org).join("crls/revoked-before.pem");
         store.remove(&carried_over_crl_path)?;
-        for (dir, msp) in stored_org.msps(org) {
+        for (msp_dir, msp) in stored_org.msps(org) {
             for file in msp
                 .crls
                 .iter()
                 .filter(|file| retired_ca.has_signed_crl(file))
             {
-                store.remove(&dir.join("crls").join(&file.name))?;
+                store.remove(&msp_dir.join("crls").join(&file.name))?;
             }
 
-            self.replace_admincerts(&dir, &msp.admincerts, retired_ca, new_identities)?;
+            self.replace_admincerts(&msp_dir, &msp.admincerts, retired_ca, new_signing_certs)?;
         }
 
         if !certs_to_revoke.is_empty() {
-            let crl = issuer.revoke(&certs_to_revoke, issue::now())?;
+            let crl = issuer.issue_revocation_list(&certs_to_revoke, issue::now())?;
             store.replace(&carried_over_crl_path, crl.as_bytes())?;
         }
         Ok(())
@@ -544,7 +550,7 @@ impl<'a> CaReplacement<'a> {
         msp_dir: &Path,
         admincerts: &[PemFile],
         retired_ca: &RetiredCa,
-        new_identities: &[(Holder<'_>, &Certificate)],
+        new_signing_certs: &[(Holder<'_>, &Certificate)],
     ) -> Result<(), Stop> {
         let mut written_certs = Vec::new();
         for file in admincerts {
@@ -555,7 +561,7 @@ impl<'a> CaReplacement<'a> {
                 continue;
             }
 
-            let new_cert = new_identities
+            let new_cert = new_signing_certs
                 .iter()
                 .map(|(_, new_cert)| *new_cert)
                 .find(|new_cert| new_cert.common_name == old_cert.common_name);

@@ -119,12 +119,12 @@ impl KeyReplacementSelection<'_> {
             }
         }
 
-        // A generated key is never shared, but an adopted one can be.
-        let has_adopted_key = replacements
+        // A newly generated key is never shared, but an existing one can be.
+        let uses_existing_key = replacements
             .iter()
             .flat_map(|replacement| &replacement.pairs)
             .any(NewPair::has_existing_key);
-        if has_adopted_key {
+        if uses_existing_key {
             problems.extend(shared_key_problems);
         }
         problems.stop_on_errors()?;
@@ -170,7 +170,8 @@ fn write_replacements(
     let replaced_keys = write_result?;
 
     for org in &network.orgs {
-        // Only an org with an external CA needs manual steps, and only it has recorded holders.
+        // Only an org with an external CA needs manual steps, and the lock file lists the keys of
+        // nodes and users only for such an org.
         if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir()))
             && !org_lock.holders.is_empty()
         {
@@ -189,7 +190,7 @@ fn report_remaining_manual_steps(
     replacements: &[KeyReplacement<'_>],
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let stored_org = reader::read_org(org, store)?.value;
+    let stored_org = reader::read_org(org, store)?.ignoring_problems();
     problems.extend(old_keys::unrevoked_cert_problems(
         store,
         org,
@@ -276,7 +277,7 @@ impl<'a> KeyReplacer<'a> {
                 PairState::CertificateOnly(_)
             );
             if lacks_ca_key {
-                // The keys for this usage can only be adopted.
+                // Certificates for this usage must then be issued elsewhere, and adopted.
                 continue;
             }
             match require_issuer(request.store, org, stored_org, usage) {
@@ -357,8 +358,8 @@ impl<'a> KeyReplacer<'a> {
         let changes_only_signing_key = unchanged_usages == [Usage::Tls];
         let is_non_bft_node =
             matches!(member, Member::Node(node) if !network.is_signing_consenter(node.id));
-        let keeps_consenter_identity = changes_only_signing_key && is_non_bft_node;
-        if !keeps_consenter_identity
+        let leaves_consenters_unchanged = changes_only_signing_key && is_non_bft_node;
+        if !leaves_consenters_unchanged
             && let Some(problem) = holder.too_few_consenters_problem(network)
         {
             problems.push(problem);
@@ -380,7 +381,8 @@ impl<'a> KeyReplacer<'a> {
 
         let mut pairs = adopted_pairs;
         pairs.extend(generated_pairs);
-        // The signing key comes last.
+        // The signing key is written last, so that an interrupted run leaves the revoked
+        // certificate in place, and checks ask for the same command again.
         pairs.sort_by_key(|pair| pair.usage == Usage::Identity);
         match self.prepare_revocation(&adoption, &pairs, problems) {
             Ok(revocation) => Ok(Some(KeyReplacement {
@@ -396,20 +398,25 @@ impl<'a> KeyReplacer<'a> {
     }
 
     /// The error that a member has no new key to adopt.
-    fn nothing_to_adopt_problem(&self, adoption: &Adoption<'_>, usages: &[Usage]) -> Problem {
+    fn nothing_to_adopt_problem(
+        &self,
+        adoption: &Adoption<'_>,
+        unchanged_usages: &[Usage],
+    ) -> Problem {
         let Holder { org, member, .. } = adoption.holder;
         let message = format!(
             "`{}` needs new keys from its CA, whose private key was not found",
             member.common_name()
         );
-        let usages_to_order = if usages.is_empty() {
+        // The list is empty for a user who has no certificates yet.
+        let usages_to_request = if unchanged_usages.is_empty() {
             &[Usage::Identity]
         } else {
-            usages
+            unchanged_usages
         };
         let place = self.request.store.place(&layout::member_dir(org, member));
 
-        let mut help = adoption.certificate_order_help(usages_to_order);
+        let mut help = adoption.request_certificates_help(usages_to_request);
         let holder_lock = self.org_lock.holders.get(member.common_name());
         let has_old_certs =
             holder_lock.is_some_and(|holder_lock| holder_lock.old_certificates().next().is_some());
@@ -441,10 +448,13 @@ impl<'a> KeyReplacer<'a> {
             member.common_name()
         );
         Problem::new(Code::OldKeyNotRevoked, message)
-            .at(&self.request.store.place(&stored_member.pair(usage).path))
+            .at(&self
+                .request
+                .store
+                .place(&stored_member.pair(usage).certificate_path))
             .help(advice!(
                 "if it has leaked too, {}",
-                adoption.certificate_order_help(&[usage])
+                adoption.request_certificates_help(&[usage])
             ))
     }
 
@@ -465,8 +475,8 @@ impl<'a> KeyReplacer<'a> {
             return Ok(without_crl(Vec::new()));
         };
 
-        let is_adopted = signing_pair.has_existing_key();
-        let old_certs = if is_adopted {
+        let is_from_external_ca = signing_pair.has_existing_key();
+        let old_certs = if is_from_external_ca {
             adoption.old_certificates()
         } else {
             self.issued_certs
@@ -482,7 +492,7 @@ impl<'a> KeyReplacer<'a> {
             problems.report_at(Code::OldKeyNotRevoked, &org.place, message, help);
         }
 
-        if is_adopted {
+        if is_from_external_ca {
             // Write no CRL: the user has to revoke the old certificates at the external CA.
             return Ok(without_crl(old_certs));
         }
@@ -527,7 +537,7 @@ impl KeyReplacement<'_> {
         let generated_usages: Vec<_> = self
             .pairs
             .iter()
-            .filter(|pair| pair.generated_key.is_some())
+            .filter(|pair| !pair.has_existing_key())
             .map(|pair| pair.usage)
             .collect();
         if !generated_usages.is_empty() {
@@ -547,6 +557,7 @@ impl KeyReplacement<'_> {
         let mut revocation_outcome = self.revocation.write(store, new_signing_cert)?;
         let are_all_keys_adopted = self.pairs.iter().all(NewPair::has_existing_key);
         if are_all_keys_adopted {
+            // Adopted keys are certified outside fabkube, so that CA must revoke the old ones.
             revocation_outcome.needs_revocation_at_ca = true;
         }
         store.sync_to_disk()?;

@@ -73,7 +73,7 @@ impl Holder<'_> {
 
     /// Whether a CA has issued a certificate for this member. A pull request can put any
     /// certificate into its folder, such as one with the subject of an administrator.
-    pub(super) fn is_certified_by(self, certificate: &Certificate, ca: &Certificate) -> bool {
+    pub(super) fn is_own_cert_from_ca(self, certificate: &Certificate, ca: &Certificate) -> bool {
         let name = &certificate.common_name;
         let names_another_member = name != self.member.common_name()
             && Member::all(self.org).any(|member| member.common_name() == name);
@@ -116,25 +116,25 @@ impl Holder<'_> {
             });
         }
 
-        let key = signer::new_key(member.key_algorithm())?;
-        let public_key = key
+        let new_key = signer::new_key(member.key_algorithm())?;
+        let public_key = new_key
             .public_key()
             .ok_or_else(|| Stop::Internal("a new key cannot sign".to_owned()))?;
         let mut certificate = issuer.issue(&profile, public_key, now)?;
 
         // Keep the old subject and SANs: chaincodes identify a client by its subject, and partners
         // dial a node by its SANs. Users that are named in values.yaml take theirs from that file.
-        let keeps_old_subject = member.named_user().is_none();
-        if keeps_old_subject
+        let may_keep_old_subject = member.named_user().is_none();
+        if may_keep_old_subject
             && let Some(old_cert) = old_cert
-            && old_ca.is_some_and(|old_ca| self.is_certified_by(old_cert, old_ca))
+            && old_ca.is_some_and(|old_ca| self.is_own_cert_from_ca(old_cert, old_ca))
             && let Some(old_cert_with_new_key) = with_key_of(old_cert, &certificate)
         {
             certificate = reissue(&old_cert_with_new_key)?;
         }
         Ok(NewPair {
             usage,
-            generated_key: Some(key),
+            generated_key: Some(new_key),
             certificate,
         })
     }
@@ -187,19 +187,19 @@ impl Holder<'_> {
         if let Some(holder_lock) = org_lock.holders.get_mut(name)
             && let Some(signing_cert) = current_cert(Usage::Identity)
         {
-            let old_tls_key = holder_lock.tls_key.clone();
+            let previous_tls_key = holder_lock.tls_key.clone();
             record_current_certificates(holder_lock, signing_cert, current_cert(Usage::Tls));
 
-            let mut old_keys = Vec::new();
-            if old_tls_key != holder_lock.tls_key {
-                old_keys.push(old_tls_key);
+            let mut keys_to_retire = Vec::new();
+            if previous_tls_key != holder_lock.tls_key {
+                keys_to_retire.push(previous_tls_key);
             }
-            old_keys.extend(
+            keys_to_retire.extend(
                 holder_lock
                     .old_certificates()
                     .map(|old_cert| old_cert.key.clone()),
             );
-            for key in old_keys {
+            for key in keys_to_retire {
                 org_lock.retire_key(&key);
             }
         }
@@ -210,22 +210,22 @@ impl Holder<'_> {
     pub(super) fn archive_pairs(self, store: &Store, usages: &[Usage]) -> Result<(), Stop> {
         let member_dir = layout::member_dir(self.org, self.member);
         let relative_path = |path: &Path| path.strip_prefix(&member_dir).unwrap_or(path).to_owned();
-        let mut files = Vec::new();
+        let mut cert_files = Vec::new();
         for &usage in usages {
             let pair = self.stored_member.pair(usage);
             if let Some(old_cert) = pair.certificate() {
-                files.push((relative_path(&pair.path), &old_cert.pem));
+                cert_files.push((relative_path(&pair.certificate_path), &old_cert.pem));
             }
         }
-        files.extend(with_paths_under(
+        cert_files.extend(with_paths_under(
             "msp/admincerts",
             &self.stored_member.msp.admincerts,
         ));
-        if files.is_empty() {
+        if cert_files.is_empty() {
             return Ok(());
         }
 
-        let archive_dir = archive_files(store, &member_dir, &files, issue::now().date())?;
+        let archive_dir = archive_files(store, &member_dir, &cert_files, issue::now().date())?;
         for &usage in usages {
             if let Some(key) = self.stored_member.pair(usage).key() {
                 let key_path = layout::key_path(self.org, self.member, usage);
@@ -245,7 +245,7 @@ impl Holder<'_> {
         old_certs: &[Certificate],
     ) -> Result<(), Stop> {
         let member_dir = layout::member_dir(self.org, self.member);
-        let mut archived_keys = Vec::new();
+        let mut archived_fingerprints = Vec::new();
         for archive_dir in retired::archive_dirs(store, &member_dir)? {
             let pair = retired::read_archived_pair(
                 store,
@@ -254,14 +254,12 @@ impl Holder<'_> {
                 Usage::Identity,
                 &archive_dir,
             )?;
-            if let Some(fingerprint) = pair.and_then(|pair| pair.key_fingerprint()) {
-                archived_keys.push(fingerprint);
-            }
+            archived_fingerprints.extend(pair.and_then(|pair| pair.key_fingerprint()));
         }
 
         let file_name = layout::certificate_file_name(self.member.common_name());
         for old_cert in old_certs {
-            if archived_keys.contains(&old_cert.key_fingerprint) {
+            if archived_fingerprints.contains(&old_cert.key_fingerprint) {
                 continue;
             }
             let files = [(Path::new("msp/signcerts").join(&file_name), &old_cert.pem)];
@@ -287,7 +285,7 @@ impl Holder<'_> {
                 }
                 spare_keys::write_key(store, &key_path, new_key.pem().as_bytes())?;
             }
-            store.replace(&old_pair.path, &new_pair.certificate.pem)?;
+            store.replace(&old_pair.certificate_path, &new_pair.certificate.pem)?;
         }
         Ok(())
     }

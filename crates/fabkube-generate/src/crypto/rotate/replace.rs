@@ -18,11 +18,11 @@ use time::{Date, OffsetDateTime};
 /// A certificate that will replace another one. Paths are relative to the store.
 pub(super) struct Replacement {
     /// The folder of the member or org, where the old certificate is kept.
-    pub dir: PathBuf,
+    pub holder_dir: PathBuf,
     /// The holder's common name in the user's files.
-    pub name: String,
+    pub holder_name: String,
     /// The file of the certificate.
-    pub path: PathBuf,
+    pub cert_path: PathBuf,
     pub old_cert: Certificate,
     pub new_cert: Certificate,
     /// The other files that contain the old certificate.
@@ -48,7 +48,7 @@ pub(crate) fn newer_with_same_key<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -
         && left_chain
             .iter()
             .zip(&right_chain)
-            .all(|(a, b)| has_same_key_and_issuer(a, b));
+            .all(|(left, right)| has_same_key_and_issuer(left, right));
     if !is_renewal {
         return None;
     }
@@ -62,7 +62,7 @@ pub(crate) fn newer_with_same_key<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -
 
 /// The newer of two certificates of the same holder, which may have got a new key. `None` if one is
 /// unreadable, or if they have different subjects and neither is a renewal of the other.
-pub(crate) fn newer_with_same_subject<'a>(
+pub(crate) fn newer_of_same_holder<'a>(
     left_pem: &'a [u8],
     right_pem: &'a [u8],
 ) -> Option<&'a [u8]> {
@@ -115,11 +115,11 @@ pub(super) fn archive_old_certificates(
     let mut archive_paths = Vec::new();
     for replacement in replacements {
         let relative_path = replacement
-            .path
-            .strip_prefix(&replacement.dir)
-            .unwrap_or(&replacement.path);
+            .cert_path
+            .strip_prefix(&replacement.holder_dir)
+            .unwrap_or(&replacement.cert_path);
         let files = [(relative_path.to_path_buf(), &replacement.old_cert.pem)];
-        let archive_dir = archive_files(store, &replacement.dir, &files, now.date())?;
+        let archive_dir = archive_files(store, &replacement.holder_dir, &files, now.date())?;
         archive_paths.push(archive_dir.join(relative_path));
     }
     Ok(archive_paths)
@@ -145,9 +145,9 @@ pub(super) fn archive_files(
     today: Date,
 ) -> Result<PathBuf, Stop> {
     // Reuse today's last archive, unless it has other content under one of these paths.
-    let mut number = last_archive_number(store, dir, today)?;
+    let mut archive_number = last_archive_number(store, dir, today)?;
     loop {
-        let archive_dir = dir.join(dated_name(layout::RENEWED_PREFIX, today, number));
+        let archive_dir = dir.join(dated_name(layout::RENEWED_PREFIX, today, archive_number));
         let mut new_files = Vec::new();
         let mut has_conflict = false;
         for (path, bytes) in files {
@@ -162,7 +162,7 @@ pub(super) fn archive_files(
             store.add_all(&archive_dir, &new_files)?;
             return Ok(archive_dir);
         }
-        number += 1;
+        archive_number += 1;
     }
 }
 
@@ -182,7 +182,7 @@ fn last_archive_number(store: &Store, dir: &Path, today: Date) -> Result<u32, St
 }
 
 /// Writes the new certificates. If that fails halfway, the message lists the remaining ones.
-pub(super) fn write_all(
+pub(super) fn write_replacements(
     store: &Store,
     replacements: &[Replacement],
     now: OffsetDateTime,
@@ -192,7 +192,7 @@ pub(super) fn write_all(
         if let Err(error) = write_replacement(store, replacement, now.date()) {
             let remaining_lines: Vec<String> = replacements[done_count..]
                 .iter()
-                .map(|replacement| format!("\n  {}", store.path(&replacement.path).display()))
+                .map(|replacement| format!("\n  {}", store.path(&replacement.cert_path).display()))
                 .collect();
             progress.note(&format!(
                 "renewed {done_count} of {} certificates; fix the error, then run the same command \
@@ -212,20 +212,20 @@ fn write_replacement(
     today: Date,
 ) -> Result<(), fs::Error> {
     let Replacement {
-        path,
+        cert_path,
         old_cert,
         new_cert,
         ..
     } = replacement;
     for dir in &replacement.admincerts_dirs {
-        let file = new_admincert_path(store, dir, replacement, today)?;
-        store.replace(&file, &new_cert.pem)?;
+        let admincert_path = new_admincert_path(store, dir, replacement, today)?;
+        store.replace(&admincert_path, &new_cert.pem)?;
     }
 
     // Match by key, so that a renewed certificate left by an interrupted run is replaced too.
     let is_old_cert = |candidate: &Certificate| has_same_key_and_issuer(old_cert, candidate);
-    // Write the copies before `path`, so that the next run repeats an interrupted renewal.
-    for target in replacement.copy_paths.iter().chain([path]) {
+    // Write the copies before `cert_path`, so that the next run repeats an interrupted renewal.
+    for target in replacement.copy_paths.iter().chain([cert_path]) {
         let old_pem = store.read(target)?.unwrap_or_default();
         let new_pem = bundle::replace_certificates(&old_pem, is_old_cert, &new_cert.pem);
         store.replace(target, &new_pem)?;
@@ -255,6 +255,7 @@ pub(super) fn enable_node_ous(
         admincerts_count: 0,
         added_sans: Vec::new(),
         removed_sans: Vec::new(),
+        // Of the holders, only nodes and CAs add advice about restarts.
         holder: CertificateHolder::User,
     })
 }
@@ -282,7 +283,7 @@ fn new_admincert_path(
     replacement: &Replacement,
     today: Date,
 ) -> Result<PathBuf, fs::Error> {
-    let stem = format!("{}-renewed", replacement.name);
+    let stem = format!("{}-renewed", replacement.holder_name);
     let numbered_path = |number| dir.join(format!("{}.pem", dated_name(&stem, today, number)));
     let mut unused_number = 1;
     let mut last_pem = None;

@@ -87,9 +87,9 @@ impl<'a> Revocation<'a> {
                 identity_revocation_steps(store, org, &certs_to_revoke)
             )
         };
-        let renewed_ca = None;
+        let renewed_ca_cert = None;
         let issuer =
-            open_issuer(org, stored_org, Usage::Identity, renewed_ca).map_err(|obstacle| {
+            open_issuer(org, stored_org, Usage::Identity, renewed_ca_cert).map_err(|obstacle| {
                 let mut default_help = key_recovery_help(org, stored_org, Usage::Identity);
                 default_help += revoke_at_ca_help();
                 refusal_problem(&obstacle.reason).help(obstacle.help.unwrap_or(default_help))
@@ -102,7 +102,7 @@ impl<'a> Revocation<'a> {
         }
 
         let pem = issuer
-            .revoke(&certs_to_revoke, issue::now())
+            .issue_revocation_list(&certs_to_revoke, issue::now())
             .map_err(|stop| refusal_problem(&stop.to_string()))?;
         revocation.crl = Some(NewCrl {
             pem,
@@ -190,7 +190,7 @@ impl<'a> Revocation<'a> {
             let is_user_msp = dir
                 .parent()
                 .and_then(Path::parent)
-                .is_some_and(|folder| folder.ends_with(layout::USERS));
+                .is_some_and(|folder| folder.ends_with(layout::USERS_DIR));
             if is_user_msp && new_cert.is_none() {
                 continue;
             }
@@ -289,7 +289,7 @@ pub(super) fn require_issuer(
     let renewed_ca = None;
     open_issuer(org, stored_org, usage, renewed_ca).map_err(|IssuingObstacle { reason, help }| {
         let message = format!("`{}` cannot sign: {reason}", usage.ca_name(org));
-        let place = store.place(&stored_org.ca_pair(usage).path);
+        let place = store.place(&stored_org.ca_pair(usage).certificate_path);
         Problem::new(Code::CaCannotIssue, message)
             .at(&place)
             .help(help.unwrap_or_else(|| default_help.into()))
@@ -300,7 +300,7 @@ pub(super) fn require_issuer(
 /// the path of a certificate. Checks everything before it writes the first file.
 pub(crate) fn revoke(
     request: &KeyRequest<'_>,
-    names: &[String],
+    names_or_paths: &[String],
     problems: &mut Problems,
 ) -> Result<Vec<Revoked>, Stop> {
     let KeyRequest { network, store, .. } = *request;
@@ -311,17 +311,16 @@ pub(crate) fn revoke(
     }
 
     let mut revocations = Vec::new();
-    let unique_names: BTreeSet<_> = names.iter().collect();
-    for name in unique_names {
-        // A name is either the path of a certificate or the name of its holder.
-        let cert_from_file = try_read_certificate(store, name);
+    let unique_names: BTreeSet<_> = names_or_paths.iter().collect();
+    for name_or_path in unique_names {
+        let cert_from_file = try_read_certificate(store, name_or_path);
         let mut has_match = false;
         for (org, stored_org, issued_certs) in &orgs {
             let holder_name = match &cert_from_file {
                 Some(certificate) => certificate.common_name.as_str(),
                 None => Member::all(org)
-                    .find(|member| member.has_name(name))
-                    .map_or(name.as_str(), Member::common_name),
+                    .find(|member| member.has_name(name_or_path))
+                    .map_or(name_or_path.as_str(), Member::common_name),
             };
             let certificates = match &cert_from_file {
                 Some(certificate) if stored_org.msp.has_issued(certificate, Usage::Identity) => {
@@ -334,7 +333,7 @@ pub(crate) fn revoke(
                 continue;
             }
 
-            if let Some(problem) = possible_forgery_problem(org, stored_org, name) {
+            if let Some(problem) = possible_forgery_problem(org, stored_org, name_or_path) {
                 problems.push(problem);
             }
             has_match = true;
@@ -348,18 +347,18 @@ pub(crate) fn revoke(
         }
         if !has_match {
             problems.push(match cert_from_file {
-                Some(_) => unknown_issuer_problem(Path::new(name)),
-                None => unknown_holder_problem(name, request),
+                Some(_) => unknown_issuer_problem(Path::new(name_or_path)),
+                None => unknown_holder_problem(name_or_path, request),
             });
         }
     }
     problems.stop_on_errors()?;
 
+    let no_new_cert = None;
     // Sync and warn before returning an error, because earlier writes may have succeeded.
-    let new_cert = None;
     let write_result = revocations
         .iter()
-        .map(|revocation| revocation.write(store, new_cert))
+        .map(|revocation| revocation.write(store, no_new_cert))
         .collect();
     store.sync_to_disk()?;
     for revocation in &revocations {
@@ -441,8 +440,10 @@ fn check_revocable(
 
     for (member, stored_member) in stored_org.members_of(org) {
         if member.is_node_or_admin()
-            && let Some(key) = stored_member.identity.key_fingerprint()
-            && certificates.iter().any(|cert| cert.key_fingerprint == key)
+            && let Some(current_key) = stored_member.identity.key_fingerprint()
+            && certificates
+                .iter()
+                .any(|cert| cert.key_fingerprint == current_key)
         {
             let name = member.common_name();
             let help = advice!(

@@ -69,9 +69,14 @@ pub(crate) fn rewind_to_rotation_stage(
             );
             stored_org.msp.crls.extend_from_slice(&retired_ca.msp.crls);
             for (member, stored_member) in Member::all(org).zip(&mut stored_org.members) {
-                let has_msp = member.usages().contains(&Usage::Identity);
-                if has_msp {
-                    rewind_member(request, org, member, stored_member, retired_ca)?;
+                if member.has_msp() {
+                    rewind_member_to_rotation_stage(
+                        request,
+                        org,
+                        member,
+                        stored_member,
+                        retired_ca,
+                    )?;
                 }
             }
         }
@@ -80,13 +85,14 @@ pub(crate) fn rewind_to_rotation_stage(
             let is_still_trusted = trusted_retired_cas
                 .iter()
                 .any(|ca| ca.has_same_key(retired_ca));
+            // In the first stage, nodes still run with the certificates of the retired CA.
             retired_ca.is_in_use = stage == RotationStage::Trust && is_still_trusted;
         }
     }
     Ok(())
 }
 
-fn rewind_member(
+fn rewind_member_to_rotation_stage(
     request: &KeyRequest<'_>,
     org: &Org,
     member: Member<'_>,
@@ -108,9 +114,9 @@ fn rewind_member(
         old_admincerts,
     );
     if retired_ca.usage == Usage::Tls
-        && let Some(tls_roots_pem) = &mut stored_member.tls_ca_pem
+        && let Some(tls_ca_pem) = &mut stored_member.tls_ca_pem
     {
-        tls_roots_pem.extend(retired_ca.certificate.pem_block().bytes());
+        tls_ca_pem.extend(retired_ca.certificate.pem_block().bytes());
     }
 
     // Until channels trust the new CA, the member keeps using its old pair.
@@ -129,7 +135,7 @@ fn rewind_member(
         && member.usages_with_key_file().contains(&retired_ca.usage);
     if needs_private_key && archived.pair.key().is_none() {
         return Err(missing_old_key_problem(member)
-            .at(&store.place(&archived.pair.path))
+            .at(&store.place(&archived.pair.certificate_path))
             .into());
     }
 
@@ -162,29 +168,31 @@ fn missing_old_key_problem(member: Member<'_>) -> Problem {
 }
 
 /// Adds a former CA to an MSP, with the `admincerts` that it has issued. It comes first in the
-/// first stage, which [`stage_in_cluster`] relies on.
+/// first stage, which [`rotation_in_cluster`] relies on.
 fn add_retired_ca(
     msp: &mut MspFolder,
     retired_ca: &RetiredCa,
     stage: RotationStage,
-    admincerts: &[PemFile],
+    old_admincerts: &[PemFile],
 ) {
+    const FILE_PREFIX: &str = "former-";
+
     let prefixed_file =
-        |name: &str, bytes: &[u8]| PemFile::new(format!("former-{name}"), bytes.to_vec());
+        |name: &str, bytes: &[u8]| PemFile::new(format!("{FILE_PREFIX}{name}"), bytes.to_vec());
     let roots = match retired_ca.usage {
         Usage::Identity => &mut msp.cacerts,
         Usage::Tls => &mut msp.tlscacerts,
     };
-    let ca_file_name = layout::certificate_file_name(layout::authority_dir_name(retired_ca.usage));
+    let ca_file_name = layout::certificate_file_name(layout::ca_dir_name(retired_ca.usage));
     let ca_file = prefixed_file(&ca_file_name, &retired_ca.certificate.pem);
-    // `stage_in_cluster` recognizes the stage by which CA comes first.
+    // `rotation_in_cluster` recognizes the stage by which CA comes first.
     match stage {
         RotationStage::Trust => roots.insert(0, ca_file),
         RotationStage::Switch => roots.push(ca_file),
     }
 
     if retired_ca.usage == Usage::Identity {
-        let retired_admincerts: Vec<_> = admincerts
+        let retired_admincerts: Vec<_> = old_admincerts
             .iter()
             .filter(|file| !msp.admincerts.contains(file))
             .map(|file| prefixed_file(&file.name, &file.bytes))
@@ -192,7 +200,7 @@ fn add_retired_ca(
         msp.admincerts.extend(retired_admincerts);
 
         if let Some(config) = &mut msp.config_yaml {
-            let retired_ca_path = format!("cacerts/former-{ca_file_name}");
+            let retired_ca_path = format!("cacerts/{FILE_PREFIX}{ca_file_name}");
             let ou_config = OuConfig::parse_or_default(Some(config));
             *config = ou_config.to_yaml_with_second_ca(&retired_ca_path);
         }
@@ -202,7 +210,7 @@ fn add_retired_ca(
 /// The stage that a CA replacement has reached in a cluster, from the data of an org's Secret.
 /// The keys of the org's current and former CAs are given as fingerprints. `None` if the Secret has
 /// no former CA.
-pub fn stage_in_cluster(
+pub fn rotation_in_cluster(
     secret_data: &BTreeMap<String, Vec<u8>>,
     current_ca_keys: &BTreeSet<String>,
     former_ca_keys: &BTreeSet<String>,
@@ -226,6 +234,7 @@ pub fn stage_in_cluster(
         .filter_map(|name| key_fingerprint(secret_data.get(name)?))
         .any(|key| former_ca_keys.contains(&key));
     let trusts_current_cas = current_ca_keys.is_subset(&keys_in_secret);
+    // At the switch, the new CAs take the first place from the former ones.
     let stage = if trusts_current_cas && !is_former_ca_first {
         RotationStage::Switch
     } else {

@@ -92,7 +92,7 @@ pub(crate) fn org_entries(
             role,
             usage,
             name,
-            path: store.path(&pair.path),
+            path: store.path(&pair.certificate_path),
             certificate: pair.certificate().cloned(),
             has_key: pair.key().is_some(),
             is_revoked: false,

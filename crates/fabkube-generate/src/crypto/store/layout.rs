@@ -11,7 +11,13 @@ use std::path::{Path, PathBuf};
 pub(crate) const ORDERER_ORGS: &str = "ordererOrganizations";
 
 /// The folders of an org that contain its members' folders.
-pub(crate) const MEMBER_FOLDERS: [&str; 5] = [ORDERERS, "peers", USERS, FABRIC_CA, CHAINCODES];
+pub(crate) const MEMBER_FOLDERS: [&str; 5] = [
+    ORDERERS_DIR,
+    "peers",
+    USERS_DIR,
+    FABRIC_CA_DIR,
+    CHAINCODES_DIR,
+];
 
 /// The number of components in an org's path, such as `peerOrganizations/example.com`.
 pub(crate) const ORG_DIR_DEPTH: usize = 2;
@@ -21,16 +27,16 @@ pub(crate) const MEMBER_DIR_DEPTH: usize = ORG_DIR_DEPTH + 2;
 pub(crate) const ORG_SUBDIR_DEPTH: usize = ORG_DIR_DEPTH + 1;
 
 /// The folder of an org's orderers.
-pub(crate) const ORDERERS: &str = "orderers";
+pub(crate) const ORDERERS_DIR: &str = "orderers";
 
 /// The folder of an org's users.
-pub(crate) const USERS: &str = "users";
+pub(crate) const USERS_DIR: &str = "users";
 
 /// The folder for the TLS pair of an org's Fabric CA. cryptogen does not have it, and other tools
 /// ignore it.
-const FABRIC_CA: &str = "fabric-ca";
+const FABRIC_CA_DIR: &str = "fabric-ca";
 /// The folder for the TLS pairs of an org's chaincode servers. cryptogen does not have it.
-const CHAINCODES: &str = "chaincodes";
+const CHAINCODES_DIR: &str = "chaincodes";
 
 /// The file name of a generated private key, as in cryptogen 2.x.
 pub(crate) const KEY_FILE: &str = "priv_sk";
@@ -102,8 +108,8 @@ pub(crate) fn orgs_dir(kind: OrgKind) -> PathBuf {
 pub(crate) fn relative_key_paths(holder_dir: &Path) -> [PathBuf; 2] {
     let signing_key = Path::new("msp/keystore").join(KEY_FILE);
     match holder_dir.iter().nth(ORG_DIR_DEPTH) {
-        None => Usage::BOTH.map(|usage| Path::new(authority_dir_name(usage)).join(KEY_FILE)),
-        Some(section) if section == USERS => [signing_key, "tls/client.key".into()],
+        None => Usage::BOTH.map(|usage| Path::new(ca_dir_name(usage)).join(KEY_FILE)),
+        Some(section) if section == USERS_DIR => [signing_key, "tls/client.key".into()],
         Some(_) => [signing_key, "tls/server.key".into()],
     }
 }
@@ -185,7 +191,7 @@ pub(crate) fn certificate_dirs(key_path: &Path) -> [PathBuf; 2] {
 }
 
 /// The name of a CA's folder: `ca` or `tlsca`.
-pub(crate) fn authority_dir_name(usage: Usage) -> &'static str {
+pub(crate) fn ca_dir_name(usage: Usage) -> &'static str {
     match usage {
         Usage::Identity => "ca",
         Usage::Tls => "tlsca",
@@ -193,13 +199,13 @@ pub(crate) fn authority_dir_name(usage: Usage) -> &'static str {
 }
 
 /// The path of an org's folder `ca` or `tlsca` in the store.
-pub(crate) fn authority_dir(org: &Org, usage: Usage) -> PathBuf {
-    org.dir().join(authority_dir_name(usage))
+pub(crate) fn ca_dir(org: &Org, usage: Usage) -> PathBuf {
+    org.dir().join(ca_dir_name(usage))
 }
 
 /// The file of [`crate::crypto::RetiredCa::successor_cert`] in a folder `renewed-…`.
 pub(crate) fn successor_cert_path(archive_dir: &Path, usage: Usage) -> PathBuf {
-    archive_dir.join(format!("{}-successor.pem", authority_dir_name(usage)))
+    archive_dir.join(format!("{}-successor.pem", ca_dir_name(usage)))
 }
 
 /// The file name of a certificate: `<common name>-cert.pem`.
@@ -208,8 +214,8 @@ pub(crate) fn certificate_file_name(common_name: &str) -> String {
 }
 
 /// The path of a CA's certificate in the store, if fabkube generates it.
-pub(crate) fn authority_cert_path(org: &Org, usage: Usage) -> PathBuf {
-    authority_dir(org, usage).join(certificate_file_name(&usage.ca_name(org)))
+pub(crate) fn ca_cert_path(org: &Org, usage: Usage) -> PathBuf {
+    ca_dir(org, usage).join(certificate_file_name(&usage.ca_name(org)))
 }
 
 /// The path of an org's own MSP folder, which channels contain, in the store.
@@ -221,12 +227,12 @@ pub(crate) fn org_msp_dir(org: &Org) -> PathBuf {
 pub(crate) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
     let section = match member {
         Member::Node(node) => match node.role {
-            Role::Orderer => ORDERERS,
+            Role::Orderer => ORDERERS_DIR,
             Role::Peer => "peers",
         },
-        Member::User(_) => USERS,
-        Member::FabricCa(_) => FABRIC_CA,
-        Member::Chaincode(_) => CHAINCODES,
+        Member::User(_) => USERS_DIR,
+        Member::FabricCa(_) => FABRIC_CA_DIR,
+        Member::Chaincode(_) => CHAINCODES_DIR,
     };
     let mut dir = org.dir();
     dir.extend([section, member.common_name()]);
@@ -244,7 +250,7 @@ pub(crate) fn admin_msp(org_dir: &Path) -> PathBuf {
         "Admin@{}",
         org_dir.file_name().unwrap_or_default().display()
     );
-    org_dir.join(USERS).join(admin).join("msp")
+    org_dir.join(USERS_DIR).join(admin).join("msp")
 }
 
 /// The file with a node's TLS root, below the store.
@@ -297,7 +303,7 @@ pub(crate) fn tls_ca_path(org: &Org, member: Member<'_>) -> PathBuf {
 
 /// The paths of the TLS certificate and of `signcerts` in an orderer's folder. The orderer need not
 /// be in the network.
-pub(crate) fn orderer_cert_paths(dir: &Path) -> [PathBuf; 2] {
+pub(crate) fn orderer_tls_cert_and_signcerts(dir: &Path) -> [PathBuf; 2] {
     [dir.join("tls/server.crt"), dir.join("msp/signcerts")]
 }
 

@@ -43,6 +43,7 @@ fn move_keys(store: &Store) -> Result<(), Stop> {
     for key_move in &moves {
         spare_keys::write_key(store, &key_move.destination, key_move.key.expose())?;
     }
+    // The new files must be on disk before the old ones go, or a crash could lose a key.
     store.sync_to_disk()?;
 
     for key_move in &moves {
@@ -50,6 +51,7 @@ fn move_keys(store: &Store) -> Result<(), Stop> {
         if let Some(old_file) = &key_move.file_to_remove {
             spare_keys::remove_if_same_key(store, old_file, key)?;
         }
+        // The key may have been set aside earlier, and that copy is now redundant.
         let unused_copy = layout::unused_key_path(&key_move.destination, key);
         spare_keys::remove_if_same_key(store, &unused_copy, key)?;
     }
@@ -66,24 +68,25 @@ fn plan_moves(store: &Store) -> Vec<KeyMove> {
     let mut holder_dirs = Vec::new();
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
         for org_dir in children_of(layout::orgs_dir(kind)) {
-            for folder in layout::MEMBER_FOLDERS {
-                holder_dirs.extend(children_of(org_dir.join(folder)));
+            for member_folder in layout::MEMBER_FOLDERS {
+                holder_dirs.extend(children_of(org_dir.join(member_folder)));
             }
+            // An org's own folder holds the keys of its CAs.
             holder_dirs.push(org_dir);
         }
     }
 
     let replaced_network_dirs = layout::replaced_network_dirs(store).unwrap_or_default();
-    let mut moves: Vec<_> = holder_dirs
+    let mut key_moves: Vec<_> = holder_dirs
         .par_iter()
         .flat_map_iter(|holder_dir| {
             plan_holder_moves(store, holder_dir, &replaced_network_dirs).unwrap_or_default()
         })
         .collect();
     if let Ok(Some(backup_move)) = plan_backup_key_move(store, &replaced_network_dirs) {
-        moves.push(backup_move);
+        key_moves.push(backup_move);
     }
-    moves
+    key_moves
 }
 
 /// A key in the folder of a holder.
@@ -108,7 +111,7 @@ fn read_keys(
     for file in read_secret_files(store, dir)? {
         let path = dir.join(file.name);
         if let Some(key) = PrivateKey::parse(file.bytes.expose()) {
-            // Refuse links, because one could lead to the key of another holder.
+            // This fails for a symbolic link, which could lead to the key of another holder.
             store.dir().writable_path(&path)?;
             let is_beside_its_certificate = matches_any(&key, certificates);
             held_keys.push(HeldKey {
@@ -127,24 +130,24 @@ fn read_spare_keys(store: &Store, dir: &Path) -> Result<Vec<HeldKey>, Stop> {
 }
 
 /// The keys in a folder that a holder has had in a replaced network.
-fn read_replaced_keys(
+fn read_replaced_network_keys(
     store: &Store,
-    dir_in_replaced_network: &Path,
+    former_holder_dir: &Path,
     holder_dir: &Path,
 ) -> Result<Vec<HeldKey>, Stop> {
-    if !store.exists(dir_in_replaced_network)? {
+    if !store.exists(former_holder_dir)? {
         return Ok(Vec::new());
     }
-    let mut held_keys = read_spare_keys(store, &dir_in_replaced_network.join(layout::UNUSED_DIR))?;
-    let mut dirs = retired::archive_dirs(store, dir_in_replaced_network)?;
-    dirs.push(dir_in_replaced_network.to_owned());
+    let mut replaced_keys = read_spare_keys(store, &former_holder_dir.join(layout::UNUSED_DIR))?;
+    let mut dirs = retired::archive_dirs(store, former_holder_dir)?;
+    dirs.push(former_holder_dir.to_owned());
     for dir in dirs {
-        for relative_path in layout::relative_key_paths(holder_dir) {
-            let key_path = dir.join(relative_path);
-            held_keys.extend(read_spare_keys(store, fs::parent(&key_path))?);
+        for relative_key_path in layout::relative_key_paths(holder_dir) {
+            let key_path = dir.join(relative_key_path);
+            replaced_keys.extend(read_spare_keys(store, fs::parent(&key_path))?);
         }
     }
-    Ok(held_keys)
+    Ok(replaced_keys)
 }
 
 fn plan_holder_moves(
@@ -155,7 +158,7 @@ fn plan_holder_moves(
     let archive_dirs = retired::archive_dirs(store, holder_dir)?;
     let mut held_keys = read_spare_keys(store, &holder_dir.join(layout::UNUSED_DIR))?;
     for network_dir in replaced_network_dirs {
-        held_keys.extend(read_replaced_keys(
+        held_keys.extend(read_replaced_network_keys(
             store,
             &network_dir.join(holder_dir),
             holder_dir,

@@ -129,14 +129,17 @@ impl CertificateOrder<'_> {
             && let Some(old_cert) = pair.certificate()
         {
             let mut extra_hosts = old_cert.sans();
-            extra_hosts.retain(|name| !hosts.contains(name));
+            extra_hosts.retain(|host| !hosts.contains(host));
             hosts.extend(extra_hosts);
         }
         if !hosts.is_empty() {
             line += &format!(", hosts `{}`", hosts.join(","));
         }
 
-        line += &format!(": save it as `{}`", self.store.path(&pair.path).display());
+        line += &format!(
+            ": save it as `{}`",
+            self.store.path(&pair.certificate_path).display()
+        );
         if matches!(self.keys, KeysToCertify::New) {
             let key_path = self.store.path(&layout::key_path(org, member, usage));
             line += &format!(", and its key as `{}`", key_path.display());
@@ -193,14 +196,14 @@ pub(crate) fn revocation_steps<'a>(
     }
 
     let crls_dir = store.path(&layout::org_msp_dir(org).join("crls"));
-    let guide = match org.fabric_ca {
+    let explain_topic = match org.fabric_ca {
         Some(_) => "fabric-ca",
         None => "own-ca",
     };
     advice!(
         "as the Fabric CA's registrar, run {revoke_steps}then `fabric-ca-client gencrl`; save the \
          list (the registrar's `msp/crls/crl.pem`) under a new name in the folder `{}`, and run {} \
-         (`fabkube explain {guide}`)",
+         (`fabkube explain {explain_topic}`)",
         crls_dir.display(),
         command::apply()
     )

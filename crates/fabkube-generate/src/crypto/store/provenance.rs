@@ -8,7 +8,7 @@ use fabkube_model::network::addresses::is_service_fqdn;
 use fabkube_model::network::{Network, Node, Org};
 use fabkube_model::store::Store;
 use std::net::{IpAddr, Ipv4Addr};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// The path of the original TLS certificate of the first node for which fabkube issued it; `None`
 /// if there is no such node. Unlike cryptogen, fabkube adds the node's Service and 127.0.0.1.
@@ -58,17 +58,13 @@ fn find_original_certificate(
 fn original_certificate_path(org: &Org, node: &Node, store: &Store) -> Result<PathBuf, Stop> {
     let member = Member::Node(node);
     let member_dir = layout::member_dir(org, member);
-    let current_path = layout::certificate_path(org, member, Usage::Tls);
-    let relative_path = current_path
-        .strip_prefix(&member_dir)
-        .unwrap_or(Path::new(""));
 
     // The names of archives sort by date, so the first match is the oldest certificate.
     for entry_name in store.list(&member_dir)? {
-        let archived_path = member_dir.join(&entry_name).join(relative_path);
+        let archived_path = member_dir.join(&entry_name).join("tls/server.crt");
         if layout::is_archive_dir(&entry_name) && store.exists(&archived_path)? {
             return Ok(archived_path);
         }
     }
-    Ok(current_path)
+    Ok(layout::certificate_path(org, member, Usage::Tls))
 }

@@ -20,12 +20,12 @@ pub(crate) fn provision(
 ) -> Result<Material, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
-    let unusable_org_indices = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
+    let unusable_orgs = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
     let missing_by_org = find_missing_material(network, &stored_orgs);
 
     let problems_by_org: Vec<Problems> = (&network.orgs, &stored_orgs, &missing_by_org)
         .into_par_iter()
-        .filter(|(org, ..)| !unusable_org_indices.contains(&org.id.index()))
+        .filter(|(org, ..)| !unusable_orgs.contains(&org.id))
         .map(|(org, stored_org, missing)| {
             let mut org_problems = Problems::new();
             if request.is_frozen {

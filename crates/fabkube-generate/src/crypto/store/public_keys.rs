@@ -11,7 +11,7 @@ const AGE_RECIPIENT_PREFIX: &str = "age1";
 
 /// The fingerprints of the CAs and members in these folders of orgs, and the public key for
 /// backups. Unreadable files are reported by the code that needs them.
-pub(crate) fn public_keys(dir: &Dir, org_dirs: &BTreeSet<PathBuf>) -> BTreeSet<String> {
+pub(crate) fn public_key_fingerprints(dir: &Dir, org_dirs: &BTreeSet<PathBuf>) -> BTreeSet<String> {
     let mut keys: BTreeSet<String> = org_dirs
         .par_iter()
         .flat_map(|org_dir| dir.walk(org_dir).unwrap_or_default())

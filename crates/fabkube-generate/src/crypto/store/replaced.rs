@@ -47,14 +47,14 @@ impl NetworkArchive {
         let matching_dir = replaced_dirs
             .iter()
             .find(|dir| requested_dir.ends_with(dir));
-        if let Some(name) = matching_dir {
-            return Self::new(key_store, name.clone());
+        if let Some(dir) = matching_dir {
+            return Self::new(key_store, dir.clone());
         }
 
         let message = format!("unknown replaced network `{}`", requested_dir.display());
         let dir_names: Vec<&str> = replaced_dirs
             .iter()
-            .filter_map(|name| name.to_str())
+            .filter_map(|dir| dir.to_str())
             .collect();
         let help_if_none =
             "run this command in the copy of the project where the new network was started";
@@ -97,8 +97,10 @@ impl NetworkArchive {
         let unstaged_store = Store::new(key_store.dir().clone());
         unstaged_store.add_all(&dir_name, &new_files)?;
         unstaged_store.sync_to_disk()?;
-        for path in key_store.hidden_paths() {
-            key_store.dir().rename(&path, &dir_name.join(&path))?;
+        for replaced_path in key_store.paths_treated_as_missing() {
+            key_store
+                .dir()
+                .rename(&replaced_path, &dir_name.join(&replaced_path))?;
         }
         unstaged_store.sync_to_disk()?;
 
@@ -150,24 +152,24 @@ impl NetworkArchive {
             if files_to_restore.get(&path) == Some(&bytes) {
                 continue;
             }
-            // Hidden paths are later moved to the archive. Hide the holder's whole folder, so that
-            // the private key moves together with its certificate.
+            // Paths that are treated as missing are later moved to the archive. Take the holder's
+            // whole folder, so that the private key moves together with its certificate.
             let depth = if layout::is_member_path(&path) {
                 layout::MEMBER_DIR_DEPTH
             } else {
                 layout::ORG_SUBDIR_DEPTH
             };
             let holder_path: PathBuf = path.iter().take(depth).collect();
-            key_store.hide(&holder_path)?;
+            key_store.treat_as_missing(&holder_path)?;
             if path == Path::new(layout::BACKUP_PUBLIC_KEY) {
-                key_store.hide(Path::new(layout::BACKUP_KEY))?;
+                key_store.treat_as_missing(Path::new(layout::BACKUP_KEY))?;
             }
         }
 
         for (path, bytes) in &files_to_restore {
-            // The loop above misses damaged files, so hide whatever is still at this path.
+            // The loop above misses damaged files, so archive whatever is still at this path.
             if key_store.read(path)?.as_ref() != Some(bytes) {
-                key_store.hide(path)?;
+                key_store.treat_as_missing(path)?;
                 key_store.add(path, bytes, FileMode::Public)?;
             }
         }

@@ -1,5 +1,6 @@
 //! What a command needs of a `crypto-config` folder.
 
+use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::Place;
 use fabkube_model::lock::{self, CaRotation, Lock, OrgLock};
 use fabkube_model::network::{Network, Org, OrgId};
@@ -55,7 +56,7 @@ impl<'a> KeyRequest<'a> {
 pub enum KeyRequirement {
     /// No private key is opened, because the files may not have been reviewed. New certificates of
     /// existing CAs then stay unsigned.
-    Unopened,
+    NeverRead,
     /// The output contains no private keys, so they may be missing. Those that exist can sign.
     Optional,
     /// The output contains private keys, so missing ones are errors.
@@ -86,6 +87,13 @@ pub enum ConsenterKeyKind {
 }
 
 impl ConsenterKeyKind {
+    /// The usage of the pair that has this kind of key.
+    pub(crate) fn usage(self) -> Usage {
+        match self {
+            ConsenterKeyKind::Tls => Usage::Tls,
+            ConsenterKeyKind::Signing => Usage::Identity,
+        }
+    }
     /// The subfolder of a node's folder that contains this kind of key: `tls` or `msp`.
     pub(crate) fn folder(self) -> &'static str {
         match self {

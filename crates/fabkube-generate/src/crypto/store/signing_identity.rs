@@ -203,6 +203,7 @@ pub fn former_administrators(
 ) -> Result<Vec<SigningIdentity>, Stop> {
     let mut identities = Vec::new();
     for org in &network.orgs {
+        // Only a channel that knows its administrators by their certificates needs the old keys.
         if !org.node_ous.uses_admincerts() {
             continue;
         }

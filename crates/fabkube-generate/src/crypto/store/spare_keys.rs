@@ -56,8 +56,10 @@ pub(crate) fn remove_if_same_key(store: &Store, path: &Path, key: &[u8]) -> Resu
 pub(crate) fn check_gitignored(store: &Store, key_path: &Path) -> Result<(), Stop> {
     let is_store_root = |dir: &Path| dir.parent().is_none();
     let parent_dirs = key_path.ancestors().skip(1);
+    // Exceptions in the `.gitignore` of a subfolder override the rules in the store's root.
     for dir in parent_dirs.filter(|dir| !is_store_root(dir)) {
         let gitignore = dir.join(".gitignore");
+        // `Store::read` would refuse a `.gitignore` in a `keystore` folder as a private key.
         let may_have_negated_pattern = store
             .read_secret(&gitignore)?
             .is_some_and(|rules| rules.expose().contains(&b'!'));
@@ -86,10 +88,10 @@ fn set_aside_existing_key(store: &Store, path: &Path) -> Result<(), Stop> {
         return Ok(());
     };
 
-    let unused_path = layout::unused_key_path(path, key.expose());
-    if !file_holds_key(store, &unused_path, key.expose())? {
-        check_gitignored(store, &unused_path)?;
-        store.add(&unused_path, key.expose(), FileMode::Secret)?;
+    let unused_key_path = layout::unused_key_path(path, key.expose());
+    if !file_holds_key(store, &unused_key_path, key.expose())? {
+        check_gitignored(store, &unused_key_path)?;
+        store.add(&unused_key_path, key.expose(), FileMode::Secret)?;
         store.sync_to_disk()?;
     }
     Ok(store.remove(path)?)

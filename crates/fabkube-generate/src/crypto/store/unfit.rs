@@ -22,22 +22,22 @@ use std::path::Path;
 
 /// Hides the stored keys that a new network cannot use, so that they are generated again. The store
 /// must be staging.
-pub(crate) fn hide_unfit(request: &KeyRequest<'_>) -> Result<(), Stop> {
+pub(crate) fn hide_unusable_keys(request: &KeyRequest<'_>) -> Result<(), Stop> {
     let KeyRequest { network, store, .. } = *request;
     for dir in orphans::orphaned_dirs(network, store)? {
         if is_own_material(store, &dir)? {
-            store.hide(&dir)?;
+            store.treat_as_missing(&dir)?;
         }
     }
 
     for org in &network.orgs {
-        hide_unfit_in_org(request, org)?;
+        hide_unusable_keys_in_org(request, org)?;
     }
 
     // The key for backups is refused unless a remaining administrator confirms it.
     if let Err(Stop::Refused(_)) = backup_key(network, store) {
-        store.hide(Path::new(layout::BACKUP_KEY))?;
-        store.hide(Path::new(layout::BACKUP_PUBLIC_KEY))?;
+        store.treat_as_missing(Path::new(layout::BACKUP_KEY))?;
+        store.treat_as_missing(Path::new(layout::BACKUP_PUBLIC_KEY))?;
     }
     Ok(())
 }
@@ -48,7 +48,7 @@ fn is_own_material(store: &Store, dir: &Path) -> Result<bool, Stop> {
     if layout::is_member_path(dir) {
         return Ok(true);
     }
-    let ca_dir = dir.join(layout::authority_dir_name(Usage::Identity));
+    let ca_dir = dir.join(layout::ca_dir_name(Usage::Identity));
     Ok(store.exists(&ca_dir)?)
 }
 
@@ -75,10 +75,10 @@ pub(crate) fn is_for_other_namespace(org: &Org, store: &Store) -> Result<bool, S
     Ok(!service_fqdns.is_empty() && !has_name_in_org_namespace)
 }
 
-fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
+fn hide_unusable_keys_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     let store = request.store;
     let (stored_org, mut problems) = read_and_check_org(request, org)?;
-    let can_issue = Usage::BOTH
+    let has_ca_keys = Usage::BOTH
         .iter()
         .all(|&usage| stored_org.ca_pair(usage).key().is_some());
     // fabkube can only replace generated CAs, so the user must fix any errors in a corporate CA.
@@ -86,25 +86,26 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     if can_replace_cas
         && ca_certificates(&stored_org).any(|(usage, ca)| ca_differs_from_config(org, usage, ca))
     {
-        return Ok(store.hide(&org.dir())?);
+        return Ok(store.treat_as_missing(&org.dir())?);
     }
 
-    if !can_issue {
+    if !has_ca_keys {
         // Nothing can be reissued without the CA keys, so keep certificates with only warnings.
         problems.retain(|problem| problem.severity == Severity::Error);
     }
     for (member, stored_member) in stored_org.members_of(org) {
         let member_dir = store.path(&layout::member_dir(org, member));
         let has_problem = has_problem_under(&problems, &member_dir);
-        if has_problem || (can_issue && member_differs_from_config(org, member, stored_member)) {
+        if has_problem || (has_ca_keys && member_differs_from_config(org, member, stored_member)) {
             hide_member(store, org, member)?;
         }
     }
 
     // Check again without the hidden files, so that no more is replaced than necessary.
     let (stored_org, remaining_problems) = read_and_check_org(request, org)?;
-    let can_repair = can_issue || can_replace_cas;
-    if can_repair && (remaining_problems.has_errors() || msp_differs_from_config(org, &stored_org))
+    let can_repair = has_ca_keys || can_replace_cas;
+    if can_repair
+        && (remaining_problems.has_errors() || is_msp_unfit_for_new_members(org, &stored_org))
     {
         hide_stale_msp_entries(store, org, &stored_org)?;
         for member in Member::all(org) {
@@ -113,7 +114,7 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
 
         let (_, ca_problems) = read_and_check_org(request, org)?;
         if can_replace_cas && ca_problems.has_errors() {
-            store.hide(&org.dir())?;
+            store.treat_as_missing(&org.dir())?;
         }
     }
     Ok(())
@@ -142,7 +143,7 @@ fn hide_member(store: &Store, org: &Org, member: Member<'_>) -> Result<(), Stop>
         // fabkube cannot generate its identity again.
         dir.push("tls");
     }
-    Ok(store.hide(&dir)?)
+    Ok(store.treat_as_missing(&dir)?)
 }
 
 /// Leaves only the CAs that issue, with their chains and their revocations.
@@ -158,7 +159,7 @@ fn hide_stale_msp_entries(store: &Store, org: &Org, stored_org: &StoredOrg) -> R
     }
 
     for name in stale_msp_entries {
-        store.hide(&layout::org_msp_dir(org).join(name))?;
+        store.treat_as_missing(&layout::org_msp_dir(org).join(name))?;
     }
     Ok(())
 }
@@ -197,7 +198,7 @@ fn member_differs_from_config(org: &Org, member: Member<'_>, stored_member: &Sto
 }
 
 /// Whether the org's MSP has other CAs, roles or administrators than new members would need.
-fn msp_differs_from_config(org: &Org, stored_org: &StoredOrg) -> bool {
+fn is_msp_unfit_for_new_members(org: &Org, stored_org: &StoredOrg) -> bool {
     let msp = &stored_org.msp;
     let ou_config = OuConfig::parse_or_default(msp.config_yaml.as_ref());
     let roles = ou_config.role_ous();
@@ -210,6 +211,7 @@ fn msp_differs_from_config(org: &Org, stored_org: &StoredOrg) -> bool {
     let lacks_admin_cert = stored_org.members_of(org).any(|(member, stored_member)| {
         member.is_org_admin() && stored_member.identity.lacks_certificate()
     });
+    // Without an admin role, an MSP knows its administrators only from `admincerts`.
     let needs_new_admincerts = !has_admin_role && (lacks_admin_cert || msp.admincerts.is_empty());
 
     let accepts_issuing_cas = Usage::BOTH

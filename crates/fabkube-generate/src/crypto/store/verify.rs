@@ -20,17 +20,17 @@ use std::path::{Path, PathBuf};
 pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<usize, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
-    let unusable_org_indices = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
+    let unusable_orgs = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
 
     let mut certificate_count = 0;
     let mut incomplete_dirs = Vec::new();
-    for (index, (org, stored_org)) in network.orgs.iter().zip(&stored_orgs).enumerate() {
+    for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
         let certificate_entries = org_entries(org, stored_org, store);
         certificate_count += certificate_entries
             .iter()
             .filter(|entry| entry.certificate.is_some())
             .count();
-        if unusable_org_indices.contains(&index) {
+        if unusable_orgs.contains(&org.id) {
             continue;
         }
 
@@ -99,12 +99,12 @@ fn find_incomplete_dirs(
     let ca_dirs = missing
         .usages_without_ca
         .iter()
-        .map(|usage| layout::authority_dir(org, *usage));
+        .map(|usage| layout::ca_dir(org, *usage));
     let org_msp_dir = (!missing.org_msp_files.is_empty()).then(|| layout::org_msp_dir(org));
     let members: Vec<_> = Member::all(org).collect();
     let member_dirs = missing
-        .generatable_members(request, stored_org)
-        .map(|missing_member| layout::member_dir(org, members[missing_member.index]));
+        .members_ready_to_generate(request, stored_org)
+        .map(|incomplete_member| layout::member_dir(org, members[incomplete_member.index]));
     ca_dirs.chain(org_msp_dir).chain(member_dirs).collect()
 }
 
@@ -141,7 +141,7 @@ fn note_missing_keys(
         KeyRequirement::Optional
         | KeyRequirement::Required
         | KeyRequirement::AllOrNone
-        | KeyRequirement::Unopened => return,
+        | KeyRequirement::NeverRead => return,
     };
     let help = "this is fine if the keys are kept in another place";
     problems.report_at(Code::OnlyCertificates, &Place::file(org_dir), message, help);

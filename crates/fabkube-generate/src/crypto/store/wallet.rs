@@ -15,7 +15,7 @@ use crate::crypto::x509::key::PrivateKey;
 use crate::crypto::x509::key::signer::MessageSigner;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::{Dir, UserPath};
+use fabkube_model::fs::{Dir, KeyDir, UserPath};
 use fabkube_model::lock::{self, Lock};
 use fabkube_model::network::{Org, OrgKind};
 use fabric_proto::Error;
@@ -32,7 +32,7 @@ pub struct Wallet {
     /// The key fingerprints of the org's CAs and TLS CAs.
     pub ca_fingerprints: BTreeSet<String>,
     /// The certificates of the org's TLS CAs, as PEM.
-    pub tls_roots: Vec<u8>,
+    pub tls_roots_pem: Vec<u8>,
     /// The CAs that the org has replaced, the newest first.
     pub retired_cas: Vec<RetiredCa>,
     /// The org's MSP folder. Empty from [`Wallet::public`].
@@ -102,14 +102,16 @@ fn revoked_user_serials(org: &Org, stored_org: &StoredOrg, lock: &Lock) -> BTree
             .filter_map(|member| org_lock.holders.get(member.common_name()))
             .flat_map(|holder| &holder.certificates)
             .map(|certificate| certificate.serial.clone());
-        known_serials.others.extend(node_and_admin_serials);
+        known_serials
+            .nodes_and_admins
+            .extend(node_and_admin_serials);
     }
 
     // In a peer org, an unknown serial counts as a user's, because the project lacks the
     // certificates of Fabric CA users. In an orderer org it does not: it may belong to a running
     // orderer, whose blocks peers would then never accept.
     let revokes_only_users = |serials: &BTreeSet<String>| match org.kind {
-        OrgKind::Peer => serials.is_disjoint(&known_serials.others),
+        OrgKind::Peer => serials.is_disjoint(&known_serials.nodes_and_admins),
         OrgKind::Orderer => serials.is_subset(&known_serials.users),
     };
     stored_org
@@ -143,7 +145,7 @@ impl Wallet {
                 .chain(tls_cas)
                 .map(|ca| ca.key_fingerprint.clone())
                 .collect(),
-            tls_roots: tls_cas
+            tls_roots_pem: tls_cas
                 .iter()
                 .flat_map(|ca| ca.pem_block().into_bytes())
                 .collect(),
@@ -161,7 +163,7 @@ impl Credentials {
         let tls_certificate = tls_dir
             .read(Path::new("tls.crt"))?
             .and_then(|pem| Certificate::parse(&pem).ok());
-        let tls_key = fabkube_model::fs::KeyDir::new(&tls_dir)
+        let tls_key = KeyDir::new(&tls_dir)
             .read(Path::new("tls.key"))?
             .and_then(|pem| PrivateKey::parse(pem.expose()))
             .map(PrivateKey::into_pem);

@@ -96,7 +96,7 @@ fn certificate_without_the_key_of_its_ca_is_planned_and_not_signed() {
         .begin_staging();
     let request = KeyRequest {
         is_frozen: false,
-        private_keys: KeyRequirement::Unopened,
+        private_keys: KeyRequirement::NeverRead,
         ..KeyRequest::new(&case.network, &store, &case.lock)
     };
     let material = provision(&request, &NoProgress, &mut Problems::new()).unwrap();

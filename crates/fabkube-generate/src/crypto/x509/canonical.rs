@@ -37,7 +37,8 @@ fn are_all_elements_valid(bytes: &[u8], is_valid: impl Fn(&[u8]) -> bool) -> boo
             return false;
         }
         let tag = element[0];
-        if tag & CONSTRUCTED != 0 {
+        let has_children = tag & CONSTRUCTED != 0;
+        if has_children {
             let Some(children) = der::children(element) else {
                 return false;
             };
@@ -53,7 +54,7 @@ pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool 
     const FALSE: u8 = 0x00;
     const TRUE: u8 = 0xff;
     const PRIMITIVE_SEQUENCE: u8 = 0x10;
-    const NUMERIC_STRING: u8 = 0x12;
+    const PRIMITIVE_SET: u8 = 0x11;
     const BMP_STRING: u8 = 0x1e;
 
     let (Some(&tag), Some(content)) = (element.first(), der::content(element)) else {
@@ -75,9 +76,10 @@ pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool 
         // RFC 5280 requires times in UTC, with whole seconds.
         UTC_TIME => matches!(content.get("YYMMDDhhmmss".len()..), Some(b"Z")),
         GENERALIZED_TIME => matches!(content.get("YYYYMMDDhhmmss".len()..), Some(b"Z")),
+        // DER requires sequences and sets to be marked as constructed.
+        PRIMITIVE_SEQUENCE | PRIMITIVE_SET => false,
         // The other universal types are mostly strings, which are checked where they are read.
-        // The gap between the ranges is a sequence or set that is not marked as constructed.
-        OCTET_STRING..PRIMITIVE_SEQUENCE | NUMERIC_STRING..=BMP_STRING | SEQUENCE | SET => true,
+        OCTET_STRING..=BMP_STRING | SEQUENCE | SET => true,
         _ => context_tags.contains(&tag),
     }
 }
@@ -107,7 +109,7 @@ pub(crate) fn is_list_of(list: &[u8], are_expected: fn(&[u8]) -> bool) -> bool {
 }
 
 /// Whether an AlgorithmIdentifier has only its identifier, and perhaps parameters.
-pub(crate) fn is_algorithm_identifier(element: &[u8]) -> bool {
+pub(crate) fn is_well_formed_algorithm_identifier(element: &[u8]) -> bool {
     matches!(der::child_tags(element)[..], [OID] | [OID, _])
 }
 

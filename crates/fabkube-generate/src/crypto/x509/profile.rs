@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use time::Duration;
 
 /// How long a CA is valid at least, as in cryptogen.
-pub(crate) const CA_LIFETIME: Duration = Duration::days(3650);
+pub(crate) const MIN_CA_LIFETIME: Duration = Duration::days(3650);
 
 const OID_STREET_ADDRESS: [u64; 4] = [2, 5, 4, 9];
 const OID_ORGANIZATIONAL_UNIT: [u64; 4] = [2, 5, 4, 11];
@@ -23,6 +23,14 @@ pub enum Usage {
 
 impl Usage {
     pub const BOTH: [Usage; 2] = [Usage::Identity, Usage::Tls];
+
+    /// The usage that this one is not.
+    pub(crate) fn other(self) -> Usage {
+        match self {
+            Usage::Identity => Usage::Tls,
+            Usage::Tls => Usage::Identity,
+        }
+    }
 
     pub fn as_str(self) -> &'static str {
         match self {
@@ -78,6 +86,11 @@ impl<'a> Member<'a> {
         }
     }
 
+    /// Whether the member has an MSP folder, and not only a TLS pair.
+    pub(crate) fn has_msp(self) -> bool {
+        self.usages().contains(&Usage::Identity)
+    }
+
     /// The usages for which the member's private key is a file, so that fabkube can generate it. A
     /// signing key in an HSM is left out.
     pub(crate) fn usages_with_key_file(self) -> &'static [Usage] {
@@ -117,7 +130,7 @@ impl<'a> Member<'a> {
     /// The settings of a named user in values.yaml; `None` for any other member.
     pub(crate) fn named_user(self) -> Option<&'a NamedUser> {
         match self {
-            Member::User(user) => user.named.as_ref(),
+            Member::User(user) => user.settings.as_ref(),
             _ => None,
         }
     }
@@ -233,7 +246,7 @@ impl CertProfile {
             purpose: Purpose::Authority,
             sans: Vec::new(),
             attributes: BTreeMap::new(),
-            lifetime: org.ca.lifetime.max(CA_LIFETIME),
+            lifetime: org.ca.issued_cert_lifetime.max(MIN_CA_LIFETIME),
         }
     }
 
@@ -277,7 +290,7 @@ impl CertProfile {
             purpose,
             sans,
             attributes,
-            lifetime: org.ca.lifetime,
+            lifetime: org.ca.issued_cert_lifetime,
         }
     }
 }

@@ -20,6 +20,7 @@ impl Secret {
         purpose: &str,
         value: Option<Zeroizing<String>>,
     ) -> Self {
+        // The digest uses only public data, so it is the same with or without the private key.
         let digest = Sha256::new()
             .chain_update(purpose)
             .chain_update("\0")

@@ -3,7 +3,7 @@
 
 use crate::chaincode::{self, Package};
 use crate::channel::{
-    self, AddressForm, ChannelBlock, Encoding, Faults, SignableUpdate, WantedConfig,
+    self, AddressForm, ChannelBlock, EncodingInput, Faults, SignableUpdate, WantedConfig,
 };
 use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
 use crate::desired::{
@@ -38,6 +38,7 @@ impl BundleContent {
     /// Encodes the channels and packs the chaincodes of a network. If a chaincode cannot be packed,
     /// this still succeeds, and keeps the problem in `packing_problems`.
     pub(crate) fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
+        // Keep these problems apart, because not every caller needs the packages.
         let mut packing_problems = Problems::new();
         let packages = pack_chaincodes(generated, &mut packing_problems)?;
         let payload = Payload {
@@ -116,7 +117,7 @@ impl BundleContent {
                 .admin(org)
                 .map(|admin| &admin.signing_cert.pem);
             let org_certificates = OrgCertificates {
-                tls_roots: String::from_utf8_lossy(&wallet.tls_roots).into(),
+                tls_roots: String::from_utf8_lossy(&wallet.tls_roots_pem).into(),
                 admin_digest: admin_pem.map(|pem| digest(pem)).unwrap_or_default(),
             };
             certificates.insert(org_name.clone(), org_certificates);
@@ -168,7 +169,7 @@ fn contains_private_key(agent_bundle: &AgentBundle) -> bool {
 
 fn build_desired(generated: &Generated, wallets: &[Wallet]) -> Desired {
     let genesis_fingerprints = generated.stores.new_lock.genesis_fingerprints();
-    Desired::with_tls_keys(&generated.network, wallets, genesis_fingerprints, |node| {
+    Desired::with_tls_key_fingerprints(&generated.network, wallets, genesis_fingerprints, |node| {
         let node_certs = generated.material.public().node(node.id);
         Some(node_certs.tls.certificate.key_fingerprint.clone())
     })
@@ -256,7 +257,7 @@ fn add_revocation_facts(generated: &Generated, desired: &Desired, facts: &mut Pl
         let revoked_certificates = retired_ca_revocations
             .iter()
             .chain([&org_certs.revocations])
-            .flat_map(Revocations::cert_names)
+            .flat_map(Revocations::revoked_cert_names)
             .collect();
         facts
             .revocations
@@ -301,10 +302,10 @@ fn encode_configs(
     material: &Material,
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, WantedConfig>, Stop> {
-    let running_config = None;
+    let no_running_config = None;
     let channels = network.channels_with_default_anchors_added();
-    let local_channels = channel::local_parts(channels, running_config, problems)?;
-    let encoding = Encoding::new(network, material.public(), AddressForm::Deployed);
+    let local_channels = channel::local_parts(channels, no_running_config, problems)?;
+    let encoding = EncodingInput::new(network, material.public(), AddressForm::Deployed);
     let mut configs = channel::wanted_configs(encoding, local_channels, problems)?;
 
     // `configs` has the same order as `network.channels`, so an index applies to both.
@@ -320,7 +321,7 @@ fn encode_configs(
     }
     Ok(configs
         .into_iter()
-        .map(|config| (config.channel().to_owned(), config))
+        .map(|config| (config.channel_name().to_owned(), config))
         .collect())
 }
 
@@ -356,27 +357,27 @@ fn add_package_facts(
     facts: &mut PlanFacts,
 ) {
     for OrgPackage {
-        chaincode,
+        chaincode: chaincode_name,
         version,
-        org,
+        org: org_id,
         package,
     } in packages
     {
-        let org_name = &desired.orgs[org.index()].name;
-        for peer in desired.nodes.iter().filter(|node| node.org == *org_name) {
-            let installs = facts.installs.entry(peer.key.clone()).or_default();
-            installs.push(package.id.clone());
+        let org_name = &desired.orgs[org_id.index()].name;
+        for node in desired.nodes.iter().filter(|node| node.org == *org_name) {
+            let package_ids = facts.installs.entry(node.key.clone()).or_default();
+            package_ids.push(package.id.clone());
         }
 
-        let msp_id = &network.org(*org).msp_id;
+        let msp_id = &network.org(*org_id).msp_id;
         for channel in &desired.channels {
-            let uses_package = channel.chaincodes.iter().any(|desired_chaincode| {
-                desired_chaincode.name == *chaincode
-                    && desired_chaincode.definition.version == *version
+            let uses_package = channel.chaincodes.iter().any(|chaincode| {
+                chaincode.name == *chaincode_name && chaincode.definition.version == *version
             });
             if uses_package {
                 let channel_packages = facts.packages.entry(channel.name.clone()).or_default();
-                let package_ids_by_msp = channel_packages.entry(chaincode.clone()).or_default();
+                let package_ids_by_msp =
+                    channel_packages.entry(chaincode_name.clone()).or_default();
                 package_ids_by_msp.insert(msp_id.clone(), package.id.clone());
             }
         }

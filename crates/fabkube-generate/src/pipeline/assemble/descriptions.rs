@@ -30,25 +30,25 @@ impl BundleContent {
         };
 
         for channel in &self.public_bundle.desired.channels {
-            let name = &channel.name;
+            let channel_name = &channel.name;
             let channel_block = generated
                 .artifacts
                 .blocks
                 .iter()
-                .find(|block| block.channel == *name);
+                .find(|block| block.channel == *channel_name);
             let mut config_description = self.describe_channel(channel, channel_block);
             if let Some(channel_block) = channel_block {
                 let genesis = read_genesis_block(&channel_block.bytes).map_err(Stop::Internal)?;
                 match &channel_block.newest_block {
                     // The files define this channel: only imported ones have a newest block.
                     None => {
-                        let wanted_config = &self.public_bundle.payload.configs[name];
+                        let wanted_config = &self.public_bundle.payload.configs[channel_name];
                         config_description.extend(genesis.rights_differing_from(wanted_config));
                     }
                     Some(newest_block) if newest_block.content.number > 0 => {
                         add_description(
                             "channel",
-                            name,
+                            channel_name,
                             "newest",
                             newest_block.content.describe().into(),
                         );
@@ -56,9 +56,9 @@ impl BundleContent {
                     // The genesis block is still the newest config block.
                     Some(_) => {}
                 }
-                add_description("channel", name, "block", genesis.describe().into());
+                add_description("channel", channel_name, "block", genesis.describe().into());
             }
-            add_description("channel", name, "config", config_description.into());
+            add_description("channel", channel_name, "config", config_description.into());
         }
 
         let chaincode_names: BTreeSet<_> = network
@@ -101,10 +101,9 @@ impl BundleContent {
         channel: &desired::DesiredChannel,
         block: Option<&ChannelBlock>,
     ) -> Mapping {
+        let desired = &self.public_bundle.desired;
         // Peers are listed by org, so that adding a peer does not change the description.
-        let mut joined_by: Vec<_> = self
-            .public_bundle
-            .desired
+        let mut joined_by: Vec<_> = desired
             .nodes_of(channel)
             .map(|node| match node.role {
                 Role::Orderer => node.common_name.clone(),
@@ -121,9 +120,7 @@ impl BundleContent {
             ("Channel", config.describe().into()),
         ]);
 
-        let snapshot_peers: Vec<_> = self
-            .public_bundle
-            .desired
+        let snapshot_peers: Vec<_> = desired
             .nodes_of(channel)
             .filter(|node| node.join_by == JoinBy::Snapshot)
             .map(|node| node.common_name.clone())
@@ -142,11 +139,11 @@ impl BundleContent {
         let any_channel = None;
         let definitions: Mapping = chaincodes_in_channels(&versions, any_channel)
             .into_iter()
-            .map(|entry| {
-                let channel_name = entry.channel_settings.name.as_str();
+            .map(|chaincode_in_channel| {
+                let channel_name = chaincode_in_channel.channel_settings.name.as_str();
                 (
                     channel_name.into(),
-                    describe_definition(network, entry).into(),
+                    describe_definition(network, chaincode_in_channel).into(),
                 )
             })
             .collect();
@@ -223,7 +220,7 @@ fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChann
     let sequence = chaincode
         .sequence
         .map_or("counted by fabkube".into(), Value::from);
-    let running_msp_ids = channel_settings
+    let hosting_msp_ids = channel_settings
         .orgs
         .iter()
         .map(|org_id| network.org(*org_id).msp_id.as_str());
@@ -231,8 +228,7 @@ fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChann
         .upgrade_arguments
         .clone()
         .map_or(Value::Null, Value::from);
-    let endorsement_plugin = chaincode.plugins.endorsement.as_deref().unwrap_or("escc");
-    let validation_plugin = chaincode.plugins.validation.as_deref().unwrap_or("vscc");
+    let plugins = &chaincode.plugins;
     let collections = chaincode
         .collections
         .iter()
@@ -242,12 +238,12 @@ fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChann
         ("version", chaincode.version.as_str().into()),
         ("sequence", sequence),
         ("endorsementPolicy", policy.into()),
-        ("runBy", running_msp_ids.collect()),
+        ("runBy", hosting_msp_ids.collect()),
         ("initRequired", chaincode.init_required.into()),
         ("initArguments", chaincode.init_arguments.clone().into()),
         ("upgradeArguments", upgrade_arguments),
-        ("endorsementPlugin", endorsement_plugin.into()),
-        ("validationPlugin", validation_plugin.into()),
+        ("endorsementPlugin", plugins.endorsement_or_default().into()),
+        ("validationPlugin", plugins.validation_or_default().into()),
         ("collections", collections.collect()),
     ])
 }

@@ -26,29 +26,29 @@ const MAX_LISTED_PARTS: usize = 2;
 
 /// The edits of each channel that has any, by channel name, as the lock file records them. `lock`
 /// is the lock file before this run.
-pub(crate) fn find_by_channel(
+pub(crate) fn find_edits_by_channel(
     channels: &[PreparedChannel<'_>],
     lock: &Lock,
 ) -> BTreeMap<String, ChannelEdits> {
     let mut edits_by_channel = BTreeMap::new();
     for prepared_channel in channels {
         let channel = prepared_channel.channel;
-        let belongs_to_other_party = channel.followed.is_some();
-        if belongs_to_other_party {
+        if channel.belongs_to_other_party() {
             continue;
         }
         if channel.created_by == CreatedBy::Transaction {
             // A channel that is created through a system channel has no block in the lock file.
             let predates_system_channel = lock.channels.contains_key(&channel.name);
             if predates_system_channel {
-                let edit = ("the system channel".to_owned(), "added".to_owned());
-                edits_by_channel.insert(channel.name.clone(), [edit].into());
+                let edits =
+                    ChannelEdits::from([("the system channel".to_owned(), "added".to_owned())]);
+                edits_by_channel.insert(channel.name.clone(), edits);
             }
             continue;
         }
 
         let mut edits = combine_by_part(&prepared_channel.refused_edits());
-        let has_corrected_fault = prepared_channel.faults.genesis_fault.is_some();
+        let has_corrected_fault = prepared_channel.faults.corrected_genesis_fault.is_some();
         if has_corrected_fault {
             edits.insert(CORRECTED_FAULT.to_owned(), "corrected".to_owned());
         }
@@ -96,7 +96,7 @@ enum Remedy {
     /// A change from Solo or Kafka to BFT.
     MigrateTwice,
     /// No update can make the change.
-    Undo,
+    UndoEdit,
 }
 
 impl Remedy {
@@ -104,7 +104,7 @@ impl Remedy {
     /// no update leads to them.
     fn from_comparison(comparison: Option<&Comparison>) -> Self {
         let Some(comparison) = comparison else {
-            return Self::Undo;
+            return Self::UndoEdit;
         };
         let Some((old, new)) = comparison.consensus_change() else {
             return Self::Apply;
@@ -125,7 +125,7 @@ impl Remedy {
             Self::MigrateTwice => {
                 "migrate to Raft first, and then to BFT (`fabkube explain upgrade`)".into()
             }
-            Self::Undo => "undo this edit".into(),
+            Self::UndoEdit => "undo this edit".into(),
         }
     }
 }
@@ -147,7 +147,7 @@ pub(crate) fn corrected_fault_notes(
             .edits_since_genesis
             .get(name)
             .is_some_and(|edits| edits.contains_key(CORRECTED_FAULT));
-        if !was_reported && let Some(message) = &faults[name].genesis_fault {
+        if !was_reported && let Some(message) = &faults[name].corrected_genesis_fault {
             let remedy = advice!(
                 "run {}; if no node has joined this channel, first run {}",
                 command::apply(),
@@ -167,7 +167,7 @@ pub(crate) fn corrected_fault_notes(
 /// apply` can deploy all of them.
 pub(crate) fn undeployable_edits_note(
     generated: &Generated,
-    content: &BundleContent,
+    bundle_content: &BundleContent,
 ) -> Option<Problem> {
     let Generated {
         network, stores, ..
@@ -185,8 +185,8 @@ pub(crate) fn undeployable_edits_note(
             continue;
         }
 
-        let comparison = compare_with_genesis(channel, content);
-        // A Job that runs fabkube deploys all edits but those that need consent, so report those.
+        let comparison = compare_with_genesis(channel, bundle_content);
+        // Scripts deploy no edits, whereas fabkube deploys all but those that need consent.
         if !jobs_run_scripts && let Some(comparison) = &comparison {
             let parts_needing_consent = destructive_parts(comparison);
             new_edits.retain(|part, _| parts_needing_consent.contains(part));
@@ -199,7 +199,7 @@ pub(crate) fn undeployable_edits_note(
         // The genesis block keeps the old consensus type after a migration, so advise migrating
         // only if that edit is new.
         let is_consensus_edit_new = new_edits.contains_key(CONSENSUS_TYPE);
-        if channel_remedy == Remedy::Undo || is_consensus_edit_new {
+        if channel_remedy == Remedy::UndoEdit || is_consensus_edit_new {
             most_drastic_remedy = most_drastic_remedy.max(channel_remedy);
         }
         edited_channels.push(channel);

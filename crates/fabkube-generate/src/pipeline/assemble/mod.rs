@@ -105,6 +105,7 @@ pub fn build_without_deploy_checks(
                 &content.public_bundle.payload.configs,
                 &generated.artifacts.blocks,
             );
+            // A builder builds one scope at a time, so this thread needs its own.
             let descriptions_scope = renderer
                 .scope_builder
                 .fork()
@@ -130,8 +131,7 @@ pub fn build_without_deploy_checks(
     if let Some(backup_agent) = network.scheduled_backup_agent() {
         agents.push(backup_agent);
     }
-    let jobs_run_fabkube = network.agents.has_jobs && network.agents.image.is_some();
-    let needs_bundle = !agents.is_empty() || jobs_run_fabkube;
+    let needs_bundle = !agents.is_empty() || network.agents.jobs_run_fabkube();
     let bundle_text = if needs_bundle {
         content.bundle_text(&generated, &objects, problems)?
     } else {
@@ -160,9 +160,9 @@ pub fn build_without_deploy_checks(
     renderer.finish(&mut objects, problems);
     problems.stop_on_errors()?;
 
-    let edits = genesis_edits::find_by_channel(&channels, &generated.stores.old_lock);
+    let edits = genesis_edits::find_edits_by_channel(&channels, &generated.stores.old_lock);
     generated.stores.new_lock.edits_since_genesis = edits;
-    removals::record_parts(&generated.network, &mut generated.stores.new_lock);
+    removals::record_channels_and_chaincodes(&generated.network, &mut generated.stores.new_lock);
     Ok(Build {
         generated,
         faults,

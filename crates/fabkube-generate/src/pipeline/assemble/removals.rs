@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 const MAX_LISTED_PARTS: usize = 4;
 
 /// Records what the blocks and servers in the lock file do not say about channels and chaincodes.
-pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
+pub(super) fn record_channels_and_chaincodes(network: &Network, lock: &mut Lock) {
     // A removed channel keeps its block in the lock file, so that it can be added again.
     lock.removed_channels = lock
         .channels
@@ -21,12 +21,12 @@ pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
         .filter(|name| network.channel(name).is_none())
         .cloned()
         .collect();
-    let own_channels = network
+    lock.channels_without_blocks = network
         .channels
         .iter()
-        .filter(|channel| channel.followed.is_none());
-    lock.channels_without_blocks = own_channels
-        .filter(|channel| !lock.channels.contains_key(&channel.name))
+        .filter(|channel| {
+            !channel.belongs_to_other_party() && !lock.channels.contains_key(&channel.name)
+        })
         .map(|channel| channel.name.clone())
         .collect();
 
@@ -52,8 +52,8 @@ pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
 pub(super) fn removal_note(network: &Network, stores: &Stores) -> Option<Problem> {
     let old_lock = &stores.old_lock;
     let is_first_render = old_lock.deployed.is_empty();
-    let old_parts = rendered_parts(old_lock);
-    let new_parts = rendered_parts(&stores.new_lock);
+    let old_parts = rendered_part_descriptions(old_lock);
+    let new_parts = rendered_part_descriptions(&stores.new_lock);
     let removed_parts: BTreeSet<_> = old_parts.difference(&new_parts).cloned().collect();
     if is_first_render || removed_parts.is_empty() {
         return None;
@@ -93,8 +93,8 @@ fn removal_help(
     if removes_application_channel && network.system_channel().is_some() {
         help += "; orderers with a system channel keep all their channels";
     }
-    let removes_serverless_chaincode =
-        serverless_chaincode_parts(old_lock).any(|part| removed_part_descriptions.contains(&part));
+    let removes_serverless_chaincode = serverless_chaincode_descriptions(old_lock)
+        .any(|part| removed_part_descriptions.contains(&part));
     if removes_serverless_chaincode {
         help += "; clients can still call a chaincode for which fabkube runs no server, because \
                  Fabric keeps its definition and its package";
@@ -103,21 +103,21 @@ fn removal_help(
 }
 
 /// The nodes, channels and chaincodes of a render, as a message names them.
-fn rendered_parts(lock: &Lock) -> BTreeSet<String> {
+fn rendered_part_descriptions(lock: &Lock) -> BTreeSet<String> {
     let nodes = lock
         .deployed
         .values()
         .flat_map(|org| org.nodes.keys())
         .map(|common_name| format!("the node `{common_name}`"));
     let channels = rendered_channels(lock).map(|name| describe_channel(name));
-    let servers = lock
+    let chaincode_servers = lock
         .chaincodes
         .values()
         .map(|server| describe_chaincode(&server.org_dir, &server.chaincode));
     nodes
         .chain(channels)
-        .chain(servers)
-        .chain(serverless_chaincode_parts(lock))
+        .chain(chaincode_servers)
+        .chain(serverless_chaincode_descriptions(lock))
         .collect()
 }
 
@@ -132,7 +132,7 @@ fn describe_channel(name: &str) -> String {
     format!("the channel `{name}`")
 }
 
-fn serverless_chaincode_parts(lock: &Lock) -> impl Iterator<Item = String> {
+fn serverless_chaincode_descriptions(lock: &Lock) -> impl Iterator<Item = String> {
     lock.chaincodes_without_servers
         .iter()
         .flat_map(|(org_dir, names)| {

@@ -42,7 +42,7 @@ pub fn generate(
     let mut stores = Stores::open(options, problems)?;
     input_files::warn_of_missing(options.project, &stores.old_lock, problems)?;
     chaincode::check_indexes(&network, problems)?;
-    new_network::prepare(options, &network, Stage::Deployment, &mut stores)?;
+    new_network::discard_unusable_files(options, &network, Stage::Deployment, &mut stores)?;
 
     namespace::check_orderers_have_not_moved(
         options.project,
@@ -102,9 +102,9 @@ pub(crate) fn provision_keys_and_blocks(
     }
 
     // The user must fix missing certificates of other members before the founders are checked.
-    let is_missing_member =
+    let is_about_missing_certs =
         |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
-    if !options.may_create_shared_channels && !problems.iter().any(is_missing_member) {
+    if !options.may_create_shared_channels && !problems.iter().any(is_about_missing_certs) {
         channel::check_founders(network, &stored_channels, problems);
     }
 
@@ -162,9 +162,9 @@ pub(crate) fn provision_keys(
     problems: &mut Problems,
 ) -> Result<(Material, Stores), Stop> {
     let mut stores = Stores::open(options, problems)?;
-    new_network::prepare(options, network, stage, &mut stores)?;
+    new_network::discard_unusable_files(options, network, stage, &mut stores)?;
     // Keys need no channel checks: they can be generated before other members send their MSPs.
-    let needs_channels = stage > Stage::Keys;
+    let needs_channels = stage >= Stage::Channels;
     if needs_channels {
         channel::preflight(
             network,
@@ -206,7 +206,7 @@ fn provision_material(
         network,
         stage,
     } = request;
-    let needs_channels = stage > Stage::Keys;
+    let needs_channels = stage >= Stage::Channels;
     let uses_deployed_addresses =
         needs_channels && options.project.address_form == AddressForm::Deployed;
     if let Some(problem) = lock_file::lost_ports_problem(options, network, stores)? {
@@ -215,18 +215,19 @@ fn provision_material(
         lock_file::allocate_ports(options, network, stores, problems);
     }
 
-    let mut lock = stores.old_lock.clone();
+    let mut lock_for_keys = stores.old_lock.clone();
     if stage == Stage::Keys {
         // An export must describe the new CAs even while the network still runs with the old ones,
         // so ignore the rotations that have finished writing their new CAs.
-        lock.ca_rotations
+        lock_for_keys
+            .ca_rotations
             .retain(|_, rotation| !rotation.unfinished_ca_keys.is_empty());
     }
 
     let key_request = crypto::KeyRequest {
         network,
         store: &stores.keys,
-        lock: &lock,
+        lock: &lock_for_keys,
         consenter_keys_in_blocks: &stored_channels.consenter_keys,
         orgs_in_blocks: &stored_channels.orgs_in_blocks,
         is_frozen: options.mode == BuildMode::Frozen,
@@ -265,7 +266,7 @@ pub fn imported_orderers(
     network: &Network,
     problems: &mut Problems,
 ) -> Result<Vec<channel::ImportedOrderer>, Stop> {
-    let store = Store::open(&project.artifacts_store())?;
+    let store = Store::open(&project.blocks_dir())?;
     channel::imported_orderers(network, &store, problems)
 }
 

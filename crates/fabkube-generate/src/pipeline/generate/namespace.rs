@@ -29,7 +29,7 @@ pub(crate) fn check_orderers_have_not_moved(
     let mut places = Vec::new();
     for channel in network.channels_with_block() {
         // The orderers of another company's channel are not ours, even if they have the same names.
-        if channel.followed.is_some() {
+        if channel.belongs_to_other_party() {
             continue;
         }
         let file = PathBuf::from(channel.artifact_file());
@@ -68,7 +68,7 @@ pub(crate) fn check_orderers_have_not_moved(
              to delete the old network and all its ledgers, run {}, and then start again",
             project.environment_path("values.yaml").display(),
             command::on_cluster(format!("destroy --delete-volumes -n {old_namespace}"))
-                .without_option("-n")
+                .without_user_option("-n")
         ))
     };
     Err(Problem::new(Code::BlockForOtherNamespace, message)
@@ -94,10 +94,10 @@ fn find_moved_orderer<'a>(
             .iter()
             .any(|member| member.local_org_id() == Some(node.id.org()))
     };
-    let serves_channel = |node: &Node| !is_shared || is_in_orderer_org(node);
+    let may_serve_channel = |node: &Node| !is_shared || is_in_orderer_org(node);
     let orderers = network
         .nodes()
-        .filter(|node| node.role == Role::Orderer && serves_channel(node));
+        .filter(|node| node.role == Role::Orderer && may_serve_channel(node));
 
     let mut moved_orderer = None;
     for node in orderers {
@@ -114,7 +114,7 @@ fn find_moved_orderer<'a>(
             let is_in_profile = channel
                 .config
                 .addresses()
-                .any(|address| address.deployed().host == *host);
+                .any(|address| address.deployed_host_port().host == *host);
             if !is_in_profile {
                 moved_orderer = Some(MovedOrderer {
                     node,

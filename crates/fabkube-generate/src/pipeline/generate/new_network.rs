@@ -15,7 +15,7 @@ use std::path::Path;
 /// With `--new-network`, takes the keys and blocks that the new network cannot use out of the
 /// stores, in memory; otherwise does nothing. The usual stages then generate what is missing. A run
 /// for [`Stage::Keys`] keeps no genesis block, not even that of a shared channel.
-pub(crate) fn prepare(
+pub(crate) fn discard_unusable_files(
     options: BuildOptions<'_>,
     network: &Network,
     stage: Stage,
@@ -26,30 +26,34 @@ pub(crate) fn prepare(
         return Ok(());
     }
     let lock_file = options.project.lock_file();
-    let discarded_lock =
-        Lock::load(&lock_file, LockPolicy::Merge, &mut Problems::new()).unwrap_or_default();
+    let discarded_lock = Lock::load(
+        &lock_file,
+        LockPolicy::ResolveConflicts,
+        &mut Problems::new(),
+    )
+    .unwrap_or_default();
 
     if keys_belong_to_other_network(options.project, network, &discarded_lock, stores)? {
         for org in &network.orgs {
-            stores.keys.hide(&org.dir())?;
+            stores.keys.treat_as_missing(&org.dir())?;
         }
     }
-    crypto::hide_unfit(&crypto::KeyRequest {
+    crypto::hide_unusable_keys(&crypto::KeyRequest {
         // Always require keys, so that the same files are replaced whatever the output needs.
         private_keys: KeyRequirement::Required,
         ..crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
     })?;
 
     for org in &network.orgs {
-        let org_key = lock::folder_key(&org.dir());
-        let is_ca_replaced = stores.keys.is_hidden(&org.dir());
+        let lock_key = lock::folder_key(&org.dir());
+        let is_ca_replaced = stores.keys.is_treated_as_missing(&org.dir());
         if is_ca_replaced {
             stores.additions.replaced_cas.push(org.domain.clone());
-        } else if let Some(discarded_entry) = discarded_lock.orgs.get(&org_key)
+        } else if let Some(discarded_entry) = discarded_lock.orgs.get(&lock_key)
             && !discarded_entry.holders.is_empty()
         {
             // Keep the record of old certificates, which stay valid because their CA stays.
-            let new_entry = stores.new_lock.orgs.entry(org_key).or_default();
+            let new_entry = stores.new_lock.orgs.entry(lock_key).or_default();
             new_entry.holders.clone_from(&discarded_entry.holders);
         }
     }
@@ -70,21 +74,19 @@ fn discard_old_blocks(
         let is_imported_config = discarded_lock
             .imported_channels
             .values()
-            .any(|channel| channel.newest == hash);
+            .any(|channel| channel.newest_config_hash == hash);
         if is_imported_config {
             continue;
         }
 
-        let keeps_shared_blocks = stage > Stage::Keys;
-        if keeps_shared_blocks
-            && let Some(name) = shared_channel_name(&bytes, network, discarded_lock)
-        {
+        let needs_channels = stage >= Stage::Channels;
+        if needs_channels && let Some(name) = shared_channel_name(&bytes, network, discarded_lock) {
             // Keep the lock entry, which says whether an imported block is still unchecked.
             if let Some(entry) = discarded_lock.channels.get(&name) {
                 stores.old_lock.channels.insert(name.clone(), entry.clone());
                 stores.new_lock.channels.insert(name.clone(), entry.clone());
             }
-            stores.additions.kept_blocks.push(name);
+            stores.additions.channels_with_kept_block.push(name);
         } else {
             stores.blocks.remove(&file)?;
         }
@@ -104,8 +106,7 @@ fn keys_belong_to_other_network(
     // not record previews, and cryptogen's certificates name no namespace.
     for org in &network.orgs {
         let org_dir = lock::folder_key(&org.dir());
-        let any_org_name = "";
-        let namespace_prefix = Lock::deployed_key(&org.namespace, any_org_name);
+        let namespace_prefix = Lock::deployed_key_prefix(&org.namespace);
         let is_deployed_elsewhere = discarded_lock.deployed.iter().any(|(deployed_key, entry)| {
             entry.org_dir == org_dir && !deployed_key.starts_with(&namespace_prefix)
         });
@@ -126,7 +127,7 @@ fn keys_belong_to_other_network(
         project,
         network,
         discarded_lock,
-        LockPolicy::Use,
+        LockPolicy::RejectConflicts,
         ignored_problems,
     )
     .is_err();
@@ -164,18 +165,19 @@ pub(crate) fn replace_shared_block_help(
          company founds the channel, and the others import it (`fabkube explain parties`)",
         command::fabkube("crypto generate --new-network")
     );
-    let blocks_dir = options.project.artifacts_store();
+    let blocks_dir = options.project.blocks_dir();
     let replace_help = |problem: &mut Problem| {
         let points_into_blocks_dir = problem
             .places
             .iter()
             .any(|place| Path::new(place.source_name()).starts_with(&blocks_dir));
-        let is_about_shared_block = match problem.code {
+        let needs_new_help = match problem.code {
             Code::MissingSharedBlock => true,
+            // Its help must stay, because it lists what the user would accept with `--trust`.
             Code::NewTrust => false,
             _ => points_into_blocks_dir,
         };
-        if is_about_shared_block {
+        if needs_new_help {
             problem.help = Some(help.clone());
         }
     };

@@ -159,15 +159,16 @@ impl Footprint {
         }
 
         let mut key_fingerprints = Dir::from_user_path(&project.crypto_dir())
-            .map(|dir| crypto::public_keys(&dir, &org_dirs))
+            .map(|dir| crypto::public_key_fingerprints(&dir, &org_dirs))
             .unwrap_or_default();
-        for org in lock.orgs.values() {
+        for org_lock in lock.orgs.values() {
             key_fingerprints.extend([
-                org.ca_key.clone(),
-                org.tlsca_key.clone(),
-                org.admin_key.clone(),
+                org_lock.ca_key.clone(),
+                org_lock.tlsca_key.clone(),
+                org_lock.admin_key.clone(),
             ]);
         }
+        // A key that the lock file does not record has an empty fingerprint.
         key_fingerprints.retain(|fingerprint| !fingerprint.is_empty());
 
         Self {
@@ -204,7 +205,7 @@ impl Footprint {
                 .help(advice!(
                     "if one is a copy that has never run, start it again: {}; if both run, keep \
                      them in separate projects",
-                    command::fabkube("-e NAME render --new-network").without_option("-e")
+                    command::fabkube("-e NAME render --new-network").without_user_option("-e")
                 )),
         )
     }
@@ -262,7 +263,7 @@ impl Footprint {
                 channel
                     .config
                     .addresses()
-                    .map(|address| (address.deployed(), &channel.place)),
+                    .map(|address| (address.deployed_host_port(), &channel.place)),
             );
         }
         let lock_place = Place::file(&self.project.lock_file());
@@ -304,15 +305,10 @@ impl Footprint {
 
         let help = "set `backup` in the values.yaml of each, with a folder or URL that is not in \
                     the other's, such as `https://HOST/BUCKET/NAME`";
-        Some(
-            self.conflict_problem(
-                other,
-                Code::SharedBackupStore,
-                "place for backups",
-                "values.yaml",
-            )
-            .help(help),
-        )
+        let shared_item = "place for backups";
+        let problem =
+            self.conflict_problem(other, Code::SharedBackupStore, shared_item, "values.yaml");
+        Some(problem.help(help))
     }
 }
 
@@ -346,7 +342,7 @@ fn global_addresses(network: &Network) -> BTreeSet<HostPort> {
 /// The URL or absolute path of a network's backups, with `/` at its end. `None` for a volume claim,
 /// which is in the environment's own namespace.
 fn backup_location(project: &Project, network: &Network) -> Option<String> {
-    let location = match &network.agents.backups.store {
+    let location = match &network.agents.backups.location {
         backup::BackupLocation::Claim { .. } => return None,
         backup::BackupLocation::Folder { path } => {
             let dir =

@@ -25,7 +25,7 @@ pub fn load_network(project: &Project, problems: &mut Problems) -> Result<Networ
 
 impl BuildOptions<'_> {
     /// Reads the project and resolves its whole network, with the lock policy of these options.
-    pub fn network(&self, problems: &mut Problems) -> Result<Network, Stop> {
+    pub fn load_network(&self, problems: &mut Problems) -> Result<Network, Stop> {
         network_with_lock_policy(
             self.project,
             Stage::Deployment,
@@ -42,7 +42,7 @@ pub(crate) fn network_for(
     stage: Stage,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    network_with_lock_policy(project, stage, LockPolicy::Use, problems)
+    network_with_lock_policy(project, stage, LockPolicy::RejectConflicts, problems)
 }
 
 /// Reads a project with a policy for its lock file, and resolves its network up to `stage`. Checks
@@ -91,14 +91,14 @@ pub(crate) fn resolve(
     stage: Stage,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    let lock_records_network = !lock.orgs.is_empty();
-    if lock_records_network {
+    let is_already_locked = !lock.orgs.is_empty();
+    if is_already_locked {
         return fabkube_model::network::resolve(inputs, lock, stage, problems);
     }
 
     // Without a lock file, the system channel and the addressing are inferred from the stored
     // blocks and certificates.
-    let block_store = Store::open(&project.artifacts_store())?;
+    let block_store = Store::open(&project.blocks_dir())?;
     lock.system_channel = channel::stored_system_channel(&block_store)?.unwrap_or_default();
     let mut first_attempt_problems = Problems::new();
     let first_attempt =
@@ -139,6 +139,7 @@ fn revise_chaincode_servers(
     let has_new_revisions = match package_ids {
         Ok(package_ids) => package_ids.update_revisions(network, lock),
         Err(Stop::Reported) => false,
+        // Commands that stop at keys or channels do not need the packages.
         Err(_) if stage < Stage::Deployment => false,
         Err(stop) => return Err(stop),
     };
@@ -158,18 +159,19 @@ fn select_channel(
         .collect();
     network
         .channels
-        .retain(|channel| channel.name == choice.channel);
+        .retain(|channel| channel.name == choice.name);
 
     if network.channels.is_empty() {
-        let message = format!("unknown channel `{}`", choice.channel);
-        let help = match channel_names.as_slice() {
-            [] => "select its profile in configtx.yaml with `--profile P`".to_owned(),
-            channel_names => format!(
+        let message = format!("unknown channel `{}`", choice.name);
+        let help = if channel_names.is_empty() {
+            "select its profile in configtx.yaml with `--profile P`".to_owned()
+        } else {
+            format!(
                 "use one of `{}`, or select a profile of configtx.yaml with `--profile P`",
                 channel_names.join("`, `")
-            ),
+            )
         };
-        let place = Place::cli_option(&format!("--channel {}", choice.channel));
+        let place = Place::cli_option(&format!("--channel {}", choice.name));
         problems.report_at(Code::ChannelNotSelected, &place, message, help);
         return Err(Stop::Reported);
     }

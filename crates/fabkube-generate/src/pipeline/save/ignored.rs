@@ -112,14 +112,14 @@ fn ignored_files(
 
     let mut ignored_generated_paths =
         project_dir.ignored_files_among(&generated_paths(project, network))?;
-    ignored_generated_paths.retain(|file| is_public(file));
+    ignored_generated_paths.retain(|file| should_be_committed(file));
     let is_lock_ignored = ignored_generated_paths
         .iter()
         .any(|file| file.ends_with("fabkube.lock"));
     // If no generated file is committed, as in a sample, each clone generates its own network.
     let clones_generate_own_network = is_lock_ignored
         && is_entirely_ignored(&project.crypto_dir())
-        && is_entirely_ignored(&project.artifacts_store());
+        && is_entirely_ignored(&project.blocks_dir());
 
     let mut ignored_paths =
         project_dir.ignored_files_among(&user_files(project, network, templates))?;
@@ -128,8 +128,7 @@ fn ignored_files(
     }
 
     // An environment that git ignores entirely is not meant to be cloned.
-    let environment_dir = project.environment_path("");
-    if !ignored_paths.is_empty() && is_entirely_ignored(&environment_dir) {
+    if !ignored_paths.is_empty() && is_entirely_ignored(&project.environment_dir()) {
         return Ok(Vec::new());
     }
     Ok(ignored_paths)
@@ -142,13 +141,14 @@ fn user_files(project: &Project, network: &Network, templates: &Templates) -> BT
     for chaincode in &network.chaincodes {
         for collection in &chaincode.collections {
             // The place of any field names the file that defines the collection.
-            let collection_file = collection.required_peers.place.source_name();
+            let collection_file = collection.required_peer_count.place.source_name();
             files.insert(collection_file.into());
         }
     }
     for build in network.image_builds() {
-        let build_file = build.sources.context.marker_file();
-        files.extend([build_file.with_file_name(sources::DOCKERIGNORE), build_file]);
+        let manifest_file = build.sources.context.manifest_file();
+        let ignore_file = manifest_file.with_file_name(sources::DOCKERIGNORE);
+        files.extend([ignore_file, manifest_file]);
     }
     files
 }
@@ -156,14 +156,15 @@ fn user_files(project: &Project, network: &Network, templates: &Templates) -> BT
 /// The lock file, the genesis blocks, and the folders of certificates, also of other companies.
 fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
     let keys_dir = project.crypto_dir().to_path_buf();
-    let blocks_dir = project.artifacts_store().to_path_buf();
+    let blocks_dir = project.blocks_dir().to_path_buf();
     let mut paths = BTreeSet::from([project.lock_file().to_path_buf()]);
     paths.extend(
         ["ordererOrganizations", "peerOrganizations", "backup.pub"].map(|name| keys_dir.join(name)),
     );
 
     for channel in &network.channels {
-        if channel.created_by != CreatedBy::Transaction {
+        let has_genesis_block = channel.created_by != CreatedBy::Transaction;
+        if has_genesis_block {
             paths.insert(blocks_dir.join(channel.artifact_file()));
         }
         for (_, org) in channel.config.orgs() {
@@ -177,7 +178,7 @@ fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
 
 /// Whether a generated file is known to be public, such as a certificate or a block. Only known
 /// names count, because a private key can have any other, and must stay ignored.
-fn is_public(file: &Path) -> bool {
+fn should_be_committed(file: &Path) -> bool {
     let path = fs::to_slash_path(file);
     let folder = fs::to_slash_path(fs::parent(file));
     let public_suffixes = [
@@ -188,10 +189,9 @@ fn is_public(file: &Path) -> bool {
         ".crt",
         "-cert.pem",
     ];
-    let has_suffix = |suffix: &str| path.ends_with(suffix);
-    let has_public_suffix = public_suffixes.into_iter().any(has_suffix);
+    let has_public_suffix = public_suffixes.iter().any(|suffix| path.ends_with(suffix));
     // `certs` matches `cacerts`, `signcerts` and the like.
     let is_in_msp_folder = folder.ends_with("certs") || folder.ends_with("/crls");
-    let is_msp_pem = is_in_msp_folder && has_suffix(".pem");
+    let is_msp_pem = is_in_msp_folder && path.ends_with(".pem");
     (is_msp_pem || has_public_suffix) && !fs::is_key_file(file)
 }

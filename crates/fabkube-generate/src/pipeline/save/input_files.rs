@@ -19,6 +19,7 @@ pub(crate) fn paths(
     network: &Network,
     templates: &Templates,
 ) -> BTreeSet<PathBuf> {
+    // The places that define orgs tell which crypto-config.yaml and configtx.yaml were read.
     let mut places: Vec<&Place> = network.orgs.iter().map(|org| &org.place).collect();
     for channel in &network.channels {
         places.extend(channel.config.orgs().map(|(_, org)| &org.place));
@@ -45,11 +46,11 @@ pub(crate) fn warn_of_missing(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let project_dir = project.open_dir()?;
-    for name in &lock.files {
+    for relative_path in &lock.files {
         // `exists` fails for a path outside the project, so a lock file cannot probe other files.
-        let is_missing = matches!(project_dir.exists(Path::new(name)), Ok(false));
+        let is_missing = matches!(project_dir.exists(Path::new(relative_path)), Ok(false));
         if is_missing {
-            let file = project.shared_path(name);
+            let file = project.shared_path(relative_path);
             let message = format!(
                 "`{}` is missing, but the last render used it",
                 file.display()
@@ -82,7 +83,7 @@ pub(crate) fn record(
     for file in files_from_options {
         files.remove(file);
     }
-    let project_prefix = project.shared_path("");
+    let project_prefix = project.display_dir();
     let relative_paths = files
         .iter()
         .filter_map(|file| file.strip_prefix(&project_prefix).ok());

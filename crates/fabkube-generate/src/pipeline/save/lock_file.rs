@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 
 /// The lock file of a project; empty if it has none.
 pub(crate) fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
-    Lock::load(&project.lock_file(), LockPolicy::Use, problems)
+    Lock::load(&project.lock_file(), LockPolicy::RejectConflicts, problems)
 }
 
 /// Writes the progress of CA replacements in the cluster to the lock file, so that commands without

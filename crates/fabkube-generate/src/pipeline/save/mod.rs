@@ -54,7 +54,7 @@ pub struct Additions {
     /// With `--new-network`, the domains of the orgs whose CAs are replaced.
     pub replaced_cas: Vec<String>,
     /// With `--new-network`, the names of the shared channels whose genesis blocks stay.
-    pub kept_blocks: Vec<String>,
+    pub channels_with_kept_block: Vec<String>,
 }
 
 impl Additions {
@@ -80,8 +80,8 @@ impl Stores {
     /// runs, and keeps them out until the result is saved or dropped.
     pub(crate) fn open(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Self, Stop> {
         let BuildOptions { project, mode, .. } = options;
-        let blocks = Store::open(&project.artifacts_store())?;
-        let reads_private_keys = options.private_keys != KeyRequirement::Unopened;
+        let blocks = Store::open(&project.blocks_dir())?;
+        let reads_private_keys = options.private_keys != KeyRequirement::NeverRead;
         let keys = if reads_private_keys {
             crypto::open_key_store(&project.crypto_dir())?
         } else {
@@ -104,6 +104,7 @@ impl Stores {
             keys: keys.begin_staging(),
             blocks: blocks.begin_staging(),
             new_lock: Lock {
+                // This makes the locks differ if the file has merge conflicts, so it is rewritten.
                 has_conflicts_on_disk: false,
                 ..old_lock.clone()
             },
@@ -246,7 +247,7 @@ impl Stores {
             return Ok(None);
         }
         let is_first_network = self.lock_bytes_at_open.is_none()
-            && self.keys.hidden_paths().is_empty()
+            && self.keys.paths_treated_as_missing().is_empty()
             && crypto::artifact_files(self.blocks.dir())?.is_empty();
         if is_first_network {
             return Ok(None);
@@ -266,7 +267,7 @@ impl Stores {
             self.new_lock
                 .channels
                 .get(name)
-                .is_some_and(|new_entry| new_entry.block == old_entry.block)
+                .is_some_and(|new_entry| new_entry.block_hash == old_entry.block_hash)
         });
         lock
     }

@@ -74,11 +74,14 @@ pub(crate) fn config_map_parts(mut text: &str) -> Vec<&str> {
 impl ScopeBuilder<'_> {
     /// The scope of an agent, which gets the bundle with this text and checksum.
     pub fn agent_scope(&self, agent: &Agent, bundle_text: &str, bundle_checksum: &str) -> Scope {
+        const CONFIG_MAP_KEY: &str = "files.json";
+
         let mut bundle_parts = Vec::new();
         for (index, text) in config_map_parts(bundle_text).into_iter().enumerate() {
             let name = names::bundle_part(&agent.account, index);
             bundle_parts.push(json!({"name": name, "text": text}));
-            self.supplied_values().add_public_entry("files.json", text);
+            self.supplied_values()
+                .add_public_entry(CONFIG_MAP_KEY, text);
         }
         self.supplied_values()
             .omitted_when_redacted
@@ -86,7 +89,7 @@ impl ScopeBuilder<'_> {
         for rule in agent.grants.iter().flat_map(|grant| &grant.rules) {
             self.supplied_values()
                 .omitted_when_redacted
-                .add_list(rule.names_for_nodes());
+                .add_list(rule.node_resource_names());
         }
 
         let admins: Vec<_> = agent
@@ -109,6 +112,7 @@ impl ScopeBuilder<'_> {
 
     /// The scope of a Job: that of its agent, with the files of its scripts.
     pub fn job_scope(&self, agent: &Agent, agent_scope: &Scope, scripts: &Scripts) -> Scope {
+        // The Job's ConfigMap holds the name of the Job under the key `current`.
         self.supplied_values()
             .add_public_entry("current", &agent.workload.name);
         for files in scripts.config_maps.values() {
@@ -132,7 +136,7 @@ impl ScopeBuilder<'_> {
             .collect();
 
         let mut omitted_values = agent_scope.supplied_values.omitted_when_redacted.clone();
-        let name_digest = agent.workload.name.rsplit('-').next().unwrap_or_default();
+        let (_prefix, name_digest) = agent.workload.name.rsplit_once('-').unwrap_or_default();
         omitted_values.add_digest(name_digest);
         omitted_values.add_digest(&scripts.checksum);
         omitted_values.add_list(&file_sources);

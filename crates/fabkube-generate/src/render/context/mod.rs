@@ -158,7 +158,7 @@ impl<'a> ScopeBuilder<'a> {
     /// Calls `map` for all scopes of the network in parallel, and returns the results in the order
     /// of the model. The scope of a node is built right before its call, because the variables
     /// of all nodes together need a lot of memory.
-    pub fn map_scopes<T: Send>(
+    pub fn par_map_scopes<T: Send>(
         &self,
         artifacts: &Artifacts,
         package_ids: &PackageIds,
@@ -175,6 +175,7 @@ impl<'a> ScopeBuilder<'a> {
             lazy_scopes.push(Box::new(move |builder| builder.org_scope(org, artifacts)));
         }
 
+        // CA, chaincode and Docker scopes are built now, because that shows which of them exist.
         for scope in network.orgs.iter().filter_map(|org| self.ca_scope(org)) {
             lazy_scopes.push(already_built(scope));
         }
@@ -203,7 +204,7 @@ impl<'a> ScopeBuilder<'a> {
         }
         #[expect(
             clippy::redundant_closure_for_method_calls,
-            reason = "it must accept any lifetime"
+            reason = "only a closure accepts a builder with any lifetime"
         )]
         lazy_scopes.push(Box::new(|builder| builder.network_scope()));
 
@@ -211,12 +212,16 @@ impl<'a> ScopeBuilder<'a> {
             .into_par_iter()
             // Use small batches, or one thread can get a quarter of the scopes while others idle.
             .with_max_len(4)
-            .map(|build_scope| map(build_scope(&self.fork())))
+            .map(|build_scope| {
+                // A builder builds one scope at a time, so each parallel task needs its own.
+                let scope = build_scope(&self.fork());
+                map(scope)
+            })
             .collect()
     }
 
     /// A scope with its own variables and `network`.
-    fn new_scope(
+    fn finish_scope(
         &self,
         kind: ScopeKind,
         name: &str,
@@ -230,18 +235,19 @@ impl<'a> ScopeBuilder<'a> {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
             variables,
+            // The values were collected for this scope, so the next one starts without them.
             supplied_values: std::mem::take(&mut self.supplied_values()),
         }
     }
 
     fn workload_scope(&self, kind: ScopeKind, workload: &Workload, variables: Variables) -> Scope {
-        self.new_scope(kind, &workload.name, &workload.namespace, variables)
+        self.finish_scope(kind, &workload.name, &workload.namespace, variables)
     }
 
     /// The scope of the ConfigMaps that describe channels and chaincodes in words.
     pub fn descriptions_scope(&self, descriptions: &Descriptions) -> Scope {
         let variables = vec![("descriptions", variable(descriptions))];
-        self.new_scope(
+        self.finish_scope(
             ScopeKind::Descriptions,
             &self.network.name,
             &descriptions.namespace,
@@ -259,7 +265,7 @@ impl<'a> ScopeBuilder<'a> {
             ("monitoring", variable(&self.network.monitoring)),
             ("backup", variable(self.backup_secret())),
         ];
-        self.new_scope(ScopeKind::Network, &self.network.name, namespace, variables)
+        self.finish_scope(ScopeKind::Network, &self.network.name, namespace, variables)
     }
 
     fn zookeeper_scope(&self, kafka: &Kafka) -> Scope {
@@ -288,7 +294,7 @@ impl<'a> ScopeBuilder<'a> {
             .map(|node| json!({ "name": node.name, "role": node.role }))
             .collect();
         let application_secrets: Vec<Value> = (0..org.users.len())
-            .filter_map(|index| self.application_secret(org, index))
+            .filter_map(|user_index| self.application_secret(org, user_index))
             .collect();
 
         let mut variables = vec![
@@ -321,7 +327,7 @@ impl<'a> ScopeBuilder<'a> {
             let data = json!({ "connection.json": json, "connection.yaml": yaml });
             variables.push(("connection_profile", variable(json!({ "data": data }))));
         }
-        self.new_scope(ScopeKind::Org, &org.name, &org.namespace, variables)
+        self.finish_scope(ScopeKind::Org, &org.name, &org.namespace, variables)
     }
 
     /// The variable `backup`: the Secret of scheduled backups, which has the name of their CronJob.
@@ -356,7 +362,7 @@ impl<'a> ScopeBuilder<'a> {
         });
         if self.network.has_mutual_tls {
             data["tls.crt"] = self
-                .encode_public_file(&user_certs.tls.as_ref()?.pem)
+                .encode_public_file(&user_certs.tls_cert.as_ref()?.pem)
                 .into();
             data["tls.key"] = self.secret_placeholder(keys.tls.as_ref()?).into();
         }
@@ -428,13 +434,14 @@ impl<'a> ScopeBuilder<'a> {
     fn couchdb_secret(&self, peer: &Node, user: &str, identity: &mut secrets::Identity) -> Value {
         let peer_certs = self.material.public().node(peer.id);
         let keys = self.material.node_keys(peer.id);
-        // A peer without a stored identity key still has a TLS key.
+        // A peer whose identity key is not stored uses its TLS key to derive the password.
         let (certificate, key) = match &keys.identity {
             Some(key) => (&peer_certs.signing_cert, key),
             None => (&peer_certs.tls.certificate, &keys.tls),
         };
         let password = crypto::derive_password(certificate, key, &format!("couchdb {}", peer.name));
 
+        // The peer must restart when its login changes.
         identity.restart_checksum = self.checksum([
             identity.restart_checksum.as_bytes(),
             user.as_bytes(),
@@ -467,7 +474,8 @@ impl<'a> ScopeBuilder<'a> {
             .iter()
             .flat_map(|channel| channel.config.addresses())
             .any(|channel_address| {
-                channel_address.node.is_some() && channel_address.deployed().to_string() == address
+                channel_address.node.is_some()
+                    && channel_address.deployed_host_port().to_string() == address
             })
     }
 
@@ -491,12 +499,12 @@ impl<'a> ScopeBuilder<'a> {
             let tls_roots = &*redirect.roots.pem;
             let mut entry = json!({ "from": redirect.from, "to": redirect.to });
             if !tls_roots.is_empty() {
-                let file = format!("orderer-{}.crt", redirect.roots.id);
-                entry["caCertsFile"] = format!("{}/{file}", peer.paths.tls).into();
+                let file_name = format!("orderer-{}.crt", redirect.roots.id);
+                entry["caCertsFile"] = format!("{}/{file_name}", peer.paths.tls).into();
                 identity
                     .tls
                     .data
-                    .insert(file, self.encode_public_file(tls_roots));
+                    .insert(file_name, self.encode_public_file(tls_roots));
             }
 
             // Peers read overrides only at startup, so restart them when the override of a current

@@ -15,7 +15,8 @@ impl ScopeBuilder<'_> {
     /// with one.
     pub(super) fn namespace_scope(&self, namespace: &Namespace, artifacts: &Artifacts) -> Scope {
         let mut variables = vec![("namespace", variable(namespace))];
-        if namespace.hosts.is_some() {
+        let needs_hosts_config_map = namespace.hosts_config_map_labels.is_some();
+        if needs_hosts_config_map {
             let mut host_lines = String::new();
             for (host, node) in self.network.hosts_to_resolve() {
                 // The dot at the end prevents DNS from searching other domains.
@@ -36,8 +37,8 @@ impl ScopeBuilder<'_> {
             variables.push(("genesis", variable(json!({ "data": data }))));
         }
 
-        let name = &namespace.name;
-        self.new_scope(ScopeKind::Namespace, name, name, variables)
+        let scope_name = &namespace.name;
+        self.finish_scope(ScopeKind::Namespace, scope_name, &namespace.name, variables)
     }
 
     /// The scope of an org's CLI pod, with the administrator's files and the TLS root certificates
@@ -66,7 +67,7 @@ impl ScopeBuilder<'_> {
 
         // Fabric's `peer` fails if its settings name a missing TLS client certificate.
         let admin = self.material.public().org(org.id).admin(org);
-        if admin.is_some_and(|admin| admin.tls.is_none()) {
+        if admin.is_some_and(|admin| admin.tls_cert.is_none()) {
             cli.env
                 .retain(|env_var| !env_var.name.starts_with("CORE_PEER_TLS_CLIENT"));
         }

@@ -104,7 +104,7 @@ impl ScopeBuilder<'_> {
     /// The contents of the MSP Secret and the TLS Secret of a user, with their checksum.
     pub(super) fn user_identity(&self, certs: &UserCerts, keys: &UserKeys) -> Identity {
         let tls = TlsFiles {
-            chain: pem::join(certs.tls.iter().map(|tls| tls.pem.as_slice())),
+            chain: pem::join(certs.tls_cert.iter().map(|tls| tls.pem.as_slice())),
             key: keys.tls.as_ref(),
             ca: &certs.tls_ca,
         };
@@ -157,8 +157,8 @@ impl ScopeBuilder<'_> {
         let mut volume = SecretVolume::default();
         for (folder, pem_files) in msp.folders() {
             let is_org_signcerts = folder == "signcerts" && matches!(owner, MspOwner::Org);
-            let is_added_below = folder == "crls";
-            if is_org_signcerts || is_added_below {
+            // CRLs are added at the end.
+            if is_org_signcerts || folder == "crls" {
                 continue;
             }
             for (index, PemFile { name, bytes, .. }) in pem_files.iter().enumerate() {
@@ -175,8 +175,9 @@ impl ScopeBuilder<'_> {
             let name = "config.yaml".to_owned();
             volume.add(name.clone(), name, self.encode_public_file(config));
         }
-        if let MspOwner::Holder { signing_key } = owner
-            && let Some(key) = signing_key
+        if let MspOwner::Holder {
+            signing_key: Some(key),
+        } = owner
         {
             let path = "keystore/key.pem".to_owned();
             volume.add("key.pem".to_owned(), path, self.secret_placeholder(key));

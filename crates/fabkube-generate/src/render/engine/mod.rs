@@ -49,6 +49,7 @@ impl<'a> Engine<'a> {
 
         environment.add_function("script", script_lookup(templates));
         environment.add_filter("script", script_lookup(templates));
+        // Jinja's own `none` test would accept an undefined value without an error.
         environment.add_test("none", is_none);
         environment.add_filter("canonical", canonical);
         environment.add_filter("overlaid", cached_overlaid_filter());
@@ -115,12 +116,12 @@ impl<'a> Engine<'a> {
             }
         };
 
-        let documents = if template.is_plain_manifest() {
+        let parse_result = if template.is_plain_manifest() {
             yaml::parse_handwritten_documents(&text)
         } else {
             yaml::parse_documents(&text)
         };
-        let documents = match documents {
+        let documents = match parse_result {
             Ok(documents) => documents,
             Err((line, reason)) => {
                 problems.push(invalid_yaml_problem(template, scope, &text, line, &reason));

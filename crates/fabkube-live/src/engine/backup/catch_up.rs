@@ -43,6 +43,8 @@ impl VolumeRun<'_> {
         &self,
         restored_subset: &RestorableSubset<'_>,
     ) -> Result<(), Error> {
+        const MAX_LISTED_PEERS: usize = 3;
+
         // Skip peers that are not in the backup: they are empty until `apply` joins them again.
         let mut pending_peers: Vec<_> = restored_subset
             .targets
@@ -78,8 +80,7 @@ impl VolumeRun<'_> {
             for &peer in &pending_peers {
                 let height = total_height(peer, &observed);
                 let max_height = max_heights.entry(&peer.key).or_insert(0);
-                let no_awaited_orderers = &[];
-                let is_behind = !backup::has_caught_up(peer, no_awaited_orderers, &observed);
+                let is_behind = !backup::has_newest_blocks(peer, &observed);
                 // Progress resets the timeout only while a peer is behind, or a busy channel would
                 // prolong the wait indefinitely.
                 if height > *max_height && is_behind {
@@ -90,7 +91,10 @@ impl VolumeRun<'_> {
             if !backoff.wait_for_retry().await {
                 self.progress.advise(&advice!(
                     "warning: {} did not catch up; {} shows why",
-                    list_at_most(3, pending_peers.iter().map(|peer| &peer.key.name)),
+                    list_at_most(
+                        MAX_LISTED_PEERS,
+                        pending_peers.iter().map(|peer| &peer.key.name)
+                    ),
                     command::status()
                 ));
                 return Ok(());

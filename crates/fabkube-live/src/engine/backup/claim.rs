@@ -37,7 +37,7 @@ pub(super) struct ClaimStore {
     stateful_set: StatefulSet,
     claim_name: String,
     /// The current helper pod. It is locked while it is being replaced.
-    helper: Mutex<Key>,
+    helper_pod: Mutex<Key>,
 }
 
 impl ClaimStore {
@@ -47,6 +47,7 @@ impl ClaimStore {
         mut stateful_set: StatefulSet,
         claim_name: &str,
     ) -> Result<Self, Error> {
+        // The helper must start even if the node's machine is lost or cannot mount this claim.
         stateful_set.relax_placement();
         let helper = start_helper(&cluster, &stateful_set, claim_name)
             .await
@@ -55,13 +56,13 @@ impl ClaimStore {
             cluster,
             stateful_set,
             claim_name: claim_name.to_owned(),
-            helper: Mutex::new(helper),
+            helper_pod: Mutex::new(helper),
         })
     }
 
     /// Deletes the helper. If that fails, it ends later.
     pub(super) async fn close(self) {
-        let helper = self.helper.into_inner();
+        let helper = self.helper_pod.into_inner();
         let _ = self
             .cluster
             .delete_helper_pod(&helper, DELETE_TIMEOUT)
@@ -78,8 +79,8 @@ impl ClaimStore {
         // The time limit begins with the first failure, because an attempt can take long.
         let mut backoff = None;
         loop {
-            let helper = self.helper.lock().await.clone();
-            let error = match attempt(&helper).await {
+            let helper_pod = self.helper_pod.lock().await.clone();
+            let error = match attempt(&helper_pod).await {
                 Ok(result) => return Ok(result),
                 Err(error) => error,
             };
@@ -97,7 +98,7 @@ impl ClaimStore {
     /// files for long, and it can be evicted.
     async fn replace_dead_helper(&self) -> Result<(), cluster::Error> {
         let cluster = &self.cluster;
-        let mut helper = self.helper.lock().await;
+        let mut helper = self.helper_pod.lock().await;
         let liveness_probe = helper_script(&helper, "true", &[]);
         let is_dead = cluster.exec(liveness_probe).await.is_err();
         if is_dead {
@@ -147,8 +148,8 @@ impl ClaimStore {
     /// Writes a file completely or not at all. Like the files that a folder has not finished, the
     /// temporary one has a `#` in its name. Fails if the file is an index, and exists.
     pub(super) async fn put(&self, path: &str, bytes: &[u8]) -> Result<(), Error> {
-        // The script fills a temporary file, checks its size ($2), and renames it to the path ($1).
-        // It refuses to replace an index ($3).
+        // The script writes stdin to `<path>#<process ID>`, checks its size ($2), and renames it to
+        // the path ($1). It refuses to replace a file that has the name of an index ($3).
         let script_text = r#"f=/volume/$1; new=$f#$$; umask 007; mkdir -p "${f%/*}"; head -c "$2" >"$new"
             [ "$(wc -c <"$new")" -eq "$2" ] || exit 1
             [ "${f##*/}" != "$3" ] || [ ! -e "$f" ] || { echo "$1 exists" >&2; exit 1; }
@@ -220,6 +221,7 @@ async fn start_helper(
     stateful_set: &StatefulSet,
     claim_name: &str,
 ) -> Result<Key, cluster::Error> {
+    // The helper runs like the container that mounts this volume.
     let volume_name = "data";
     cluster
         .start_helper_pod(

@@ -112,7 +112,7 @@ impl<'a> VolumeRun<'a> {
         while !node_copy.has_recently_caught_up() {
             let stateful_set = self.live.cluster.stateful_set(&workload.key).await?;
             let mut pass_bytes = 0_u64;
-            for ordinal in 0..workload.stateful_pods {
+            for ordinal in 0..workload.stateful_replicas {
                 for volume in stateful_set.data_volumes() {
                     let copy = node_copy.volume_copy(stateful_set.claim(volume, ordinal));
                     let bytes_read = self
@@ -122,8 +122,10 @@ impl<'a> VolumeRun<'a> {
                 }
             }
 
-            let has_stopped_shrinking = pass_bytes > node_copy.last_pass_bytes / 2;
-            if pass_bytes < SMALL_PASS_BYTES || has_stopped_shrinking {
+            // A pass reads what the node wrote during the previous one, so passes should shrink.
+            let has_halved = pass_bytes <= node_copy.last_pass_bytes / 2;
+            let is_worth_another_pass = has_halved && pass_bytes >= SMALL_PASS_BYTES;
+            if !is_worth_another_pass {
                 node_copy.caught_up_at = Some(Instant::now());
             }
             node_copy.last_pass_bytes = pass_bytes;
@@ -141,7 +143,7 @@ impl<'a> VolumeRun<'a> {
         let stateful_sets = self.stop_workloads(workloads).await?;
         let mut saved_volumes = Vec::new();
         for (workload, stateful_set) in workloads.iter().zip(stateful_sets) {
-            for ordinal in 0..workload.stateful_pods {
+            for ordinal in 0..workload.stateful_replicas {
                 for volume in stateful_set.data_volumes() {
                     let copy = copies
                         .get_or_create(workload)
@@ -169,7 +171,7 @@ impl<'a> VolumeRun<'a> {
         stateful_set: &StatefulSet,
         volume: &str,
         ordinal: usize,
-        copy: &mut VolumeCopy,
+        volume_copy: &mut VolumeCopy,
         pool: &Pool<'_>,
     ) -> Result<u64, Error> {
         let Some(mount) = stateful_set.mount(volume) else {
@@ -186,7 +188,8 @@ impl<'a> VolumeRun<'a> {
         loop {
             let attempt = async {
                 let mut shell = Shell(self.live.cluster.exec_duplex(script).await?);
-                copy.copy_changed_files(&mut shell, NodeState::Running, pool, self.progress)
+                volume_copy
+                    .copy_changed_files(&mut shell, NodeState::Running, pool, self.progress)
                     .await
             };
             let error = match attempt.await {
@@ -194,7 +197,7 @@ impl<'a> VolumeRun<'a> {
                 Err(error) => error,
             };
             retries
-                .wait_or_give_up(error, copy.bytes_transferred(), self.progress)
+                .wait_or_give_up(error, volume_copy.bytes_transferred(), self.progress)
                 .await?;
         }
     }
@@ -211,13 +214,15 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<VolumeContent, Error> {
         let mut retries = Retries::default();
         loop {
-            let attempt = async |pod: &Key| {
-                let script = helper_script(pod, SHELL_SCRIPT, &["/volume"]);
+            let copy_through_pod = async |pod: &Key| {
+                let mount_path = "/volume";
+                let arguments = [mount_path];
+                let script = helper_script(pod, SHELL_SCRIPT, &arguments);
                 let mut shell = Shell(self.live.cluster.exec_duplex(script).await?);
                 copy.finish(&mut shell, pool, self.progress).await
             };
             let error = match self
-                .with_helper_pod(stateful_set, volume, ordinal, attempt)
+                .with_helper_pod(stateful_set, volume, ordinal, copy_through_pod)
                 .await
             {
                 Ok(content) => return Ok(content),

@@ -7,9 +7,9 @@ use super::copies::Copies;
 use super::pool::Pool;
 use super::{Error, VolumeRun, delete_command};
 use crate::reconcile::PlanInput;
-use crate::reconcile::backup::{self, BackupIndex, NextStop, Stops};
+use crate::reconcile::backup::{self, BackupIndex, NextStop, StopSequence};
 use crate::reconcile::retry::RETRY_TIME_LIMIT;
-use fabkube_generate::desired::{DesiredWorkload, Key, ORDERERS};
+use fabkube_generate::desired::{DesiredWorkload, Key, ORDERERS_BACKUP_OWNER};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
@@ -21,7 +21,7 @@ pub(super) struct Draft<'a> {
     index: BackupIndex,
     pool: Pool<'a>,
     copies: Copies<'a>,
-    stops: Stops<'a>,
+    stops: StopSequence<'a>,
     /// Whether the index is final, so that the store may already have it.
     has_begun_commit: bool,
 }
@@ -30,8 +30,10 @@ impl Draft<'_> {
     /// Adds the result of the stops to the index. Fails if they have left no usable volume.
     fn record_flaws(&mut self) -> Result<(), Problem> {
         // An orderer cannot be restored without Kafka and ZooKeeper.
-        if self.stops.lacks_brokers() {
-            self.index.volumes.retain(|volume| volume.owner != ORDERERS);
+        if self.stops.has_skipped_kafka_or_zookeeper() {
+            self.index
+                .volumes
+                .retain(|volume| volume.owner != ORDERERS_BACKUP_OWNER);
         }
         self.index.flaws = self.stops.flaws();
 
@@ -77,25 +79,25 @@ impl<'a> VolumeRun<'a> {
         result
     }
 
-    async fn report_what_was_saved(&self, name: &str, error: &Error) {
+    async fn report_what_was_saved(&self, backup_name: &str, error: &Error) {
         // Despite the error, the index may have been written, so ask the store.
-        match self.store.find_index(name).await {
+        match self.store.find_index(backup_name).await {
             Ok(None) => {
                 let has_files = self
                     .store
-                    .list_files(name)
+                    .list_files(backup_name)
                     .await
                     .is_ok_and(|files| !files.is_empty());
                 if has_files {
                     self.progress.advise(&advice!(
                         "note: the next backup reuses what this one has copied; {} frees it",
-                        delete_command(name)
+                        delete_command(backup_name)
                     ));
                 }
             }
             Ok(Some(_)) if matches!(error, Error::Interrupted) => {
                 self.progress
-                    .note(&format!("the backup `{name}` is complete"));
+                    .note(&format!("the backup `{backup_name}` is complete"));
             }
             _ => {}
         }
@@ -120,6 +122,7 @@ impl<'a> VolumeRun<'a> {
             Box::pin(self.stop_and_save_each_node(draft)).await?;
             draft.record_flaws()?;
         }
+        // A commit that an outage has interrupted may still have reached the store.
         if !self.is_committed(draft).await? {
             draft.has_begun_commit = true;
             draft.pool.commit(&mut draft.index).await?;
@@ -155,9 +158,12 @@ impl<'a> VolumeRun<'a> {
             .await?;
         self.start_unless_restoring().await?;
 
+        // A killed run may have stopped StatefulSets that this run has no record of.
         for workload in self.live.scope().stateful_sets() {
             if cluster.stateful_set(&workload.key).await?.replicas() == 0 {
-                cluster.scale(&workload.key, workload.stateful_pods).await?;
+                cluster
+                    .scale(&workload.key, workload.stateful_replicas)
+                    .await?;
             }
         }
         Ok(())
@@ -181,12 +187,12 @@ impl<'a> VolumeRun<'a> {
         let mut index = BackupIndex::new(name, input, OffsetDateTime::now_utc().unix_timestamp());
         let inventory = self.live.read_inventory().await?;
         index.records = inventory.records.into_values().collect();
-        index.save_digests(&input.desired, &inventory.digests);
+        index.add_digests(&input.desired, &inventory.channel_digests);
         Ok(Draft {
             index,
             pool: self.begin_backup(name).await?,
             copies: Copies::default(),
-            stops: Stops::new(self.live.scope()),
+            stops: StopSequence::new(self.live.scope()),
             has_begun_commit: false,
         })
     }
@@ -227,6 +233,7 @@ impl<'a> VolumeRun<'a> {
             };
 
             self.start_stopped_workloads().await?;
+            // An error of the store is fatal even if the node has died, so do not wait for it.
             if matches!(copy_result, Err(Error::Store(_))) {
                 return copy_result;
             }
@@ -234,7 +241,7 @@ impl<'a> VolumeRun<'a> {
             // A node that has died during its copy is skipped like one that was dead before.
             let has_died = workloads
                 .iter()
-                .any(|workload| draft.stops.is_dead(workload));
+                .any(|workload| draft.stops.has_given_up_on(workload));
             if !has_died {
                 copy_result?;
             }
@@ -245,7 +252,7 @@ impl<'a> VolumeRun<'a> {
     /// The StatefulSets that may stop now, together; `None` after the last stop.
     async fn next_workloads_to_stop(
         &self,
-        stops: &Stops<'a>,
+        stops: &StopSequence<'a>,
     ) -> Result<Option<Vec<&'a DesiredWorkload>>, Error> {
         match stops.next_stop() {
             None => Ok(None),
@@ -264,27 +271,30 @@ impl<'a> VolumeRun<'a> {
 
     /// Waits for an orderer that has all blocks of the saved peers, and can be spared. Fails with
     /// [`Error::TimedOut`] if there is none.
-    async fn wait_for_orderer(&self, stops: &Stops<'a>) -> Result<&'a DesiredWorkload, Error> {
+    async fn wait_for_orderer(
+        &self,
+        stops: &StopSequence<'a>,
+    ) -> Result<&'a DesiredWorkload, Error> {
         let target_heights = backup::channel_heights(stops.baseline());
         let started_at = Instant::now();
-        let (choice, _) = self
+        let (choice, _observed) = self
             .observe_until_ok(|observed| {
                 // Give up early if an orderer is dead: `wait_for_nodes` has already waited for it.
                 let should_give_up =
                     stops.has_dead_orderer() && started_at.elapsed() > RETRY_TIME_LIMIT;
+                // The outer `Ok` ends the wait, with the inner result as its outcome.
                 match stops.choose_orderer(observed, &target_heights) {
                     Ok(orderer) => Ok(Ok(orderer)),
-                    // The outer `Ok` ends the wait.
-                    Err(reason) if should_give_up => Ok(Err(Error::TimedOut(reason))),
+                    Err(reason) if should_give_up => Ok(Err(reason)),
                     Err(reason_to_wait) => Err(reason_to_wait),
                 }
             })
             .await?;
-        choice
+        choice.map_err(Error::TimedOut)
     }
 
     /// Waits until each node works as it did before, or counts as dead.
-    async fn wait_for_nodes(&self, stops: &mut Stops<'a>) -> Result<(), Error> {
+    async fn wait_for_nodes(&self, stops: &mut StopSequence<'a>) -> Result<(), Error> {
         let started_at = Instant::now();
         let result = self
             .observe_until_ok(|observed| {
@@ -296,6 +306,7 @@ impl<'a> VolumeRun<'a> {
             .await;
         let observed = match result {
             Ok(((), observed)) => observed,
+            // The backup goes on after a timeout, and counts the nodes that still fail as dead.
             Err(Error::TimedOut(_)) => self.observe_network().await?,
             Err(error) => return Err(error),
         };
@@ -333,13 +344,15 @@ impl<'a> VolumeRun<'a> {
         for workload in workloads {
             draft.stops.record_saved(workload);
         }
-        // Update the index's channel state, which must match the most recently saved ledger.
-        let has_saved_ledger = !workloads.iter().any(|workload| workload.is_broker());
-        if has_saved_ledger {
-            let observed = draft.stops.baseline();
+        // The index's channel state must match the most recently saved ledger, and brokers have no
+        // ledger.
+        if !workloads.iter().any(|workload| workload.is_broker()) {
+            let observed_before_stop = draft.stops.baseline();
             draft.index.raft_consenters =
-                backup::raft_consenters_by_channel(&self.live.desired, observed);
-            draft.index.record_observation(self.live.scope(), observed);
+                backup::raft_consenters_by_channel(&self.live.desired, observed_before_stop);
+            draft
+                .index
+                .record_observation(self.live.scope(), observed_before_stop);
         }
         Ok(())
     }

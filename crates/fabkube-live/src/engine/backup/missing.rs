@@ -60,12 +60,12 @@ impl VolumeRun<'_> {
             }
         }
 
-        for name in self.live.scope().managed_namespaces() {
-            if cluster.lacks_namespace(name).await? {
-                let message = format!("the namespace `{name}` does not exist");
+        for namespace in self.live.scope().managed_namespaces() {
+            if cluster.lacks_namespace(namespace).await? {
+                let message = format!("the namespace `{namespace}` does not exist");
                 let help = advice!(
                     "run {}, and restore again",
-                    command::kubectl(format!("create namespace {name}"))
+                    command::kubectl(format!("create namespace {namespace}"))
                 );
                 return Err(Problem::new(Code::RestoreWithoutNamespace, message)
                     .help(help)
@@ -94,7 +94,7 @@ impl VolumeRun<'_> {
                 .note("waiting for the nodes: apply the manifests and their Secrets now");
         }
         self.observe_until_ok(|observed| missing.check_started(observed))
-            .await
-            .map(drop)
+            .await?;
+        Ok(())
     }
 }

@@ -121,7 +121,7 @@ pub trait CopyProgress {
     /// `what` describes it for the user.
     fn begin(&self, what: &str, bytes: u64);
     /// Like [`Self::begin`], for a copy that can run beside earlier ones, and adds to their total.
-    fn begin_another(&self, what: &str, bytes: u64) {
+    fn begin_concurrent(&self, what: &str, bytes: u64) {
         self.begin(what, bytes);
     }
     /// Reports that `bytes` more bytes of the current copy are done.
@@ -130,7 +130,7 @@ pub trait CopyProgress {
     fn note(&self, text: &str);
     /// Shows a note that suggests a command.
     fn advise(&self, advice: &Advice) {
-        self.note(&advice.without_options());
+        self.note(&advice.text_without_options());
     }
 }
 
@@ -222,14 +222,14 @@ impl<'a> VolumeRun<'a> {
             .await?;
 
         let on_wait = |holder: &str| self.report_lease_holder(holder);
-        let clean_up_and_work = async {
+        let clean_up_then_work = async {
             live.cluster
                 .delete_helper_pods(&live.desired.name, &claims, self.timeout)
                 .await?;
             work.await
         };
         live.cluster
-            .with_leases(&namespaces, self.timeout, on_wait, clean_up_and_work)
+            .with_leases(&namespaces, self.timeout, on_wait, clean_up_then_work)
             .await?
     }
 
@@ -270,7 +270,7 @@ impl<'a> VolumeRun<'a> {
             let help = advice!("run {}", command::apply());
             let stateful_set =
                 require_stateful_set(&self.live.cluster, &workload.key, help).await?;
-            claims.extend(stateful_set.claims(workload.stateful_pods));
+            claims.extend(stateful_set.claim_keys(workload.stateful_replicas));
         }
 
         let observed = self.live.observe_without_nodes().await?;
@@ -296,7 +296,7 @@ impl<'a> VolumeRun<'a> {
             stateful_sets.push(cluster.stateful_set(&workload.key).await?);
         }
         for (workload, stateful_set) in workloads.iter().zip(&stateful_sets) {
-            for ordinal in 0..workload.stateful_pods {
+            for ordinal in 0..workload.stateful_replicas {
                 cluster
                     .wait_until_gone(&stateful_set.pod(ordinal), self.timeout)
                     .await?;
@@ -348,12 +348,16 @@ impl<'a> VolumeRun<'a> {
     /// Starts what [`Self::stop_workloads`] has stopped. One failure does not keep the others
     /// stopped.
     async fn start_stopped_workloads(&self) -> Result<(), Error> {
+        // Copy the list, because the loop removes each workload that it has started.
         let workloads = self.stopped_workloads.borrow().clone();
         // One failure must not keep the other workloads stopped.
         let mut result = Ok(());
         for workload in workloads {
             let cluster = &self.live.cluster;
-            match cluster.scale(&workload.key, workload.stateful_pods).await {
+            match cluster
+                .scale(&workload.key, workload.stateful_replicas)
+                .await
+            {
                 Ok(()) => self
                     .stopped_workloads
                     .borrow_mut()
@@ -367,6 +371,8 @@ impl<'a> VolumeRun<'a> {
     /// Starts the stopped nodes after a failure, or tells the user how to. It takes the Leases
     /// again, because they may have been lost, and a restore may have begun since.
     async fn restart_if_left_stopped(&self) {
+        const MAX_LISTED_NODES: usize = 3;
+
         if self.stopped_workloads.borrow().is_empty() {
             return;
         }
@@ -386,7 +392,7 @@ impl<'a> VolumeRun<'a> {
             .is_err();
         if has_timed_out {
             let nodes = list_at_most(
-                3,
+                MAX_LISTED_NODES,
                 self.stopped_workloads
                     .borrow()
                     .iter()
@@ -450,10 +456,10 @@ impl<'a> VolumeRun<'a> {
     async fn run_script(
         &self,
         pod: &Key,
-        text: &'static str,
+        script_text: &'static str,
         arguments: &[&str],
     ) -> Result<(), Error> {
-        let script = helper_script(pod, text, arguments);
+        let script = helper_script(pod, script_text, arguments);
         self.live
             .cluster
             .exec_reader(script)
@@ -464,7 +470,7 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.
-    async fn discard_external_state(&self, peer: &Key, pod: &Key) -> Result<(), Error> {
+    async fn schedule_external_couchdb_reset(&self, peer: &Key, pod: &Key) -> Result<(), Error> {
         let node = self.live.desired.node(peer);
         if node.is_some_and(|node| node.couchdb == Some(CouchDbLocation::External)) {
             let paths = Paths::STANDARD;
@@ -491,7 +497,7 @@ impl<'a> VolumeRun<'a> {
         loop {
             let observed = self.observe_network().await?;
             let reason_to_wait = match check(&observed) {
-                Ok(result) => return Ok((result, observed)),
+                Ok(value) => return Ok((value, observed)),
                 Err(reason_to_wait) => reason_to_wait,
             };
 
@@ -501,7 +507,8 @@ impl<'a> VolumeRun<'a> {
                     self.timeout
                 )));
             }
-            if backoff.elapsed() > RETRY_TIME_LIMIT && !is_wait_reported {
+            let is_long_wait = backoff.elapsed() > RETRY_TIME_LIMIT;
+            if is_long_wait && !is_wait_reported {
                 is_wait_reported = true;
                 self.progress.note(&format!("waiting: {reason_to_wait}"));
             }

@@ -17,7 +17,8 @@ const MAX_ORIGIN_BYTES: usize = 4 << 20;
 /// The network and the cluster in which a run takes place.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Origin {
-    pub(super) pool: KeyedHash,
+    #[serde(rename = "pool")]
+    pub(super) pool_id: KeyedHash,
     /// The UID of each volume claim in the run's namespaces, by the claim's ID.
     pub(super) claims: BTreeMap<KeyedHash, String>,
 }
@@ -51,7 +52,7 @@ impl BackupStore {
             }
         }
         Ok(Origin {
-            pool: KeyedHash::for_pool(key, &live.desired.name),
+            pool_id: KeyedHash::for_pool(key, &live.desired.name),
             claims,
         })
     }
@@ -68,16 +69,16 @@ impl BackupStore {
         let Some(bytes) = self.get(&path, MAX_ORIGIN_BYTES).await? else {
             return Ok(Author::Unrelated);
         };
-        let Ok(origin) = serde_json::from_slice::<Origin>(&bytes) else {
+        let Ok(backup_origin) = serde_json::from_slice::<Origin>(&bytes) else {
             // The file is from another version of fabkube. To be safe, assume another cluster.
             return Ok(Author::OtherCluster);
         };
 
-        let shares_a_claim = origin
+        let shares_a_claim = backup_origin
             .claims
             .iter()
             .any(|(claim, uid)| own_origin.claims.get(claim) == Some(uid));
-        Ok(if origin.pool != own_origin.pool {
+        Ok(if backup_origin.pool_id != own_origin.pool_id {
             Author::Unrelated
         } else if shares_a_claim {
             Author::ThisCluster

@@ -27,7 +27,7 @@ const AGE_TAG_BYTES: usize = 16;
 
 /// An empty buffer with room for one part. Allocate it on the runtime's thread; [`run_in_worker`]
 /// says why.
-pub(super) fn part_buffer() -> Vec<u8> {
+pub(super) fn buffer_with_part_capacity() -> Vec<u8> {
     Vec::with_capacity(MAX_PART_FILE_BYTES)
 }
 
@@ -82,11 +82,12 @@ pub(super) async fn pack(
     id: KeyedHash,
     key: &BackupKey,
 ) -> Result<Vec<u8>, Error> {
-    let authentication_tag = key.tag(&authenticated_text(id));
+    let authentication_tag = key.mac_hex(&authenticated_text(id));
     let mut encoder = GzBuilder::new()
         .comment(authentication_tag)
-        .write(part_buffer(), Compression::fast());
+        .write(buffer_with_part_capacity(), Compression::fast());
     let compress = move |content: &[u8]| encoder.write_all(content).and_then(|()| encoder.finish());
+    // The worker hands its input back, because mimalloc is slow to reuse what other threads free.
     let (result, _content) = run_in_worker(content, compress).await?;
     let mut compressed = result.map_err(internal_error)?;
 
@@ -94,26 +95,28 @@ pub(super) async fn pack(
     compressed.resize(padded_size(compressed.len()), 0);
 
     let key = key.clone();
-    let output = part_buffer();
+    let output = buffer_with_part_capacity();
     let encrypt = move |compressed: &[u8]| key.encrypt(compressed, output);
     let (result, _compressed) = run_in_worker(compressed, encrypt).await?;
     result.map_err(internal_error)
 }
 
-/// Decrypts, decompresses and checks the file of the part `id`. Returns the part's content, or
+/// Decrypts, decompresses and checks the file of the part `expected_id`. Returns its content, or
 /// `None` if the file is damaged or has another part.
 pub(super) async fn unpack(
-    file: Vec<u8>,
-    id: KeyedHash,
+    encrypted_part: Vec<u8>,
+    expected_id: KeyedHash,
     key: &BackupKey,
 ) -> Result<Option<Vec<u8>>, Error> {
     let key = key.clone();
-    let mut content = part_buffer();
-    let decode = move |file: &[u8]| {
-        let mut decoder = GzDecoder::new(key.decrypt(file).ok()?);
+    // The buffer is allocated outside the worker, because mimalloc is slow to reuse memory that
+    // one thread allocates and another frees.
+    let mut content = buffer_with_part_capacity();
+    let decode = move |encrypted_part: &[u8]| {
+        let mut decoder = GzDecoder::new(key.decrypt(encrypted_part).ok()?);
         let header = decoder.header()?;
         let authentication_tag = str::from_utf8(header.comment()?).ok()?;
-        if !key.verify_tag(&authenticated_text(id), authentication_tag) {
+        if !key.verify_tag(&authenticated_text(expected_id), authentication_tag) {
             return None;
         }
 
@@ -125,8 +128,8 @@ pub(super) async fn unpack(
             .ok()?;
         // Read the padding too, because decryption authenticates only the bytes that are read.
         io::copy(&mut decoder.into_inner(), &mut io::sink()).ok()?;
-        (part_id(&content, &key) == id).then_some(content)
+        (part_id(&content, &key) == expected_id).then_some(content)
     };
-    let (content, _file) = run_in_worker(file, decode).await?;
+    let (content, _encrypted_part) = run_in_worker(encrypted_part, decode).await?;
     Ok(content)
 }

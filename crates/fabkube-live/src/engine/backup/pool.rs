@@ -64,8 +64,8 @@ impl<'a> Pool<'a> {
     /// Lists the pool of a network. It includes the parts that failed backups have left, but not
     /// those whose size shows them to be damaged.
     pub(super) async fn open(store: &'a BackupStore, origin: Origin) -> Result<Self, Error> {
-        let mut files = store.pool_files(origin.pool).await?;
-        let wrong_size_parts = store.parts_with_wrong_size(origin.pool, &files).await?;
+        let mut files = store.pool_files(origin.pool_id).await?;
+        let wrong_size_parts = store.parts_with_wrong_size(origin.pool_id, &files).await?;
         // Treat parts with a wrong size as missing, so that they are uploaded again if needed.
         files.part_sizes.retain(|id, size| {
             parts::is_plausible_file_size(*size) && !wrong_size_parts.contains(id)
@@ -75,7 +75,7 @@ impl<'a> Pool<'a> {
             key: store.required_key()?,
             origin,
             volume_ids: RefCell::default(),
-            files: files.into(),
+            files: RefCell::new(files),
             needed_parts: RefCell::default(),
             bytes_written: Cell::default(),
             transfer_lock: Mutex::default(),
@@ -103,8 +103,9 @@ impl<'a> Pool<'a> {
     /// repairs the older backups that need it.
     pub(super) async fn add(&self, content: Vec<u8>) -> Result<KeyedHash, Error> {
         let key = self.key.clone();
-        let hash = move |content: &[u8]| parts::part_id(content, &key);
-        let (id, content) = parts::run_in_worker(content, hash).await?;
+        let compute_id = move |content: &[u8]| parts::part_id(content, &key);
+        // The worker hands the content back with its result.
+        let (id, content) = parts::run_in_worker(content, compute_id).await?;
         if self.has_parts(&[id]) {
             return Ok(id);
         }
@@ -112,7 +113,7 @@ impl<'a> Pool<'a> {
         let file = parts::pack(content, id, self.key).await?;
         let size = file.len() as u64;
         self.store
-            .put(&part_path(self.origin.pool, id), file)
+            .put(&part_path(self.origin.pool_id, id), file)
             .await?;
         self.bytes_written.set(self.bytes_written() + size);
         self.files.borrow_mut().part_sizes.insert(id, size);
@@ -122,7 +123,7 @@ impl<'a> Pool<'a> {
             // A failure is harmless: the next backup would just upload the part again.
             let _ = self
                 .store
-                .delete_files(&[damage_flag_path(self.origin.pool, id)])
+                .delete_files(&[damage_flag_path(self.origin.pool_id, id)])
                 .await;
         }
         Ok(id)
@@ -149,7 +150,7 @@ impl<'a> Pool<'a> {
     /// Completes the backup: adds its parts and the IDs of its volumes to `index`, and writes that.
     /// Fails if a part has vanished or was cut off meanwhile, such as by a store's rule for expiry.
     pub(super) async fn commit(&self, index: &mut BackupIndex) -> Result<(), Error> {
-        index.pool = self.origin.pool;
+        index.pool = self.origin.pool_id;
         index.claim_uids = self.origin.claim_uids();
         index.parts.clone_from(&self.needed_parts.borrow());
         index.volume_ids.clone_from(&self.volume_ids.borrow());
@@ -160,9 +161,13 @@ impl<'a> Pool<'a> {
             .collect();
 
         // Accept any plausible size, because another cluster may have rewritten the same parts.
-        let mut stored_parts = self.store.pool_files(index.pool).await?.part_sizes;
-        stored_parts.retain(|_, size| parts::is_plausible_file_size(*size));
-        if let Some(id) = index.parts.iter().find(|id| !stored_parts.contains_key(id)) {
+        let mut stored_part_sizes = self.store.pool_files(index.pool).await?.part_sizes;
+        stored_part_sizes.retain(|_, size| parts::is_plausible_file_size(*size));
+        if let Some(id) = index
+            .parts
+            .iter()
+            .find(|id| !stored_part_sizes.contains_key(id))
+        {
             return Err(Error::Failed(format!(
                 "somebody else has deleted or damaged `{}` in the store during the backup",
                 part_path(index.pool, *id)
@@ -181,17 +186,17 @@ pub(super) enum StoredPart {
 }
 
 impl BackupStore {
-    async fn pool_files(&self, pool: KeyedHash) -> Result<PoolFiles, Error> {
+    async fn pool_files(&self, pool_id: KeyedHash) -> Result<PoolFiles, Error> {
         let mut files = PoolFiles::default();
-        for (path, size) in self.list_files(&pool_folder(pool)).await? {
-            let (_folder, name) = path.split_once('/').unwrap_or_default();
-            let (id, extension) = name.split_once('.').unwrap_or_default();
-            match (id.parse(), extension) {
-                (Ok(id), PART_EXTENSION) => {
-                    files.part_sizes.insert(id, size);
+        for (path, size) in self.list_files(&pool_folder(pool_id)).await? {
+            let (_folder, file_name) = path.split_once('/').unwrap_or_default();
+            let (part_id, extension) = file_name.split_once('.').unwrap_or_default();
+            match (part_id.parse(), extension) {
+                (Ok(part_id), PART_EXTENSION) => {
+                    files.part_sizes.insert(part_id, size);
                 }
-                (Ok(id), DAMAGE_FLAG_EXTENSION) => {
-                    files.damaged_parts.insert(id);
+                (Ok(part_id), DAMAGE_FLAG_EXTENSION) => {
+                    files.damaged_parts.insert(part_id);
                 }
                 _ => {}
             }
@@ -202,30 +207,35 @@ impl BackupStore {
     /// The parts whose files have none of the sizes that backups have recorded for them.
     async fn parts_with_wrong_size(
         &self,
-        pool: KeyedHash,
+        pool_id: KeyedHash,
         files: &PoolFiles,
     ) -> Result<BTreeSet<KeyedHash>, Error> {
         let mut matching_parts = BTreeSet::new();
         let mut mismatched_parts = BTreeSet::new();
-        for name in self.backup_names().await? {
+        for backup_name in self.backup_names().await? {
             // An unreadable old backup must not prevent a new one.
-            if let Ok(Some(index_file)) = self.find_index(&name).await
-                && index_file.pool == Some(pool)
-                && index_file.authenticate(&name, self.key.as_ref()).is_ok()
+            if let Ok(Some(index_file)) = self.find_index(&backup_name).await
+                && index_file.pool == Some(pool_id)
+                && index_file
+                    .authenticate(&backup_name, self.key.as_ref())
+                    .is_ok()
                 && let Some(summary) = &index_file.summary
             {
-                for (id, recorded_size) in index_file.parts.iter().zip(&summary.file_sizes) {
-                    if files.part_sizes.get(id) == Some(recorded_size) {
-                        matching_parts.insert(*id);
+                for (part_id, recorded_size) in index_file.parts.iter().zip(&summary.file_sizes) {
+                    if files.part_sizes.get(part_id) == Some(recorded_size) {
+                        matching_parts.insert(*part_id);
                     } else {
-                        mismatched_parts.insert(*id);
+                        mismatched_parts.insert(*part_id);
                     }
                 }
             }
         }
 
         // A part gets another size when it is written again, so one matching record is enough.
-        Ok(&mismatched_parts - &matching_parts)
+        Ok(mismatched_parts
+            .difference(&matching_parts)
+            .copied()
+            .collect())
     }
 
     /// The IDs of all parts that a pool lists, whether they are intact or not.
@@ -278,8 +288,9 @@ impl BackupStore {
         };
 
         let key = self.required_key()?;
+        // `pool` is not authenticated yet, so an index that claims our key is checked too.
         let may_use_pool =
-            index_file.pool == Some(own_origin.pool) || index_file.is_encrypted_for(key);
+            index_file.pool == Some(own_origin.pool_id) || index_file.is_encrypted_for(key);
         let predates_pools = index_file.has_tar_format();
         if !may_use_pool || predates_pools {
             return Ok(BTreeSet::new());
@@ -292,8 +303,8 @@ impl BackupStore {
     /// of the network. Fails without deleting anything if an index may belong to this pool, but
     /// cannot be authenticated, or if another cluster may be writing a backup.
     pub(crate) async fn free_unused_parts(&self, own_origin: &Origin) -> Result<(), Error> {
-        let pool = own_origin.pool;
-        let mut unused_files = self.pool_files(pool).await?;
+        let pool_id = own_origin.pool_id;
+        let mut unused_files = self.pool_files(pool_id).await?;
         for name in self.backup_names().await? {
             let needed_parts = match self.parts_needed_by(&name, own_origin).await {
                 Err(Error::Refused(problem)) => {
@@ -317,15 +328,15 @@ impl BackupStore {
         let part_paths: Vec<_> = unused_files
             .part_sizes
             .keys()
-            .map(|id| part_path(pool, *id))
+            .map(|id| part_path(pool_id, *id))
             .collect();
         self.delete_files(&part_paths).await?;
         let flag_paths: Vec<_> = unused_files
             .damaged_parts
             .iter()
-            .map(|id| damage_flag_path(pool, *id))
+            .map(|id| damage_flag_path(pool_id, *id))
             .collect();
         self.delete_files(&flag_paths).await?;
-        self.delete_temporary_files(&pool_folder(pool)).await
+        self.delete_temporary_files(&pool_folder(pool_id)).await
     }
 }

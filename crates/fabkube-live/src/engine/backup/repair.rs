@@ -21,7 +21,7 @@ const DISCARD_SCRIPT: &str = r#"cd /volume; rm -rf .discarded; [ $# != 0 ] || se
 
 /// A script that runs in the folder `$1` of the volume, if that exists. It fails if a folder on the
 /// way cannot be listed, because the blocks in it would seem to be missing, and be deleted.
-macro_rules! in_folder {
+macro_rules! script_in_folder {
     ($script:literal) => {
         concat!(
             r#"cd /volume; set -f; IFS=/
@@ -33,7 +33,7 @@ macro_rules! in_folder {
 }
 
 /// A script that prints the last two block files in the folder `$1`. The last one can be empty.
-const LAST_BLOCK_FILES_SCRIPT: &str = in_folder!(
+const LAST_BLOCK_FILES_SCRIPT: &str = script_in_folder!(
     r#"set -- blockfile_*; [ $# -lt 3 ] || shift $(($# - 2)); [ ! -e "$1" ] || cat "$@""#
 );
 
@@ -68,12 +68,15 @@ const PEER_DATABASES: [&str; 5] = [
 /// they could pass a fork on to another peer.
 const PEER_LEDGERS: [&str; 3] = ["snapshots", "transientstore", "ledgersData"];
 
-const ORDERER_INDEX: &str = "index";
+const ORDERER_INDEX_DIR: &str = "index";
+
+/// The volume with the data of a peer's CouchDB.
+const COUCHDB_VOLUME: &str = "couchdb";
 
 /// The ordinal of the one pod of a peer or an orderer.
 const ONLY_POD_ORDINAL: usize = 0;
 
-/// The paths that make [`VolumeRun::discard`] delete everything.
+/// The paths that make [`VolumeRun::discard_paths`] delete everything.
 const WHOLE_VOLUME: &[&str] = &[];
 
 /// Whether the repair of a damaged node could be carried out.
@@ -177,24 +180,20 @@ impl VolumeRun<'_> {
     ) -> Result<RepairOutcome, Error> {
         self.with_data_helper_pod(stateful_set, async |helper_pod: &Key| {
             if node.role == Role::Orderer {
-                self.discard(stateful_set, helper_pod, &[ORDERER_INDEX])
+                self.discard_paths(stateful_set, helper_pod, &[ORDERER_INDEX_DIR])
                     .await?;
                 return Ok(RepairOutcome::Repaired);
             }
 
-            let find_snapshots_script = in_folder!("find . -name bootstrappingSnapshot.info");
-            let snapshots = self
-                .exec(
-                    helper_pod,
-                    find_snapshots_script,
-                    &[chains_folder(node.role)],
-                )
+            let find_markers_script = script_in_folder!("find . -name bootstrappingSnapshot.info");
+            let snapshot_markers = self
+                .exec(helper_pod, find_markers_script, &[chains_folder(node.role)])
                 .await?;
-            let has_joined_from_snapshot = !snapshots.is_empty();
+            let has_joined_from_snapshot = !snapshot_markers.is_empty();
             if has_joined_from_snapshot {
                 return Ok(RepairOutcome::LacksBlocks);
             }
-            self.discard_state(stateful_set, helper_pod, &PEER_DATABASES)
+            self.discard_couchdb_and_paths(stateful_set, helper_pod, &PEER_DATABASES)
                 .await?;
             Ok(RepairOutcome::Repaired)
         })
@@ -210,7 +209,7 @@ impl VolumeRun<'_> {
         accepted_cures: &[Cure<'_>],
     ) -> Result<(), Error> {
         self.with_data_helper_pod(stateful_set, async |helper_pod: &Key| {
-            let list_channels_script = in_folder!("ls");
+            let list_channels_script = script_in_folder!("ls");
             let channels = self
                 .exec(
                     helper_pod,
@@ -222,17 +221,23 @@ impl VolumeRun<'_> {
                 let Some(block) = self.last_block(helper_pod, node.role, channel).await? else {
                     continue;
                 };
-                if !self.block_survives(channel, &block, accepted_cures).await {
+                if !self
+                    .block_survives_cures(channel, &block, accepted_cures)
+                    .await
+                {
                     return Err(last_copy_error(&node.key, channel, block.number));
                 }
             }
 
             match node.role {
                 Role::Peer => {
-                    self.discard_state(stateful_set, helper_pod, &PEER_LEDGERS)
+                    self.discard_couchdb_and_paths(stateful_set, helper_pod, &PEER_LEDGERS)
                         .await
                 }
-                Role::Orderer => self.discard(stateful_set, helper_pod, WHOLE_VOLUME).await,
+                Role::Orderer => {
+                    self.discard_paths(stateful_set, helper_pod, WHOLE_VOLUME)
+                        .await
+                }
             }
         })
         .await
@@ -240,7 +245,7 @@ impl VolumeRun<'_> {
 
     /// Whether a block survives `accepted_cures`: an orderer that is not emptied has it, or the
     /// channel's orderers belong to other companies. Nodes fetch blocks only from orderers.
-    async fn block_survives(
+    async fn block_survives_cures(
         &self,
         channel: &str,
         block: &StoredBlock,
@@ -256,7 +261,7 @@ impl VolumeRun<'_> {
                 continue;
             }
             // The first orderer that has a block with this number decides.
-            if let Ok(blocks) = self.live.blocks(node, channel)
+            if let Ok(blocks) = self.live.block_stream(node, channel)
                 && let Ok(hashes) = blocks.hashes(block.number).await
             {
                 return block.is_hash_unknown() || hashes.header == block.header_hash;
@@ -268,7 +273,7 @@ impl VolumeRun<'_> {
             let has_no_own_orderer = desired
                 .nodes_of(desired_channel)
                 .all(|node| node.role == Role::Peer);
-            desired_channel.has_other_consenters || has_no_own_orderer
+            desired_channel.has_external_consenters || has_no_own_orderer
         })
     }
 
@@ -293,8 +298,8 @@ impl VolumeRun<'_> {
             copied_dirs.extend(consensus_log_dirs);
         }
         copied_dirs.push(block_dir.as_str());
-        let replaced_paths = [
-            ORDERER_INDEX,
+        let paths_to_discard = [
+            ORDERER_INDEX_DIR,
             &join_file,
             &block_dir,
             &wal_dir,
@@ -315,7 +320,8 @@ impl VolumeRun<'_> {
                     )
                     .await?;
                 self.check_still_stopped(survivor).await?;
-                self.discard(consenter, target_pod, &replaced_paths).await?;
+                self.discard_paths(consenter, target_pod, &paths_to_discard)
+                    .await?;
                 self.exec(target_pod, MOVE_RECEIVED_SCRIPT, &copied_dirs)
                     .await
                     .map(drop)
@@ -332,7 +338,7 @@ impl VolumeRun<'_> {
         // A BFT log cannot be copied between nodes, so the survivor starts without one too.
         if !recovery.is_raft {
             self.with_data_helper_pod(survivor, async |pod| {
-                self.discard(survivor, pod, &consensus_log_dirs).await
+                self.discard_paths(survivor, pod, &consensus_log_dirs).await
             })
             .await?;
         }
@@ -347,21 +353,26 @@ impl VolumeRun<'_> {
         survivor_pod: &Key,
         consenter_pod: &Key,
     ) -> Result<(), Error> {
-        let survivor_block = self
+        let survivor_last_block = self
             .last_block(survivor_pod, Role::Orderer, channel)
             .await?;
-        let consenter_block = self
+        let consenter_last_block = self
             .last_block(consenter_pod, Role::Orderer, channel)
             .await?;
-        let Some(consenter_block) = consenter_block else {
+        let Some(consenter_last_block) = consenter_last_block else {
             return Ok(());
         };
 
-        let survivor_has_block = survivor_block.is_some_and(|survivor_block| {
-            survivor_block.number > consenter_block.number || survivor_block == consenter_block
+        let survivor_has_block = survivor_last_block.is_some_and(|survivor_last_block| {
+            survivor_last_block.number > consenter_last_block.number
+                || survivor_last_block == consenter_last_block
         });
         if !survivor_has_block {
-            return Err(last_copy_error(consenter, channel, consenter_block.number));
+            return Err(last_copy_error(
+                consenter,
+                channel,
+                consenter_last_block.number,
+            ));
         }
         Ok(())
     }
@@ -378,12 +389,8 @@ impl VolumeRun<'_> {
         let arguments = [folder.as_str()];
         let script = helper_script(pod, LAST_BLOCK_FILES_SCRIPT, &arguments);
         let mut output = self.live.cluster.exec_reader(script).await?;
-        let mut block_file_bytes = Vec::new();
-        while let chunk = output.read(PART_SIZE).await?
-            && !chunk.is_empty()
-        {
-            block_file_bytes.extend(chunk);
-        }
+        let chunk_size = PART_SIZE;
+        let block_file_bytes = output.read_to_end(chunk_size).await?;
         output.finish().await?;
 
         if block_file_bytes.is_empty() {
@@ -410,32 +417,41 @@ impl VolumeRun<'_> {
 
     /// Empties a peer's CouchDB, and then deletes these paths of its volume in `data_helper_pod`.
     /// Blocks without a state are harmless, but a state without its blocks is not.
-    async fn discard_state(
+    async fn discard_couchdb_and_paths(
         &self,
         stateful_set: &StatefulSet,
         data_helper_pod: &Key,
         paths: &[&str],
     ) -> Result<(), Error> {
-        self.discard_external_state(&stateful_set.key, data_helper_pod)
+        self.schedule_external_couchdb_reset(&stateful_set.key, data_helper_pod)
             .await?;
-        if stateful_set.data_volumes().any(|name| name == "couchdb") {
+        if stateful_set
+            .data_volumes()
+            .any(|name| name == COUCHDB_VOLUME)
+        {
             self.with_helper_pod(
                 stateful_set,
-                "couchdb",
+                COUCHDB_VOLUME,
                 ONLY_POD_ORDINAL,
                 async |couchdb_helper_pod| {
-                    self.discard(stateful_set, couchdb_helper_pod, WHOLE_VOLUME)
+                    self.discard_paths(stateful_set, couchdb_helper_pod, WHOLE_VOLUME)
                         .await
                 },
             )
             .await?;
         }
-        self.discard(stateful_set, data_helper_pod, paths).await
+        self.discard_paths(stateful_set, data_helper_pod, paths)
+            .await
     }
 
     /// Deletes `paths` from the volume in the helper `pod`, or everything if `paths` is empty.
     /// Fails if the StatefulSet has been changed or started meanwhile.
-    async fn discard(&self, set: &StatefulSet, pod: &Key, paths: &[&str]) -> Result<(), Error> {
+    async fn discard_paths(
+        &self,
+        set: &StatefulSet,
+        pod: &Key,
+        paths: &[&str],
+    ) -> Result<(), Error> {
         self.check_still_stopped(set).await?;
         self.run_script(pod, DISCARD_SCRIPT, paths).await
     }

@@ -1,7 +1,7 @@
 //! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
 
 use super::retries::Retries;
-use super::salvage::refuse_risks;
+use super::salvage::refuse_with_combined_risks;
 use super::unpack::{Archive, UNPACK_SCRIPT};
 use super::{
     Error, MissingStatefulSets, RestorableSubset, UnusableCopies, VolumeRun, helper_script,
@@ -34,10 +34,10 @@ pub(crate) struct Restoration<'r, 'a> {
     /// The StatefulSets whose volumes are replaced.
     pub targets: &'r [RestoreTarget<'a>],
     /// The StatefulSets that the cluster lacks, which the restore deploys first.
-    pub missing: MissingStatefulSets<'r>,
+    pub missing_stateful_sets: MissingStatefulSets<'r>,
     /// The manifests that the nodes need to start with this backup, if the cluster has others: for
     /// another version of Fabric, or with old keys.
-    pub manifests: &'r Manifests,
+    pub updated_manifests: &'r Manifests,
     /// Whether the backup's channels accept keys that were replaced or revoked since. The peers
     /// then stay stopped, for a plan to start them.
     pub accepts_old_keys: bool,
@@ -60,9 +60,10 @@ impl<'a> VolumeRun<'a> {
         journal: &Journal,
         stop_signal: impl Future,
     ) -> Result<RestorableSubset<'t>, Error> {
-        self.create_namespaces(&restoration.missing).await?;
+        self.create_namespaces(&restoration.missing_stateful_sets)
+            .await?;
         let work = self.with_leases_allowing_missing(
-            &restoration.missing.keys,
+            &restoration.missing_stateful_sets.keys,
             Box::pin(self.verify_and_replace(restoration, journal)),
         );
         let result = self.run_until(stop_signal, work).await;
@@ -80,7 +81,7 @@ impl<'a> VolumeRun<'a> {
 
         let restored_subset = result?;
         if restoration.accepts_old_keys {
-            // The peers are still stopped, so there is nothing to wait for.
+            // The peers stay stopped until the old keys are replaced, so don't wait for them.
             return Ok(restored_subset);
         }
 
@@ -108,7 +109,9 @@ impl<'a> VolumeRun<'a> {
             .store
             .find_restorable_subset(index, targets, restoration.unusable_copies, self.progress)
             .await;
-        let restorable_subset = refuse_risks(unaccepted_risks, verification)?;
+        // Risks are refused only after the verification, so that one refusal names all that needs
+        // consent.
+        let restorable_subset = refuse_with_combined_risks(unaccepted_risks, verification)?;
 
         let marker = RestoreMarker {
             backup: index.name.clone(),
@@ -135,24 +138,22 @@ impl<'a> VolumeRun<'a> {
     /// The reasons why a restore in this cluster needs consent, even if the backup is intact.
     async fn risks_in_cluster(
         &self,
-        index: &BackupIndex,
+        backup_index: &BackupIndex,
         targets: &[RestoreTarget<'_>],
     ) -> Result<Vec<Problem>, Error> {
         let desired = &self.live.desired;
         let mut risks = Vec::new();
 
         let claim_uids = self.store.origin(self.live).await?.claim_uids();
-        if let Err(risk) = backup::check_external_couchdbs(desired, &claim_uids, index, targets) {
-            risks.push(risk);
-        }
+        risks.extend(
+            backup::check_external_couchdbs(desired, &claim_uids, backup_index, targets).err(),
+        );
 
         if !backup::restores_orderers(targets) {
             let observed = self.observe_network().await?;
-            if let Err(risk) =
-                backup::check_orderers_have_blocks(desired, &observed, index, targets)
-            {
-                risks.push(risk);
-            }
+            risks.extend(
+                backup::check_orderers_have_blocks(desired, &observed, backup_index, targets).err(),
+            );
         }
         Ok(risks)
     }
@@ -164,6 +165,8 @@ impl<'a> VolumeRun<'a> {
         manifests: &Manifests,
         targets: &[RestoreTarget<'_>],
     ) -> Result<(), Error> {
+        const MAX_LISTED_SECRETS: usize = 5;
+
         let workloads: Vec<_> = targets.iter().map(|target| &target.workload.key).collect();
         let secrets = self
             .live
@@ -176,7 +179,10 @@ impl<'a> VolumeRun<'a> {
 
         let message = format!(
             "the restore has to change these Secrets, but another controller owns them: {}",
-            list_at_most(5, secrets.keys().map(|secret| &secret.name))
+            list_at_most(
+                MAX_LISTED_SECRETS,
+                secrets.keys().map(|secret| &secret.name)
+            )
         );
         let mut owners_by_namespace = BTreeMap::<_, Vec<_>>::new();
         for (secret, controller) in &secrets {
@@ -236,11 +242,11 @@ impl<'a> VolumeRun<'a> {
         let namespaces = self.live.scope().managed_namespaces();
 
         cluster
-            .set_or_clear_restore_marker(&desired.name, &namespaces, Some(marker))
+            .set_restore_marker(&desired.name, &namespaces, marker)
             .await?;
-        Box::pin(self.deploy_missing_stateful_sets(&restoration.missing)).await?;
+        Box::pin(self.deploy_missing_stateful_sets(&restoration.missing_stateful_sets)).await?;
         // Check again, because another tool may have deployed the Secrets in the meantime.
-        self.check_secrets_writable(restoration.manifests, targets)
+        self.check_secrets_writable(restoration.updated_manifests, targets)
             .await?;
         self.create_claims(targets).await?;
 
@@ -258,7 +264,7 @@ impl<'a> VolumeRun<'a> {
 
         let workload_keys: Vec<_> = workloads.iter().map(|workload| &workload.key).collect();
         cluster
-            .apply_stopped(restoration.manifests, &workload_keys)
+            .apply_stopped(restoration.updated_manifests, &workload_keys)
             .await?;
         // Applying has changed the StatefulSets' revisions, so mark them as stopped again.
         self.stopped_workloads.borrow_mut().clear();
@@ -272,7 +278,7 @@ impl<'a> VolumeRun<'a> {
             .delete_jobs(cluster::OutdatedJobs::Finished)
             .await?;
         cluster
-            .set_or_clear_restore_marker(&desired.name, &namespaces, None)
+            .clear_restore_marker(&desired.name, &namespaces)
             .await?;
         if restoration.accepts_old_keys {
             // Only the workloads in this list are started. Peers stay stopped until the channels
@@ -290,7 +296,7 @@ impl<'a> VolumeRun<'a> {
         if let Some(node) = desired.node(workload)
             && let Some(mark) = desired.volume_mark(node)
         {
-            let claim = workload.claim_for_template("data");
+            let claim = workload.data_claim();
             self.live
                 .cluster
                 .mark_claim(&desired.name, &claim, &mark)
@@ -306,7 +312,7 @@ impl<'a> VolumeRun<'a> {
         target: &RestoreTarget<'a>,
         stateful_set: &StatefulSet,
     ) -> Result<(), Error> {
-        for ordinal in 0..target.workload.stateful_pods {
+        for ordinal in 0..target.workload.stateful_replicas {
             let owner = target.workload.backup_owner(ordinal);
             for volume_name in stateful_set.data_volumes() {
                 let saved_volume = index
@@ -321,30 +327,27 @@ impl<'a> VolumeRun<'a> {
                 self.progress
                     .begin(&format!("{verb} {claim}"), volume.size());
 
+                // The restore has begun, so an error must not claim that nothing was changed.
                 let archives = self
                     .store
-                    .archives(index, &volume.content)
+                    .split_into_archives(index, &volume.content)
                     .await
                     .map_err(refusal_to_failure)?;
 
-                let mut unpacked_count = 0;
+                let mut unpacked_archives = 0;
                 let mut retries = Retries::default();
                 loop {
                     let write_volume = async |pod: &Key| {
                         // A repeated attempt continues after the archives that are complete.
-                        if unpacked_count == 0 {
+                        if unpacked_archives == 0 {
                             self.run_script(pod, CLEAR_VOLUME_SCRIPT, &[]).await?;
                         }
-                        for archive in &archives[unpacked_count..] {
+                        for archive in &archives[unpacked_archives..] {
                             self.unpack_archive(pod, index, archive).await?;
-                            unpacked_count += 1;
+                            unpacked_archives += 1;
                         }
-                        self.run_script(pod, DISCARD_LOGS_SCRIPT, &target.channels_without_logs)
-                            .await?;
-                        if volume_name == "data" {
-                            self.request_catch_up(&stateful_set.key, pod).await?;
-                        }
-                        self.discard_external_state(&stateful_set.key, pod).await
+                        self.prepare_volume_for_start(pod, target, stateful_set, volume_name)
+                            .await
                     };
                     let result = self
                         .with_helper_pod(stateful_set, volume_name, ordinal, write_volume)
@@ -353,12 +356,34 @@ impl<'a> VolumeRun<'a> {
                         break;
                     };
                     retries
-                        .wait_or_give_up(error, unpacked_count as u64, self.progress)
+                        .wait_or_give_up(error, unpacked_archives as u64, self.progress)
                         .await?;
                 }
             }
         }
         Ok(())
+    }
+
+    /// Prepares the restored volume of the helper `pod` for the next start of its node.
+    async fn prepare_volume_for_start(
+        &self,
+        pod: &Key,
+        target: &RestoreTarget<'a>,
+        stateful_set: &StatefulSet,
+        volume_name: &str,
+    ) -> Result<(), Error> {
+        self.run_script(
+            pod,
+            DISCARD_LOGS_SCRIPT,
+            &target.channels_with_logs_to_discard,
+        )
+        .await?;
+        let holds_ledger = volume_name == "data";
+        if holds_ledger {
+            self.request_catch_up(&stateful_set.key, pod).await?;
+        }
+        self.schedule_external_couchdb_reset(&stateful_set.key, pod)
+            .await
     }
 
     /// Starts the targets whose volume claims do not exist, and waits for the claims. Kubernetes
@@ -369,12 +394,9 @@ impl<'a> VolumeRun<'a> {
             let stateful_set = cluster.stateful_set(&target.workload.key).await?;
             let backoff = Backoff::new(self.timeout);
             loop {
-                let no_volumes_to_resize = &[];
-                let existing_claims = cluster
-                    .claims(&stateful_set.key.namespace, no_volumes_to_resize)
-                    .await?;
+                let existing_claims = cluster.claims(&stateful_set.key.namespace).await?;
                 let has_all_claims = stateful_set
-                    .claims(target.workload.stateful_pods)
+                    .claim_keys(target.workload.stateful_replicas)
                     .all(|claim| existing_claims.contains_key(&claim));
                 if has_all_claims {
                     break;
@@ -382,7 +404,7 @@ impl<'a> VolumeRun<'a> {
 
                 // Kubernetes creates the claims along with the pods.
                 cluster
-                    .scale(&stateful_set.key, target.workload.stateful_pods)
+                    .scale(&stateful_set.key, target.workload.stateful_replicas)
                     .await?;
                 if !backoff.wait_for_retry().await {
                     return Err(Error::Failed(format!(
@@ -402,11 +424,14 @@ impl<'a> VolumeRun<'a> {
         index: &BackupIndex,
         archive: &Archive,
     ) -> Result<(), Error> {
-        let arguments = ["/volume", &archive.size().to_string()];
+        let target_dir = "/volume";
+        let byte_count = archive.size().to_string();
+        let arguments = [target_dir, &byte_count];
         let script = helper_script(pod, UNPACK_SCRIPT, &arguments);
         let mut stdin = self.live.cluster.exec_writer(script).await?;
         let mut pieces = archive.read(self.store, index);
         while let Some(piece) = pieces.next().await {
+            // A refusal's help would wrongly claim that nothing was changed.
             let piece = piece.map_err(refusal_to_failure)?;
             let is_written = stdin.write(&piece).await;
             if !is_written {
@@ -421,14 +446,15 @@ impl<'a> VolumeRun<'a> {
     /// Replaces the channels' records and digests with those of the backup. With newer ones, the
     /// old channels would look like somebody else's changes.
     async fn restore_records(&self, restoration: &Restoration<'_, 'a>) -> Result<(), Error> {
-        let index = restoration.index;
+        let backup_index = restoration.index;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let inventory = self.live.read_inventory().await?;
         let managed_namespaces = self.live.scope().managed_namespaces();
-        for (key, mut digests) in index.restored_digests(desired, &inventory.digests) {
-            let is_managed = managed_namespaces.contains(key.namespace.as_str());
-            let is_in_cluster = inventory.digests.contains_key(&key);
+        let restored_digests = backup_index.restored_digests(desired, &inventory.channel_digests);
+        for (config_map, mut digests) in restored_digests {
+            let is_managed = managed_namespaces.contains(config_map.namespace.as_str());
+            let is_in_cluster = inventory.channel_digests.contains_key(&config_map);
             if !is_managed && !is_in_cluster {
                 continue;
             }
@@ -436,7 +462,9 @@ impl<'a> VolumeRun<'a> {
             if restoration.accepts_old_keys {
                 digests = digests.with_unfinished_mark();
             }
-            cluster.write_digests(desired, &key, &digests).await?;
+            cluster
+                .write_digests(desired, &config_map, &digests)
+                .await?;
         }
 
         for channel in inventory.records.keys() {
@@ -447,7 +475,7 @@ impl<'a> VolumeRun<'a> {
             }
         }
 
-        for record in &index.records {
+        for record in &backup_index.records {
             self.live.write_record(record).await?;
         }
         Ok(())

@@ -6,7 +6,7 @@
 use super::origin::{Author, Origin};
 use super::pool::Pool;
 use super::{BackupStore, Error, VolumeRun};
-use crate::reconcile::backup::{Expiry, Verdict};
+use crate::reconcile::backup::{Expiry, IndexFile, Verdict};
 use fabkube_model::advice;
 use fabkube_model::advice::Advice;
 
@@ -36,17 +36,17 @@ impl BackupStore {
         // Go from newest to oldest. The names sort by time, because a timestamp follows the prefix.
         for name in names.into_iter().rev() {
             let is_from_this_cluster = self.author(&name, own_origin).await? == Author::ThisCluster;
+            let is_authentic =
+                |index_file: &IndexFile| index_file.authenticate(&name, self.key.as_ref()).is_ok();
             let verdict = match self.find_index(&name).await {
-                Ok(Some(index_file))
-                    if is_from_this_cluster
-                        && index_file.authenticate(&name, self.key.as_ref()).is_ok() =>
-                {
+                Ok(Some(index_file)) if is_from_this_cluster && is_authentic(&index_file) => {
                     match &index_file.summary {
                         Some(summary) => expiry.judge(summary, keep_count),
                         // An index in format version 3 has no summary to identify its series.
                         None => Verdict::OtherSeries,
                     }
                 }
+                // A foreign, forged or unparsable index says nothing about this series.
                 Ok(Some(_)) | Err(Error::Refused(_)) => Verdict::OtherSeries,
                 // A backup without an index is incomplete.
                 Ok(None) if is_from_this_cluster => Verdict::Expired,
@@ -90,11 +90,11 @@ impl<'a> VolumeRun<'a> {
             return;
         }
 
-        let free_unused_parts = async {
+        let cleanup = async {
             let origin = self.store.origin(self.live).await?;
             self.store.free_unused_parts(&origin).await
         };
-        if let Err(error) = free_unused_parts.await {
+        if let Err(error) = cleanup.await {
             self.progress.advise(&unfreed_parts_warning(&error));
         }
     }

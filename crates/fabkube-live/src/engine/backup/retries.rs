@@ -20,10 +20,15 @@ pub(super) fn is_transient_in_pod(error: &cluster::Error) -> bool {
 /// The attempts at one copy. There can be any number, as long as they get further.
 #[derive(Default)]
 pub(super) struct Retries {
-    /// The best progress so far, and the clock that has run since. `None` before any failure.
-    current_stall: Option<(u64, Backoff)>,
-    /// The number of failures since the best progress.
+    /// `None` before any failure.
+    current_stall: Option<Stall>,
+}
+
+/// A series of failures between which a copy has not got any further.
+struct Stall {
+    work_done: u64,
     failures: usize,
+    backoff: Backoff,
 }
 
 impl Retries {
@@ -44,19 +49,24 @@ impl Retries {
             return Err(error);
         }
 
-        if let Some((work_done_at_stall, _)) = self.current_stall
-            && work_done > work_done_at_stall
+        if let Some(stall) = &self.current_stall
+            && work_done > stall.work_done
         {
             self.current_stall = None;
-            self.failures = 0;
         }
-        self.failures += 1;
-        let (_, backoff) = self.current_stall.get_or_insert_with(|| {
+        let stall = self.current_stall.get_or_insert_with(|| {
             reporter.note(&format!("trying again: {error}"));
-            (work_done, Backoff::new(MAX_TIME_WITHOUT_PROGRESS))
+            Stall {
+                work_done,
+                failures: 0,
+                backoff: Backoff::new(MAX_TIME_WITHOUT_PROGRESS),
+            }
         });
-        let has_time_left = backoff.wait_for_retry().await;
-        if !has_time_left && self.failures >= MAX_FAILURES_WITHOUT_PROGRESS {
+        stall.failures += 1;
+
+        let has_time_left = stall.backoff.wait_for_retry().await;
+        // One attempt at a large file can use up all the time, so both limits must be reached.
+        if !has_time_left && stall.failures >= MAX_FAILURES_WITHOUT_PROGRESS {
             return Err(error);
         }
         Ok(())

@@ -108,8 +108,9 @@ impl BackupStore {
                         .await?,
                 );
             }
-            let orderer_check = check_orderer_restarted(index, targets).map_err(Error::from);
-            refuse_risks(risks, orderer_check)?;
+            let orderer_check =
+                check_ordering_service_recovered(index, targets).map_err(Error::from);
+            refuse_with_combined_risks(risks, orderer_check)?;
         }
 
         let mut restorable_subset = RestorableSubset {
@@ -138,7 +139,8 @@ impl BackupStore {
 
         let mut help = "to accept that, add `--allow-destructive`".to_owned();
         for node in lost_nodes {
-            let key = &node.workload.key;
+            let node_key = &node.workload.key;
+            // A backup only helps if its copy of the orderer is intact too.
             let needed_workloads = match orderer {
                 Some(orderer) => vec![node.workload, orderer],
                 None => vec![node.workload],
@@ -148,11 +150,11 @@ impl BackupStore {
                 .await?;
             help += &match older_backup {
                 Some(older) => format!(
-                    "; or restore the older backup `{}` of {}, which has `{key}`",
+                    "; or restore the older backup `{}` of {}, which has `{node_key}`",
                     older.name,
                     older.formatted_time()
                 ),
-                None => format!("; no older backup can restore `{key}` instead"),
+                None => format!("; no older backup can restore `{node_key}` instead"),
             };
         }
 
@@ -162,17 +164,20 @@ impl BackupStore {
 
     /// The names of the same network's earlier backups, newest first.
     async fn older_backup_names(&self, index: &BackupIndex) -> Result<Vec<String>, Error> {
-        let mut names_by_time = BTreeSet::new();
+        let mut times_and_names = BTreeSet::new();
         for name in self.backup_names().await? {
             match self.open_index(&name).await {
-                Ok(other) if other.pool == index.pool && other.created < index.created => {
-                    names_by_time.insert((other.created, name));
+                Ok(other_index)
+                    if other_index.pool == index.pool && other_index.created < index.created =>
+                {
+                    times_and_names.insert((other_index.created, name));
                 }
+                // A refused index is missing, damaged or for another key, so it is of no use.
                 Ok(_) | Err(Error::Refused(_)) => {}
                 Err(error) => return Err(error),
             }
         }
-        Ok(names_by_time
+        Ok(times_and_names
             .into_iter()
             .rev()
             .map(|(_, name)| name)
@@ -206,7 +211,7 @@ impl BackupStore {
 /// Returns `other_check` if there are no `risks`, or if consent would not cure its error.
 /// Otherwise, one refusal names all that `--allow-destructive` would accept, so that it accepts
 /// nothing unseen.
-pub(super) fn refuse_risks<T>(
+pub(super) fn refuse_with_combined_risks<T>(
     mut risks: Vec<Problem>,
     other_check: Result<T, Error>,
 ) -> Result<T, Error> {
@@ -214,6 +219,7 @@ pub(super) fn refuse_risks<T>(
         return other_check;
     }
 
+    // One refusal names all risks, so that `--allow-destructive` accepts nothing unseen.
     match other_check {
         Ok(_) => {}
         Err(Error::Refused(problem)) if problem.code == Code::NoConsent => risks.push(*problem),
@@ -258,16 +264,16 @@ async fn unusable_reason(
 }
 
 /// Fails if the saved orderer or Kafka did not work again. All orderers depend on these copies.
-fn check_orderer_restarted(
+fn check_ordering_service_recovered(
     index: &BackupIndex,
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
-    let has_failed_to_restart = targets
+    let has_failed_to_recover = targets
         .iter()
         .map(|target| target.workload)
         .filter(|workload| is_ordering_service(workload))
         .any(|workload| index.has_flaw(workload, FlawKind::FailedToRecover));
-    if !has_failed_to_restart {
+    if !has_failed_to_recover {
         return Ok(());
     }
 

@@ -222,11 +222,10 @@ fn parse_files(text: &[u8]) -> Option<Vec<ListedEntry>> {
     let mut entries = Vec::new();
     for record in file_records {
         let fields: Vec<_> = record.splitn(6, |byte| *byte == b'|').collect();
-        let [mode, size, mtime, ctime, inode_and_exact_ctime, path] = fields[..] else {
+        let [hex_mode, size, mtime, ctime, inode_and_exact_ctime, path] = fields[..] else {
             return None;
         };
-        let mode_hex = str::from_utf8(mode).ok()?;
-        let mode = u32::from_str_radix(mode_hex, 16).ok()?;
+        let mode = u32::from_str_radix(str::from_utf8(hex_mode).ok()?, 16).ok()?;
         // The parts of files and the targets of links are filled in later.
         let (kind, size) = match mode & S_IFMT {
             S_IFDIR => (EntryKind::Folder, 0),
@@ -238,7 +237,7 @@ fn parse_files(text: &[u8]) -> Option<Vec<ListedEntry>> {
         let entry = Entry {
             path: path.to_vec(),
             mode: mode & PERMISSION_BITS,
-            modified: parse_number::<i64>(mtime)?.try_into().unwrap_or(0),
+            modified: parse_number::<i64>(mtime)?.max(0).cast_unsigned(),
             size,
             kind,
         };

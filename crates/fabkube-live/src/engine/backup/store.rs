@@ -1,13 +1,13 @@
 //! Where backups are kept: files by their path, in a folder, a claim, S3 or Azure.
 
 use super::claim::ClaimStore;
-use super::parts::part_buffer;
+use super::parts::buffer_with_part_capacity;
 use super::{Error, store_error};
 use crate::cluster::Cluster;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::fs::{self, UserPath};
-use fabkube_model::network::backup;
+use fabkube_model::network::backup::BackupLocation;
 use fabkube_model::{advice, command};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum};
@@ -79,8 +79,7 @@ impl StoreCredentials {
         let Some(secret_name) = secret_name else {
             return Ok(None);
         };
-        let is_set_in_environment = env::var_os(env_variable).is_some();
-        if is_set_in_environment {
+        if env::var_os(env_variable).is_some() {
             // The store's client reads the environment itself.
             return Ok(None);
         }
@@ -144,44 +143,42 @@ impl BackupStore {
     /// the current one. `cluster` is only needed for a claim, and for credentials that no
     /// environment variable has.
     pub async fn open(
-        location: &backup::BackupLocation,
+        location: &BackupLocation,
         desired: &Desired,
         cluster: &Result<Cluster, crate::cluster::Error>,
     ) -> Result<Self, Error> {
-        // The claim and the credentials are in the network's first namespace.
+        // The volume claim and the Secret are in the network's first namespace.
         let namespace = desired
             .orgs
             .first()
             .map_or("", |org| &org.msp_secret.namespace);
         match location {
-            backup::BackupLocation::Folder { path } => {
-                Self::open_folder(&UserPath::without_project(path))
-            }
-            backup::BackupLocation::Claim { name } => {
+            BackupLocation::Folder { path } => Self::open_folder(&UserPath::without_project(path)),
+            BackupLocation::Claim { name } => {
                 Self::open_claim(cluster.clone()?, desired, &Key::new(namespace, name)).await
             }
-            backup::BackupLocation::S3 {
+            BackupLocation::S3 {
                 url,
                 region,
                 secret,
             } => {
-                let env_variable = "AWS_ACCESS_KEY_ID";
+                let overriding_env_variable = "AWS_ACCESS_KEY_ID";
                 let credentials = StoreCredentials::read_unless_in_environment(
                     cluster,
                     namespace,
                     secret.as_deref(),
-                    env_variable,
+                    overriding_env_variable,
                 )
                 .await?;
                 Self::open_s3(&BucketUrl::new(url), region, credentials)
             }
-            backup::BackupLocation::Azure { url, secret } => {
-                let env_variable = "AZURE_STORAGE_SAS_KEY";
+            BackupLocation::Azure { url, secret } => {
+                let overriding_env_variable = "AZURE_STORAGE_SAS_KEY";
                 let credentials = StoreCredentials::read_unless_in_environment(
                     cluster,
                     namespace,
                     secret.as_deref(),
-                    env_variable,
+                    overriding_env_variable,
                 )
                 .await?;
                 Self::open_azure(&BucketUrl::new(url), credentials)
@@ -198,7 +195,8 @@ impl BackupStore {
             .find(|node| node.key.namespace == *namespace)
             .ok_or_else(|| Error::Store(format!("the namespace `{namespace}` has no node")))?;
 
-        // The advice disables the Job, or the nodes would accept transactions that a restore loses.
+        // The help disables the Job and the operator, because the nodes would otherwise accept
+        // transactions that a restore then loses.
         let help = advice!(
             "a claim can only be read beside the nodes, so start them without their Job: {}",
             command::piped_to_kubectl("render")
@@ -235,6 +233,7 @@ impl BackupStore {
         url: &BucketUrl<'_>,
         credentials: Option<StoreCredentials>,
     ) -> Result<Self, Error> {
+        // An Azure host begins with the storage account: `ACCOUNT.blob.core.windows.net`.
         let (_scheme, host) = url.origin.split_once("://").unwrap_or_default();
         let account = host.split(['.', ':']).next().unwrap_or_default();
         let mut builder = MicrosoftAzureBuilder::from_env()
@@ -310,11 +309,11 @@ impl BackupStore {
     /// Reads a file of the store; `None` if it does not exist. A file with more than `max_bytes`
     /// bytes is not fabkube's, and is returned incomplete, so that it counts as damaged.
     pub(super) async fn get(&self, path: &str, max_bytes: usize) -> Result<Option<Vec<u8>>, Error> {
-        let Ok(path) = &Path::parse(path) else {
+        let Ok(path) = Path::parse(path) else {
             return Ok(None);
         };
         let result = match &self.backend {
-            StoreBackend::Objects(store) => store.get(path).await,
+            StoreBackend::Objects(store) => store.get(&path).await,
             StoreBackend::Claim(claim) => return claim.get(path.as_ref(), max_bytes).await,
         };
         let payload = match result {
@@ -324,7 +323,7 @@ impl BackupStore {
             result => result.map_err(store_error)?.payload,
         };
 
-        let mut bytes = part_buffer();
+        let mut bytes = buffer_with_part_capacity();
         match payload {
             // Read directly: streaming a file uses a thread pool, whose heaps waste memory.
             GetResultPayload::File(mut file, _) => {
@@ -403,11 +402,12 @@ impl BackupStore {
     /// Deletes the temporary files that killed runs have left in a top-level folder. Their names
     /// contain `#`. S3 and Azure have none.
     pub(super) async fn delete_temporary_files(&self, folder: &str) -> Result<(), Error> {
+        // Both backends write to `NAME#NUMBER` first, and rename the file when it is complete.
         let is_temporary = |path: &str| path.contains('#');
-        if let StoreBackend::Claim(claim) = &self.backend {
-            let mut paths: Vec<_> = claim.files(folder).await?.into_keys().collect();
+        if let StoreBackend::Claim(claim_store) = &self.backend {
+            let mut paths: Vec<_> = claim_store.files(folder).await?.into_keys().collect();
             paths.retain(|path| is_temporary(path));
-            return claim.delete(&paths).await;
+            return claim_store.delete(&paths).await;
         }
 
         // object_store hides its temporary files, so delete them through the file system.

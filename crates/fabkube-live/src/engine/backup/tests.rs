@@ -70,7 +70,10 @@ async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
     }
     let list = vec![pool.add(lines.into()).await.unwrap()];
     pool.record_needed(list.iter());
-    VolumeContent { size: 0, list }
+    VolumeContent {
+        size: 0,
+        file_list_parts: list,
+    }
 }
 
 fn data_claim() -> Key {
@@ -81,7 +84,7 @@ fn data_claim() -> Key {
 fn origin(store: &BackupStore, network: &str, claim_uid: &str) -> Origin {
     let key = store.key.as_ref().unwrap();
     Origin {
-        pool: KeyedHash::for_pool(key, network),
+        pool_id: KeyedHash::for_pool(key, network),
         claims: [(
             KeyedHash::for_claim(key, &data_claim()),
             claim_uid.to_owned(),

@@ -32,23 +32,23 @@ pub(super) struct Archive {
 
 impl BackupStore {
     /// The archives that together have a saved volume, in the order in which to unpack them.
-    pub(super) async fn archives(
+    pub(super) async fn split_into_archives(
         &self,
         index: &BackupIndex,
         content: &VolumeContent,
     ) -> Result<Vec<Archive>, Error> {
         let mut archives = Vec::new();
-        let mut archive_size = 0;
-        let file_list_parts = &content.list;
+        let mut last_archive_size = 0;
+        let file_list_parts = &content.file_list_parts;
         for entry in self.read_file_list(index, file_list_parts).await? {
-            let has_room = archive_size + entry.size <= MAX_ARCHIVE_BYTES;
+            let has_room = last_archive_size + entry.size <= MAX_ARCHIVE_BYTES;
             match archives.last_mut() {
                 Some(Archive { entries }) if has_room => {
-                    archive_size += entry.size;
+                    last_archive_size += entry.size;
                     entries.push(entry);
                 }
                 _ => {
-                    archive_size = entry.size;
+                    last_archive_size = entry.size;
                     archives.push(Archive {
                         entries: vec![entry],
                     });
@@ -100,6 +100,8 @@ fn padding(size: u64) -> Vec<u8> {
 /// The blocks before an entry's content. Its path and its target have records of their own, in the
 /// format of GNU, because a header has only 100 bytes for each.
 fn tar_headers(entry: &Entry) -> Vec<u8> {
+    const OWNER_RWX: u32 = 0o700;
+
     let header_block = |kind, mode, size| {
         let mut header = Header::new_gnu();
         // BusyBox takes a header without a name for the end of the archive.
@@ -129,7 +131,7 @@ fn tar_headers(entry: &Entry) -> Vec<u8> {
     let mut blocks = long_name_record(EntryType::GNULongName, &entry.path);
     let (kind, mode, size) = match &entry.kind {
         // Keep folders writable, because a later archive may add files to them.
-        EntryKind::Folder => (EntryType::Directory, entry.mode | 0o700, 0),
+        EntryKind::Folder => (EntryType::Directory, entry.mode | OWNER_RWX, 0),
         EntryKind::File(_) => (EntryType::Regular, entry.mode, entry.size),
         EntryKind::Link(target) => {
             blocks.extend(long_name_record(EntryType::GNULongLink, target));

@@ -92,7 +92,9 @@ impl BackupStore {
         let part_sizes = self.verify_parts(index, progress).await?;
 
         for volume in &index.volumes {
-            let entries = self.read_file_list(index, &volume.content.list).await?;
+            let entries = self
+                .read_file_list(index, &volume.content.file_list_parts)
+                .await?;
             check_part_sizes(index, &entries, &part_sizes)?;
         }
         Ok(())
@@ -164,7 +166,7 @@ impl BackupStore {
                     WRONG_CHECKSUM.to_owned()
                 }
                 Err(Error::Store(reason)) => {
-                    // If the store accepts the flag, the fault is only in this one file.
+                    // If the store can still be written, the fault is only in this one file.
                     let is_store_working = self.flag_as_damaged(pool, id).await.is_ok();
                     if !is_store_working {
                         return Err(Error::Store(reason));
@@ -231,7 +233,7 @@ impl<'a> VolumeVerifier<'a> {
         index: &BackupIndex,
         volume: &SavedVolume,
     ) -> Result<(), Error> {
-        let list = &volume.content.list;
+        let list = &volume.content.file_list_parts;
         self.check_new_parts(index, list.iter()).await?;
         let entries = self.store.read_file_list(index, list).await?;
         self.check_new_parts(index, entries.iter().flat_map(Entry::parts))
@@ -242,9 +244,9 @@ impl<'a> VolumeVerifier<'a> {
     async fn check_new_parts(
         &mut self,
         index: &BackupIndex,
-        ids: impl Iterator<Item = &KeyedHash>,
+        part_ids: impl Iterator<Item = &KeyedHash>,
     ) -> Result<(), Error> {
-        let new_ids: BTreeSet<_> = ids
+        let new_ids: BTreeSet<_> = part_ids
             .copied()
             .filter(|id| !self.part_sizes.contains_key(id))
             .collect();

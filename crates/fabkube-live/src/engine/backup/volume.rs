@@ -74,7 +74,7 @@ impl VolumeCopy {
             .entries()
             .map(unread_bytes)
             .fold(0, u64::saturating_add);
-        progress.begin_another(&description, total_bytes);
+        progress.begin_concurrent(&description, total_bytes);
 
         let mut resume_index = 0;
         loop {
@@ -85,9 +85,9 @@ impl VolumeCopy {
             let Some(&last_entry_index) = entry_indices.last() else {
                 return Ok(total_bytes);
             };
-            let saved_ids = save_parts(shell, &parts, pool, &self.bytes_written).await?;
+            let saved_part_ids = save_parts(shell, &parts, pool, &self.bytes_written).await?;
             progress.advance(parts.iter().map(|part| part.size() as u64).sum());
-            for (entry_index, id) in entry_indices.into_iter().zip(saved_ids) {
+            for (entry_index, id) in entry_indices.into_iter().zip(saved_part_ids) {
                 if let EntryKind::File(part_ids) = &mut self.entries[entry_index].entry.kind {
                     part_ids.push(id);
                 }
@@ -107,6 +107,7 @@ impl VolumeCopy {
                 continue;
             };
             let new = &mut new_entries[position];
+            // A file has no stamp if it was changed too recently for another change to show.
             let is_unchanged = old.change_stamp.is_some()
                 && old.change_stamp == new.change_stamp
                 && old.entry.size == new.entry.size
@@ -141,6 +142,7 @@ impl VolumeCopy {
         let is_peer = self
             .entries()
             .any(|entry| entry.path == PEER_BLOCKS_FOLDER.as_bytes());
+        // The token must vanish with the blocks, and emptying a peer keeps its other folders.
         let folder = if is_peer { PEER_BLOCKS_FOLDER } else { "." };
         let prefix = format!("{folder}/{TOKEN_FILE_PREFIX}");
 
@@ -159,6 +161,7 @@ impl VolumeCopy {
 
         // There can be several tokens if files were copied from another volume, so combine them.
         let token = String::from_utf8_lossy(&tokens.concat()).into_owned();
+        // Token files are left out of the backup, so that a restore starts a new series.
         self.entries
             .retain(|listed_entry| !listed_entry.entry.path.starts_with(prefix.as_bytes()));
         Ok(token)
@@ -188,22 +191,26 @@ impl VolumeCopy {
             }
         }
 
-        let token = self.take_or_create_series_token(shell).await?;
-        pool.record_volume(&self.claim, &token);
+        let series_token = self.take_or_create_series_token(shell).await?;
+        pool.record_volume(&self.claim, &series_token);
 
         let file_list: String = self.entries().map(Entry::to_line).collect();
-        let mut list_part_ids = Vec::new();
+        let mut file_list_parts = Vec::new();
         for part in file_list.as_bytes().chunks(PART_SIZE) {
-            list_part_ids.push(pool.add(part.to_vec()).await?);
+            file_list_parts.push(pool.add(part.to_vec()).await?);
         }
-        pool.record_needed(self.entries().flat_map(Entry::parts).chain(&list_part_ids));
+        pool.record_needed(
+            self.entries()
+                .flat_map(Entry::parts)
+                .chain(&file_list_parts),
+        );
         let size = self
             .entries()
             .map(|entry| entry.size)
             .fold(0, u64::saturating_add);
         Ok(VolumeContent {
             size,
-            list: list_part_ids,
+            file_list_parts,
         })
     }
 }
@@ -221,13 +228,13 @@ async fn save_parts(
     pool: &Pool<'_>,
     bytes_of_this_volume: &Cell<u64>,
 ) -> Result<Vec<KeyedHash>, Error> {
-    let ids: Vec<_> = parts
+    let part_ids: Vec<_> = parts
         .iter()
         .zip(shell.digests(parts).await?)
         .map(|(part, digest)| pool.part_id(part.size(), &digest))
         .collect();
-    if pool.has_parts(&ids) {
-        return Ok(ids);
+    if pool.has_parts(&part_ids) {
+        return Ok(part_ids);
     }
 
     // While this lock is held, all bytes that the pool writes are from this volume.
@@ -236,10 +243,10 @@ async fn save_parts(
         .bytes_written()
         .saturating_sub(bytes_of_this_volume.get());
 
-    let mut new_ids = BTreeSet::new();
+    let mut seen_ids = BTreeSet::new();
     let mut new_parts = Vec::new();
-    for (part, id) in parts.iter().zip(&ids) {
-        if !pool.has_parts(&[*id]) && new_ids.insert(*id) {
+    for (part, id) in parts.iter().zip(&part_ids) {
+        if !pool.has_parts(&[*id]) && seen_ids.insert(*id) {
             new_parts.push(*part);
         }
     }
@@ -262,5 +269,5 @@ async fn save_parts(
             Ok::<_, Error>(())
         })
         .await?;
-    Ok(ids)
+    Ok(part_ids)
 }

@@ -1,11 +1,12 @@
 //! Installs packages, and sends the transactions of both chaincode lifecycles.
 
-use super::{Error, Executor, ok_if_exists};
+use super::{Error, Executor, ignore_already_exists};
 use crate::cluster::run_concurrently;
 use crate::engine::Caller;
 use crate::engine::ledger::at_node;
 use crate::ledger::NodeFailure;
 use crate::reconcile::action::LifecycleCall;
+use fabkube_generate::channel::to_instantiation;
 use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
 use fabric_client::deliver::Commit;
 use fabric_client::peer::PeerClient;
@@ -32,9 +33,9 @@ impl Executor<'_> {
             .ok_or_else(|| Error::Outdated(format!("unknown package `{package_id}`")))?;
         let peer = self.peer_client(node, CHAINCODE_BUILD_DEADLINE)?;
         if self.live.desired.version.features().has_v2_lifecycle {
-            ok_if_exists(node, peer.install(package.clone()).await)?;
+            ignore_already_exists(node, peer.install(package.clone()).await)?;
         } else {
-            ok_if_exists(node, peer.install_legacy(package).await)?;
+            ignore_already_exists(node, peer.install_legacy(package).await)?;
         }
         Ok(())
     }
@@ -94,11 +95,14 @@ impl Executor<'_> {
             let peer = self.peer_client(node, timeout)?;
             peer.endorse(proposal).await.map_err(at_node(node))
         });
-        let mut endorsements = run_concurrently(requests).await;
+        let mut endorsement_results = run_concurrently(requests).await;
 
         // A peer may still lack the private data of earlier approvals, so an approval ignores
         // failures if enough other peers have endorsed it.
-        let success_count = endorsements.iter().filter(|result| result.is_ok()).count();
+        let success_count = endorsement_results
+            .iter()
+            .filter(|result| result.is_ok())
+            .count();
         let may_ignore_failures = call == LifecycleCall::Approve
             && self.has_enough_approval_endorsements(
                 channel,
@@ -106,9 +110,11 @@ impl Executor<'_> {
                 success_count,
             );
         if may_ignore_failures {
-            endorsements.retain(Result::is_ok);
+            endorsement_results.retain(Result::is_ok);
         }
-        let endorsements = endorsements.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let endorsements = endorsement_results
+            .into_iter()
+            .collect::<Result<Vec<_>, _>>()?;
         let transaction = &proposal
             .assemble_transaction(admin.as_ref(), &endorsements)
             .map_err(at_node(first_endorser))?;
@@ -133,7 +139,8 @@ impl Executor<'_> {
         };
         let ignore_note = |_note: &str| {};
         let outcome = caller.invoke(invocation, timeout, ignore_note).await?;
-        Ok(check_commit_is_valid(peer, outcome.commit?)?)
+        check_commit_is_valid(peer, outcome.commit?)?;
+        Ok(())
     }
 
     /// Submits a transaction, and waits until the peer `node` has committed it as valid.
@@ -145,14 +152,14 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         self.submit(transaction).await?;
 
-        let last_observed_height = self
+        let height_before_submission = self
             .observed
             .channels
             .get(channel)
             .map_or(0, |observed_channel| observed_channel.height);
         let peer = self.peer_client(node, CALL_DEADLINE)?;
         let commit = peer
-            .wait_for_commit(transaction, last_observed_height)
+            .wait_for_commit(transaction, height_before_submission)
             .await
             .map_err(at_node(node))?;
         Ok(check_commit_is_valid(node, commit)?)
@@ -206,19 +213,11 @@ fn lifecycle_invocation(
             Invocation::commit(channel, definition)
         }
         LifecycleCall::Instantiate => {
-            let instantiation = fabkube_generate::channel::to_instantiation(
-                definition.clone(),
-                chaincode.language,
-                arguments,
-            );
+            let instantiation = to_instantiation(definition.clone(), chaincode.language, arguments);
             Invocation::instantiate(channel, &instantiation)
         }
         LifecycleCall::Upgrade => {
-            let instantiation = fabkube_generate::channel::to_instantiation(
-                definition.clone(),
-                chaincode.language,
-                arguments,
-            );
+            let instantiation = to_instantiation(definition.clone(), chaincode.language, arguments);
             Invocation::upgrade(channel, &instantiation)
         }
         LifecycleCall::Init | LifecycleCall::Reinit => Invocation {

@@ -1,7 +1,7 @@
 //! Joins and leaves channels.
 
-use super::{Error, Executor, ok_if_exists};
-use crate::cluster::REQUEST_DEADLINE;
+use super::{Error, Executor, ignore_already_exists};
+use crate::cluster::REQUEST_TIMEOUT;
 use crate::engine::ledger::{POLL_PERIOD, at_node};
 use crate::ledger::NodeFailure;
 use crate::reconcile::action::JoinSource;
@@ -16,6 +16,9 @@ use tokio::time::sleep;
 /// looks for logs without a ledger once a second; a join before that would use the old log.
 const CONSENSUS_LOG_DELETION_TIME: Duration = Duration::from_secs(3);
 
+/// How long a peer gets to join a channel. It is slow, because a ledger has several databases.
+const PEER_JOIN_TIMEOUT: Duration = REQUEST_TIMEOUT.saturating_mul(3);
+
 impl Executor<'_> {
     /// Joins a peer or an orderer to a channel, with the block or snapshot of `join_source`.
     /// Succeeds if the node has already joined.
@@ -27,28 +30,27 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let block = match join_source {
             JoinSource::Genesis => self.genesis_artifact(channel)?.to_vec(),
-            JoinSource::GenesisFromNode(source_node) => {
-                self.fetch_block(source_node, channel, BlockPosition::Number(0))
+            JoinSource::GenesisFromNode(source_key) => {
+                self.fetch_block(source_key, channel, BlockPosition::Number(0))
                     .await?
             }
-            JoinSource::ConfigBlock(source_node) => {
-                self.fetch_block(source_node, channel, BlockPosition::Config)
+            JoinSource::ConfigBlock(source_key) => {
+                self.fetch_block(source_key, channel, BlockPosition::Config)
                     .await?
             }
-            JoinSource::Snapshot(source_node) => {
-                let source_node = self.node(source_node)?;
+            JoinSource::Snapshot(source_key) => {
+                let source_node = self.node(source_key)?;
                 return self.join_by_snapshot(node, source_node, channel).await;
             }
         };
 
         match node.role {
             Role::Orderer => {
-                ok_if_exists(node, self.participation_client(node)?.join(&block).await)?;
+                ignore_already_exists(node, self.participation_client(node)?.join(&block).await)?;
             }
             Role::Peer => {
-                // Joining is slow, because a new ledger creates several databases.
-                let peer = self.peer_client(node, REQUEST_DEADLINE * 3)?;
-                ok_if_exists(node, peer.join(&block).await)?;
+                let peer = self.peer_client(node, PEER_JOIN_TIMEOUT)?;
+                ignore_already_exists(node, peer.join(&block).await)?;
             }
         }
         Ok(())
@@ -91,7 +93,10 @@ impl Executor<'_> {
         position: BlockPosition,
     ) -> Result<Vec<u8>, Error> {
         let node = self.node(node)?;
-        let blocks = self.live.blocks(node, channel).map_err(at_node(node))?;
+        let blocks = self
+            .live
+            .block_stream(node, channel)
+            .map_err(at_node(node))?;
         Ok(blocks
             .get(position)
             .await

@@ -83,10 +83,11 @@ impl Executor<'_> {
             }
             Action::Restart {
                 node,
-                pod_uid: pod,
-                channels_to_leave: unjoin,
+                pod_uid,
+                channels_to_leave,
             } => {
-                self.restart(self.node(node)?, pod, unjoin).await?;
+                self.restart(self.node(node)?, pod_uid, channels_to_leave)
+                    .await?;
             }
             Action::Start { workload, pods } => self.start_workload(workload, *pods).await?,
             Action::WriteRecord(record) => self.live.write_record(record).await?,
@@ -98,7 +99,7 @@ impl Executor<'_> {
             Action::MarkVolume {
                 claim,
                 mark,
-                wrong_genesis_hashes: wrong_blocks,
+                wrong_fingerprints,
             } => {
                 // Correct the records first: once the mark is replaced, those with wrong genesis
                 // blocks no longer count as this network's.
@@ -106,7 +107,7 @@ impl Executor<'_> {
                     .correct_recorded_genesis_blocks(
                         &self.live.desired,
                         &claim.namespace,
-                        wrong_blocks,
+                        wrong_fingerprints,
                     )
                     .await?;
                 cluster
@@ -140,23 +141,23 @@ impl Executor<'_> {
                 channel,
                 sequence,
                 edit,
-                source,
+                source: source_node,
                 delivery,
             } => {
-                let source = self.node(source)?;
+                let source_node = self.node(source_node)?;
                 let bytes = self
-                    .compute_update(source, channel, *sequence, edit)
+                    .compute_update(source_node, channel, *sequence, edit)
                     .await?;
-                let update = &updates::Update {
+                let update = updates::Update {
                     channel,
                     sequence: *sequence,
                     edit,
                     bytes,
-                    signers: &step.signers,
+                    signer_msp_ids: &step.signers,
                 };
                 match delivery {
-                    UpdateDelivery::Submit => self.sign_and_submit(update).await?,
-                    UpdateDelivery::Publish => self.publish_signatures(update).await?,
+                    UpdateDelivery::Submit => self.sign_and_submit(&update).await?,
+                    UpdateDelivery::Publish => self.publish_signatures(&update).await?,
                 }
             }
             Action::Install { node, package } => self.install(self.node(node)?, package).await?,
@@ -212,9 +213,12 @@ impl Executor<'_> {
         }
 
         // A running peer cannot leave a channel, so a marker tells it to leave at its next start.
-        let unjoin_marker_path = Paths::STANDARD.unjoin;
-        let mut arguments = vec![unjoin_marker_path];
+        let unjoin_marker_dir = Paths::STANDARD.unjoin;
+        let mut arguments = vec![unjoin_marker_dir];
         arguments.extend(channels_to_leave.iter().map(String::as_str));
+
+        // The script removes its markers when it exits, so they stay only if the pod is deleted
+        // while it runs.
         let marker_script = cluster
             .exec_until_dropped(peer_script(pod, MARK_UNJOINS_SCRIPT, &arguments))
             .await?;
@@ -260,7 +264,7 @@ impl Executor<'_> {
             .nodes
             .iter()
             .filter_map(|node| Some((node, self.observed.ledger(node, channel)?)))
-            .filter(|(node, ledger)| node.role == role && !ledger.is_passive)
+            .filter(|(node, ledger)| node.role == role && !ledger.is_passive_orderer)
             .collect();
         // The leader comes first, and then the highest ledgers.
         nodes_with_ledgers
@@ -309,7 +313,7 @@ impl Executor<'_> {
 
 /// Treats `AlreadyExists` as success, because the action's work is then done. Adds the node's name
 /// to any other error.
-fn ok_if_exists<T>(
+fn ignore_already_exists<T>(
     node: &DesiredNode,
     result: fabric_client::Result<T>,
 ) -> Result<(), NodeFailure> {

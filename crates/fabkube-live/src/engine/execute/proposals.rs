@@ -52,10 +52,10 @@ impl<'a> ProposalHandler<'a> {
             return Ok(None);
         };
 
-        let source = self.executor.node(source)?;
+        let source_node = self.executor.node(source)?;
         let update_bytes = self
             .executor
-            .compute_update(source, channel, *sequence, edit)
+            .compute_update(source_node, channel, *sequence, edit)
             .await?;
 
         let mut ignored_problems = Problems::new();
@@ -83,7 +83,7 @@ impl<'a> ProposalHandler<'a> {
             live, deployment, ..
         } = self.executor;
         let wanted_config = deployment.payload.configs.get(&proposal.channel);
-        let mut state = running_config.review(proposal, wanted_config);
+        let mut proposal_state = running_config.review(proposal, wanted_config);
 
         let additional_admins = deployment
             .additional_admins
@@ -96,10 +96,10 @@ impl<'a> ProposalHandler<'a> {
             .chain(additional_admins);
         for (admin, certificate) in candidate_signers {
             let msp_id = &admin.identity().mspid;
-            let ProposalState::Open(review) = &state else {
+            let ProposalState::Open(review) = &proposal_state else {
                 break;
             };
-            let may_sign_in_this_run = live.limits.signers.contains(msp_id);
+            let may_sign_in_this_run = live.limits.signer_msp_ids.contains(msp_id);
             if review.needs_signature_of(msp_id, certificate)
                 && may_sign_in_this_run
                 && running_config.accepts_admin(msp_id, certificate)
@@ -107,10 +107,10 @@ impl<'a> ProposalHandler<'a> {
                 proposal
                     .add_signature(admin)
                     .map_err(|error| Error::Outdated(error.to_string()))?;
-                state = running_config.review(proposal, wanted_config);
+                proposal_state = running_config.review(proposal, wanted_config);
             }
         }
-        Ok(state)
+        Ok(proposal_state)
     }
 
     /// Submits a signed proposal while holding the Leases, and waits until the channel has the

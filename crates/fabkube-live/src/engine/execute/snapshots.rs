@@ -1,6 +1,6 @@
 //! Joins a peer to a channel with a snapshot of another peer.
 
-use super::{Error, Executor, ok_if_exists, peer_script};
+use super::{Error, Executor, ignore_already_exists, peer_script};
 use crate::engine::ledger::{POLL_PERIOD, at_node};
 use crate::ledger::NodeFailure;
 use fabkube_generate::desired::DesiredNode;
@@ -22,7 +22,7 @@ impl Executor<'_> {
     pub(super) async fn join_by_snapshot(
         &self,
         node: &DesiredNode,
-        source: &DesiredNode,
+        source_peer: &DesiredNode,
         channel: &str,
     ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
@@ -35,15 +35,15 @@ impl Executor<'_> {
             .await
             .map_err(at_node(node))?;
         if !is_already_imported {
-            let snapshot_dir = self.create_snapshot(source, channel).await?;
+            let snapshot_dir = self.create_snapshot(source_peer, channel).await?;
             cluster
                 .pipe(
-                    peer_script(&source.pod(), PACK_SCRIPT, &[&snapshot_dir]),
+                    peer_script(&source_peer.pod(), PACK_SCRIPT, &[&snapshot_dir]),
                     peer_script(&pod, UNPACK_SCRIPT, &[&import_dir]),
                 )
                 .await?;
 
-            ok_if_exists(node, peer.join_by_snapshot(&import_dir).await)?;
+            ignore_already_exists(node, peer.join_by_snapshot(&import_dir).await)?;
             let is_imported = wait_for_import(&peer, channel)
                 .await
                 .map_err(at_node(node))?;
@@ -62,7 +62,7 @@ impl Executor<'_> {
     /// pod. The snapshot is kept, because a peer creates no second one of the same block.
     async fn create_snapshot(&self, source: &DesiredNode, channel: &str) -> Result<String, Error> {
         let peer = self.live.peer_as_admin(source).map_err(at_node(source))?;
-        ok_if_exists(source, peer.request_snapshot(channel, NEWEST_BLOCK).await)?;
+        ignore_already_exists(source, peer.request_snapshot(channel, NEWEST_BLOCK).await)?;
         let height = peer.height(channel).await.map_err(at_node(source))?;
         loop {
             let pending_blocks = peer

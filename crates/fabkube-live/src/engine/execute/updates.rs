@@ -1,7 +1,7 @@
 //! Creates and updates channels.
 
 use super::{Error, Executor};
-use crate::cluster::{Backoff, REQUEST_DEADLINE};
+use crate::cluster::{Backoff, REQUEST_TIMEOUT};
 use crate::engine::ledger::at_node;
 use crate::ledger::NodeFailure;
 use crate::reconcile::record::PublishedSignature;
@@ -23,7 +23,7 @@ pub(super) struct Update<'a> {
     /// The encoded `ConfigUpdate`.
     pub bytes: Vec<u8>,
     /// The MSP IDs of the administrators who sign the update in this run.
-    pub signers: &'a [String],
+    pub signer_msp_ids: &'a [String],
 }
 
 /// A failure that names the channel in place of a node.
@@ -49,17 +49,16 @@ async fn send_until_admitted<S, T>(
     senders: impl Iterator<Item = S>,
     send: impl AsyncFn(S) -> Result<T, Error>,
 ) -> Result<T, Error> {
-    let mut result = Err(Error::Outdated(
-        "no administrator can send the update".to_owned(),
-    ));
+    let mut last_error = Error::Outdated("no administrator can send the update".to_owned());
     for sender in senders {
-        result = send(sender).await;
-        let is_sender_denied = matches!(&result, Err(Error::Node(failure)) if is_denied(failure));
-        if !is_sender_denied {
-            break;
+        match send(sender).await {
+            Err(Error::Node(failure)) if is_access_denied(&failure) => {
+                last_error = Error::Node(failure)
+            }
+            result => return result,
         }
     }
-    result
+    Err(last_error)
 }
 
 /// Whether the answer to a request for a channel's configuration shows that it has an update. A
@@ -72,11 +71,11 @@ fn shows_update(answer: Result<Config, NodeFailure>, update: &SignableUpdate) ->
         ),
         // The node has just given this administrator the configuration that the update changes. So
         // the update has removed its organization, or replaced the administrator.
-        Err(failure) => is_denied(&failure),
+        Err(failure) => is_access_denied(&failure),
     }
 }
 
-fn is_denied(failure: &NodeFailure) -> bool {
+fn is_access_denied(failure: &NodeFailure) -> bool {
     matches!(failure.error, fabric_client::Error::Denied(_))
 }
 
@@ -93,7 +92,7 @@ impl Executor<'_> {
             None => Vec::new(),
         };
         let signers = self.signers(signer_msp_ids);
-        let (Some(&node), Some(&sender)) = (orderers.first(), signers.first()) else {
+        let (Some(&orderer_node), Some(&sender)) = (orderers.first(), signers.first()) else {
             return Err(Error::Outdated(
                 "no orderer serves the system channel".to_owned(),
             ));
@@ -105,31 +104,31 @@ impl Executor<'_> {
             let signatures = sign_update(update, &signers)?;
             let transaction =
                 EndorsedTransaction::config_update(channel, update, signatures, sender)?;
-            let orderer = self.live.orderer_client_as_admin(node, channel)?;
+            let orderer = self.live.orderer_client_as_admin(orderer_node, channel)?;
             orderer.broadcast(&transaction.envelope).await
         };
-        broadcast_creation.await.map_err(at_node(node))?;
+        broadcast_creation.await.map_err(at_node(orderer_node))?;
 
         // "Access denied" also proves that the channel now exists.
-        self.wait_for_config(node, channel, |answer| match answer {
+        self.wait_for_config(orderer_node, channel, |answer| match answer {
             Ok(_) => true,
-            Err(failure) => is_denied(&failure),
+            Err(failure) => is_access_denied(&failure),
         })
         .await
     }
 
     /// Computes the encoded `ConfigUpdate` for `edit`, from the configuration that `source` has.
-    /// Fails if that no longer has the observed `sequence`, or if the edit is invalid or changes
+    /// Fails if that no longer has `planned_sequence`, or if the edit is invalid or changes
     /// nothing.
     pub(super) async fn compute_update(
         &self,
-        source: &DesiredNode,
+        source_node: &DesiredNode,
         channel: &str,
-        sequence: u64,
+        planned_sequence: u64,
         edit: &Edit,
     ) -> Result<Vec<u8>, Error> {
-        let current_config = self.fetch_config(source, channel).await?;
-        let has_config_changed = current_config.sequence != sequence;
+        let current_config = self.fetch_config(source_node, channel).await?;
+        let has_config_changed = current_config.sequence != planned_sequence;
         let wanted_config = match self.deployment.payload.configs.get(channel) {
             Some(wanted_config) if !has_config_changed => wanted_config,
             _ => {
@@ -153,7 +152,11 @@ impl Executor<'_> {
             .iter()
             .next()
             .map_or("it changes nothing", |problem| &problem.message);
-        Err(NodeFailure::new(source, fabric_client::Error::Refused(reason.to_owned())).into())
+        Err(NodeFailure::new(
+            source_node,
+            fabric_client::Error::Refused(reason.to_owned()),
+        )
+        .into())
     }
 
     /// The signatures that agents have published for the same configuration and the same files.
@@ -174,17 +177,17 @@ impl Executor<'_> {
         // Writing replaces this agent's signatures, so it must include the earlier ones.
         let mut own_signatures: Vec<_> = self
             .published_signatures(update)
-            .filter(|signature| scope.limits.signers.contains(&signature.msp_id))
+            .filter(|signature| scope.limits.signer_msp_ids.contains(&signature.msp_id))
             .cloned()
             .collect();
 
-        for signer in self.signers(update.signers) {
+        for signer in self.signers(update.signer_msp_ids) {
             let config_signature = ConfigSignature::new(&update.bytes, signer)
                 .map_err(|error| channel_failure(update.channel, error.into()))?;
             own_signatures.push(PublishedSignature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
-                checksum: scope.limits.bundle_checksum.clone(),
+                bundle_checksum: scope.limits.bundle_checksum.clone(),
                 edit: update.edit.clone(),
                 msp_id: signer.identity().mspid,
                 header: hex::encode(config_signature.signature_header),
@@ -207,20 +210,20 @@ impl Executor<'_> {
     /// Signs an update, adds the signatures that other agents have published, submits it, and waits
     /// until the channel has it.
     pub(super) async fn sign_and_submit(&self, update: &Update<'_>) -> Result<(), Error> {
-        let signers = self.signers(update.signers);
+        let signers = self.signers(update.signer_msp_ids);
         let mut signatures = sign_update(&update.bytes, &signers)
             .map_err(|error| channel_failure(update.channel, error))?;
         let partner_signatures = self
             .published_signatures(update)
             .filter(|signature| signature.edit == *update.edit)
-            .filter(|signature| !update.signers.contains(&signature.msp_id));
+            .filter(|signature| !update.signer_msp_ids.contains(&signature.msp_id));
         signatures.extend(partner_signatures.map(PublishedSignature::decoded));
 
         let envelope = ConfigUpdateEnvelope {
             config_update: update.bytes.clone(),
             signatures,
         };
-        self.submit_update(update.channel, &envelope, update.signers)
+        self.submit_update(update.channel, &envelope, update.signer_msp_ids)
             .await
     }
 
@@ -234,14 +237,14 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let expected_update = SignableUpdate::from_bytes(
             &envelope.config_update,
-            Place::cli_option(channel),
+            Place::default(),
             &mut Problems::new(),
         )
         .map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
 
         // Fall back to all other signers as senders: in maintenance mode only orderer orgs may
         // send, and policies can exclude administrators.
-        let all_msp_ids: Vec<_> = self.live.limits.signers.iter().cloned().collect();
+        let all_msp_ids: Vec<_> = self.live.limits.signer_msp_ids.iter().cloned().collect();
         let senders = self
             .signers(preferred_msp_ids)
             .into_iter()
@@ -259,8 +262,8 @@ impl Executor<'_> {
         };
 
         let node = send_until_admitted(senders, submit_as).await?;
-        self.wait_for_config(node, channel, |answer| {
-            shows_update(answer, &expected_update)
+        self.wait_for_config(node, channel, |config_result| {
+            shows_update(config_result, &expected_update)
         })
         .await
     }
@@ -273,7 +276,7 @@ impl Executor<'_> {
         channel: &str,
         has_update: impl Fn(Result<Config, NodeFailure>) -> bool,
     ) -> Result<(), Error> {
-        let backoff = Backoff::new(REQUEST_DEADLINE);
+        let backoff = Backoff::new(REQUEST_TIMEOUT);
         while !has_update(self.fetch_config(node, channel).await) {
             let may_retry = backoff.wait_for_retry().await;
             if !may_retry {
@@ -308,22 +311,15 @@ impl Executor<'_> {
             .collect();
 
         // Each repetition of an MSP ID asks for one more administrator of that org.
+        let mut unused_admins: Vec<_> = self.deployment.additional_admins.iter().collect();
         for (position, msp_id) in msp_ids.iter().enumerate() {
-            let earlier_occurrences = msp_ids[..position]
-                .iter()
-                .filter(|id| *id == msp_id)
-                .count();
-            if earlier_occurrences == 0 {
-                continue;
-            }
-            let additional_admin = self
-                .deployment
-                .additional_admins
-                .iter()
-                .filter(|admin| admin.identity().mspid == *msp_id)
-                .nth(earlier_occurrences - 1);
-            if let Some(admin) = additional_admin {
-                signers.push(admin.as_ref() as &dyn Signer);
+            let is_repetition = msp_ids[..position].contains(msp_id);
+            if is_repetition
+                && let Some(index) = unused_admins
+                    .iter()
+                    .position(|admin| admin.identity().mspid == *msp_id)
+            {
+                signers.push(unused_admins.remove(index).as_ref() as &dyn Signer);
             }
         }
         signers

@@ -9,7 +9,7 @@ use crate::reconcile::observed::{
 };
 use fabkube_generate::channel::{ForeignRight, Membership, RunningConfig, WantedConfig};
 use fabkube_generate::desired::{self, PlanFacts};
-use fabkube_model::network::Lifecycle;
+use fabkube_model::network::{Lifecycle, Role};
 use fabric_client::Error;
 use fabric_client::peer::{Approvals, PeerClient};
 use fabric_proto::configtx::Config;
@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 struct QueriedPeers<'a> {
     channel: &'a str,
     /// The peer with the highest ledger.
-    highest_peer: &'a PeerClient,
+    most_current_peer: &'a PeerClient,
     /// The peers that have all blocks, by MSP ID. Only an org's own peers can read its approval.
     peers_by_org: BTreeMap<&'a str, Vec<&'a PeerClient>>,
     /// Whether other companies, or agents of other namespaces, approve too.
@@ -36,17 +36,20 @@ struct QueriedPeers<'a> {
 /// `height` is that of the highest ledger. With `wanted`, it also compares the configurations.
 pub(super) async fn observe(
     probes: &[NodeProbe<'_>],
-    desired: &desired::DesiredChannel,
+    desired_channel: &desired::DesiredChannel,
     wanted_config: Option<&WantedConfig>,
     height: u64,
 ) -> ObservedChannel {
-    let channel = &desired.name;
+    let channel = &desired_channel.name;
     let mut joined_nodes: Vec<_> = probes
         .iter()
         .filter(|probe| probe.height(channel).is_some())
         .collect();
     // At the same height, peers come first, because they are already connected.
-    joined_nodes.sort_by_key(|probe| Reverse((probe.height(channel), probe.node.role)));
+    joined_nodes.sort_by_key(|probe| {
+        let is_orderer = probe.node.role == Role::Orderer;
+        (Reverse(probe.height(channel)), is_orderer)
+    });
 
     let config_answer = fetch_config(&joined_nodes, channel).await;
     let mut comparison = None;
@@ -63,11 +66,11 @@ pub(super) async fn observe(
                 })
         });
         if let Some(probe) = joined_nodes.first() {
-            rights_of_others = foreign_rights(probe.live, desired, wanted_config, config);
+            rights_of_others = foreign_rights(probe.live, desired_channel, wanted_config, config);
         }
     }
 
-    let chaincodes = observe_chaincodes(&joined_nodes, desired, height).await;
+    let chaincodes = observe_chaincodes(&joined_nodes, desired_channel, height).await;
     ObservedChannel {
         height,
         config: config_answer.map(|answer| answer.map(|config| Membership::from_config(&config))),
@@ -75,7 +78,7 @@ pub(super) async fn observe(
         foreign_rights: rights_of_others,
         chaincodes,
         // Unlisted chaincodes are only informational, so a failed query is ignored.
-        unlisted_chaincodes: unlisted_chaincodes(&joined_nodes, desired)
+        unlisted_chaincodes: unlisted_chaincodes(&joined_nodes, desired_channel)
             .await
             .unwrap_or_default(),
     }
@@ -87,10 +90,16 @@ async fn unlisted_chaincodes(
     desired: &desired::DesiredChannel,
 ) -> QueryResult<BTreeMap<String, Approvals>> {
     let mut unlisted = BTreeMap::new();
-    // Skip the queries when observing for a plan, which ignores unlisted chaincodes.
+    let is_for_plans = nodes_highest_first
+        .iter()
+        .any(|probe| probe.live.is_for_plans());
+    // Only `status` reports unlisted chaincodes.
+    if is_for_plans {
+        return Ok(unlisted);
+    }
+
     let highest_peer = nodes_highest_first
         .iter()
-        .filter(|probe| !probe.live.is_for_plans())
         .find_map(|probe| match &probe.client {
             Ok(Client::Peer(peer)) => Some(peer),
             _ => None,
@@ -115,10 +124,10 @@ async fn unlisted_chaincodes(
 /// Observes each chaincode of a channel, by name. Empty if no member is a connected peer.
 async fn observe_chaincodes(
     nodes_highest_first: &[&NodeProbe<'_>],
-    desired: &desired::DesiredChannel,
+    desired_channel: &desired::DesiredChannel,
     channel_height: u64,
 ) -> BTreeMap<String, QueryResult<ObservedChaincode>> {
-    let channel = &desired.name;
+    let channel = &desired_channel.name;
     let peers: Vec<_> = nodes_highest_first
         .iter()
         .filter_map(|probe| match &probe.client {
@@ -131,14 +140,18 @@ async fn observe_chaincodes(
     };
 
     let live = highest_probe.live;
-    let has_external_members = !desired.external_msp_ids.is_empty();
+    let has_external_members = !desired_channel.external_msp_ids.is_empty();
     let mut queried_peers = QueriedPeers {
         channel,
-        highest_peer,
+        most_current_peer: highest_peer,
         peers_by_org: BTreeMap::new(),
         plan_facts: live.plan_input.as_ref().map(|input| &input.facts),
         has_partners: has_external_members || live.scope().has_partners(),
-        can_list_instantiated: live.desired.version.features().lists_instantiated,
+        can_list_instantiated: live
+            .desired
+            .version
+            .features()
+            .can_list_instantiated_chaincodes,
     };
     for (probe, peer) in peers {
         let has_caught_up = probe
@@ -154,7 +167,7 @@ async fn observe_chaincodes(
         }
     }
 
-    let requests = desired.chaincodes.iter().map(|chaincode| async {
+    let requests = desired_channel.chaincodes.iter().map(|chaincode| async {
         let observed = observe_chaincode(&queried_peers, chaincode).await;
         (chaincode.name.clone(), observed)
     });
@@ -168,7 +181,7 @@ fn foreign_rights(
     wanted_config: Option<&WantedConfig>,
     config: &Config,
 ) -> Vec<ForeignRight> {
-    let is_shared = !desired.external_msp_ids.is_empty() || desired.has_other_consenters;
+    let is_shared = !desired.external_msp_ids.is_empty() || desired.has_external_consenters;
     if !is_shared {
         return Vec::new();
     }
@@ -197,12 +210,10 @@ async fn fetch_config(
         if !can_fetch_blocks {
             continue;
         }
-        last_answer = Some(probe.live.fetch_config(probe.node, channel).await);
+        let answer = probe.live.fetch_config(probe.node, channel).await;
         // Followers deliver no blocks, and the peer of a new or a former member denies access.
-        let should_ask_next_node = matches!(
-            last_answer,
-            Some(Err(Error::Denied(_) | Error::NotFound(_)))
-        );
+        let should_ask_next_node = matches!(answer, Err(Error::Denied(_) | Error::NotFound(_)));
+        last_answer = Some(answer);
         if !should_ask_next_node {
             break;
         }
@@ -244,29 +255,34 @@ async fn observe_chaincode(
     desired: &desired::DesiredChaincode,
 ) -> QueryResult<ObservedChaincode> {
     let channel = queried_peers.channel;
-    let peer = queried_peers.highest_peer;
+    let peer = queried_peers.most_current_peer;
     let mut observed = ObservedChaincode::default();
     if desired.lifecycle == Lifecycle::Instantiation {
         observed.committed = instantiated_definition(peer, channel, desired).await?;
         return Ok(observed);
     }
 
-    let mut next_sequence = 1;
-    match peer.committed_definition(channel, &desired.name).await {
+    let committed_sequence = match peer.committed_definition(channel, &desired.name).await {
         Ok(committed) => {
-            next_sequence = committed.definition.sequence.saturating_add(1);
+            let sequence = committed.definition.sequence;
             observed.committed = Some(ObservedDefinition::new(
                 committed.definition,
                 committed.approvals,
             ));
+            // A dishonest peer must not make the next sequence overflow.
+            sequence.min(i64::MAX - 1)
         }
-        Err(Error::NotFound(_)) => {}
+        Err(Error::NotFound(_)) => 0,
         Err(error) => return Err(error),
-    }
+    };
+    let next_sequence = committed_sequence + 1;
 
-    let committed_sequence = next_sequence - 1;
-    let may_come_from_fabric_1_4 = committed_sequence <= 1 && queried_peers.can_list_instantiated;
-    if desired.definition.init_required && may_come_from_fabric_1_4 {
+    // The first definition of a chaincode that Fabric 1.4 has instantiated finds existing data.
+    let may_come_from_fabric_1_4 = committed_sequence <= 1;
+    if desired.definition.init_required
+        && may_come_from_fabric_1_4
+        && queried_peers.can_list_instantiated
+    {
         let instantiated = peer.instantiated_chaincodes(channel).await?;
         observed.is_instantiated = instantiated.iter().any(|info| info.name == desired.name);
     }
@@ -274,10 +290,10 @@ async fn observe_chaincode(
     let committed = observed.committed.as_ref();
     let is_desired_committed = committed.is_some_and(|committed| committed.matches(desired));
     let has_desired_content = committed.is_some_and(|committed| committed.has_content_of(desired));
-    let has_packages = queried_peers
+    let plan_has_packages = queried_peers
         .plan_facts
-        .is_some_and(|facts| !facts.packages_of(channel, &desired.name).is_empty());
-    if is_desired_committed && !has_packages {
+        .is_some_and(|facts| !facts.package_ids_of(channel, &desired.name).is_empty());
+    if is_desired_committed && !plan_has_packages {
         return Ok(observed);
     }
 
@@ -302,12 +318,13 @@ async fn observe_chaincode(
         let endorsing_peers = desired
             .orgs
             .iter()
-            .find_map(|org| queried_peers.peers_by_org.get(&**org));
+            .find_map(|org| queried_peers.peers_by_org.get(org.as_str()));
         if let Some(peers) = endorsing_peers
             && desired.definition.init_required
         {
             observed.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
+        // Partners may have approved a next definition even if the desired one is committed.
         if is_desired_committed && !queried_peers.has_partners {
             return Ok(observed);
         }
@@ -351,7 +368,7 @@ async fn add_pending_approvals(
         .iter_mut()
         .map(|(org, org_approvals)| async move {
             let peers = &queried_peers.peers_by_org[org.as_str()];
-            org_approvals.next =
+            org_approvals.for_next_sequence =
                 fetch_approved_definition(peers, channel, &desired.name, next_sequence)
                     .await
                     .unwrap_or_default();
@@ -364,7 +381,7 @@ async fn add_pending_approvals(
     };
     // A failed query is ignored: it only hides which orgs have approved so far.
     let readiness = queried_peers
-        .highest_peer
+        .most_current_peer
         .commit_readiness(channel, &next_definition)
         .await;
     if let Ok(approvals) = readiness

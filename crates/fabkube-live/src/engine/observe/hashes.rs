@@ -3,6 +3,7 @@
 use super::node::NodeProbe;
 use crate::cluster::run_concurrently;
 use crate::engine::is_unanswered;
+use crate::reconcile::observed::ObservedLedger;
 use fabkube_model::network::Role;
 use fabric_client::Error;
 use fabric_client::deliver::BlockStream;
@@ -25,10 +26,10 @@ pub(super) async fn fetch_for_comparison(
         .map(|probe| fetch_hashes(probe, &last_blocks));
     run_concurrently(requests).await;
 
-    let diverging_blocks = find_diverging_blocks(probes, &last_blocks).await;
+    let blocks_around_forks = find_blocks_around_forks(probes, &last_blocks).await;
     let requests = probes
         .iter_mut()
-        .map(|probe| fetch_hashes(probe, &diverging_blocks));
+        .map(|probe| fetch_hashes(probe, &blocks_around_forks));
     run_concurrently(requests).await;
 }
 
@@ -51,61 +52,56 @@ fn last_block_numbers(
 
 /// For peers that disagree at one of `last_blocks`, finds the first block at which their commit
 /// hashes differ, and the block before it.
-async fn find_diverging_blocks(
+async fn find_blocks_around_forks(
     probes: &[NodeProbe<'_>],
     last_blocks: &BlockNumbers,
 ) -> BlockNumbers {
-    let mut diverging_blocks = BlockNumbers::new();
-    for (channel, numbers) in last_blocks {
-        for &number in numbers {
-            let streams = one_stream_per_commit_hash(probes, channel, number);
+    let mut blocks_around_forks = BlockNumbers::new();
+    for (channel, block_numbers) in last_blocks {
+        for &block_number in block_numbers {
+            let streams = one_stream_per_commit_hash(probes, channel, block_number);
             let Some((first_stream, other_streams)) = streams.split_first() else {
                 continue;
             };
             for other_stream in other_streams {
                 let first_differing =
-                    first_differing_block([first_stream, other_stream], number).await;
+                    first_differing_block([first_stream, other_stream], block_number).await;
                 let last_common = first_differing.saturating_sub(1);
-                diverging_blocks
+                blocks_around_forks
                     .entry(channel.clone())
                     .or_default()
                     .extend([last_common, first_differing]);
             }
         }
     }
-    diverging_blocks
+    blocks_around_forks
 }
 
 /// Adds the hashes of the blocks with these `numbers_by_channel` to a probe's ledgers, as far as
 /// the node delivers them.
 async fn fetch_hashes(probe: &mut NodeProbe<'_>, numbers_by_channel: &BlockNumbers) {
     let requests = probe.ledgers().filter_map(|(channel, ledger)| {
-        let numbers = numbers_by_channel.get(channel)?.range(..ledger.height);
-        let blocks = probe.block_stream(channel)?;
+        let numbers_in_ledger = numbers_by_channel.get(channel)?.range(..ledger.height);
+        let block_stream = probe.block_stream(channel)?;
         let channel = channel.clone();
         Some(async move {
-            let answer = fetch_channel_hashes(&blocks, numbers.copied()).await;
+            let answer = fetch_channel_hashes(&block_stream, numbers_in_ledger.copied()).await;
             (channel, answer)
         })
     });
 
     for (channel, answer) in run_concurrently(requests).await {
-        let Ok(ledgers) = &mut probe.observed.ledgers else {
-            continue;
-        };
-        let Some(ledger_or_error) = ledgers.get_mut(&channel) else {
-            continue;
-        };
-        match answer {
-            Ok(fetched) => {
-                if let Ok(ledger) = ledger_or_error {
-                    ledger.block_hashes.extend(fetched.hashes_by_block);
-                    if let Some(refusal) = fetched.last_refusal {
-                        ledger.deliver_error = Some(refusal);
+        if let Ok(ledgers) = &mut probe.observed.ledgers
+            && let Some(ledger_or_error) = ledgers.get_mut(&channel)
+        {
+            match answer {
+                Ok(fetched) => {
+                    if let Ok(ledger) = ledger_or_error {
+                        fetched.add_to(ledger);
                     }
                 }
+                Err(error) => *ledger_or_error = Err(error),
             }
-            Err(error) => *ledger_or_error = Err(error),
         }
     }
 }
@@ -117,14 +113,24 @@ struct FetchedHashes {
     last_refusal: Option<Error>,
 }
 
+impl FetchedHashes {
+    /// Records the hashes, and any refusal, in the channel's ledger.
+    fn add_to(self, ledger: &mut ObservedLedger) {
+        ledger.block_hashes.extend(self.hashes_by_block);
+        if let Some(refusal) = self.last_refusal {
+            ledger.deliver_error = Some(refusal);
+        }
+    }
+}
+
 /// Fails only if the node does not answer, or its database is damaged.
 async fn fetch_channel_hashes(
-    blocks: &BlockStream,
-    numbers: impl Iterator<Item = u64>,
+    block_stream: &BlockStream,
+    block_numbers: impl Iterator<Item = u64>,
 ) -> Result<FetchedHashes, Error> {
     let mut fetched = FetchedHashes::default();
-    for number in numbers {
-        match blocks.hashes(number).await {
+    for number in block_numbers {
+        match block_stream.hashes(number).await {
             Ok(hashes) => {
                 fetched.hashes_by_block.insert(number, hashes);
             }
@@ -150,11 +156,8 @@ fn one_stream_per_commit_hash(
         .iter()
         .filter(|probe| probe.node.role == Role::Peer)
         .filter_map(|probe| {
-            let hash = &probe
-                .ledger(channel)?
-                .block_hashes
-                .get(&block_number)?
-                .commit_hash;
+            let block_hashes = probe.ledger(channel)?.block_hashes.get(&block_number)?;
+            let hash = &block_hashes.commit_hash;
             (!hash.is_empty()).then_some((hash, probe))
         })
         .collect();

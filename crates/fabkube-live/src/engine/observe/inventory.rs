@@ -19,18 +19,19 @@ impl Live {
         &self,
         deployment: &Deployment,
     ) -> Result<Observed, cluster::Error> {
-        self.observe_for_plan_with_objects(deployment, None).await
+        self.observe_for_plan_reusing_objects(deployment, None)
+            .await
     }
 
-    /// Observes everything that a plan needs. `objects` are the object states of an earlier
+    /// Observes everything that a plan needs. `cached_objects` are the states from an earlier
     /// observation, to reuse if no object was written since; with `None`, they are compared anew.
-    pub(in crate::engine) async fn observe_for_plan_with_objects(
+    pub(in crate::engine) async fn observe_for_plan_reusing_objects(
         &self,
         deployment: &Deployment,
         cached_objects: Option<ObjectStates>,
     ) -> Result<Observed, cluster::Error> {
         let scope = self.scope();
-        let read_inventory = async {
+        let inventory_request = async {
             let mut inventory = self.read_inventory().await?;
             if !scope.applies_manifests() {
                 inventory.bundle_checksums = self.read_bundle_checksums().await?;
@@ -43,22 +44,23 @@ impl Live {
             Ok(inventory)
         };
         let (observed, mut inventory) =
-            tokio::try_join!(self.observe(&deployment.payload.configs), read_inventory)?;
+            tokio::try_join!(self.observe(&deployment.payload.configs), inventory_request)?;
 
         check_managed_namespaces_visible(scope, &observed)?;
 
         // A signature only counts if it is valid for the channel's current configuration.
         inventory.signatures.retain(|signature| {
-            let compared = observed
+            let compared_config = observed
                 .channels
                 .get(&signature.channel)
                 .and_then(ObservedChannel::compared_config);
             let wanted_config = deployment.payload.configs.get(&signature.channel);
-            let (Some(compared), Some(wanted_config)) = (compared, wanted_config) else {
+            let (Some(compared_config), Some(wanted_config)) = (compared_config, wanted_config)
+            else {
                 return false;
             };
-            compared.sequence == signature.sequence
-                && signature.is_genuine(&compared.current, wanted_config)
+            compared_config.sequence == signature.sequence
+                && signature.is_genuine(&compared_config.current, wanted_config)
         });
         Ok(Observed {
             inventory,
@@ -89,8 +91,10 @@ impl Live {
             .cluster
             .object_states(&desired.name, &namespaces, &deployment.manifests)
             .await?;
-        objects
-            .retain(|object, state| !is_extra_kept_for_jobs(desired, &self.project, object, state));
+        // Objects that `render` or `flow` prints for Jobs have no manifest here, yet are wanted.
+        objects.retain(|object, state| {
+            !is_extra_object_for_jobs(desired, &self.project, object, state)
+        });
         Ok(objects)
     }
 
@@ -144,7 +148,9 @@ impl Live {
                 if scope.is_partner_namespace(namespace) {
                     Ok(BTreeMap::new())
                 } else {
-                    self.cluster.claims(namespace, volumes_to_resize).await
+                    self.cluster
+                        .claims_with_resize_check(namespace, volumes_to_resize)
+                        .await
                 }
             };
             // An agent must also know what its partners have recorded.
@@ -157,7 +163,7 @@ impl Live {
         });
 
         let mut inventory = Inventory::default();
-        let mut records = Vec::new();
+        let mut own_records = Vec::new();
         for (namespace, answer) in run_concurrently(requests).await {
             let (claims, bookkeeping) = answer?;
             let bookkeeping = bookkeeping.without_abandoned_networks(desired, &claims);
@@ -168,8 +174,8 @@ impl Live {
                     .insert(namespace.to_owned());
             }
 
-            let digests_name_prefix = format!("{}-record-", desired.name);
-            inventory.digests.extend(
+            let digests_name_prefix = names::channel_config_map_prefix(&desired.name);
+            inventory.channel_digests.extend(
                 bookkeeping
                     .digests
                     .into_iter()
@@ -181,7 +187,7 @@ impl Live {
 
             for (network, record) in bookkeeping.records {
                 if network == desired.name {
-                    records.push((namespace, record));
+                    own_records.push((namespace, record));
                 } else {
                     inventory.foreign_records.push(record);
                 }
@@ -199,7 +205,7 @@ impl Live {
             inventory.signatures.extend(signatures);
         }
 
-        inventory.records = newest_records(scope, &self.project, records);
+        inventory.records = newest_records(scope, &self.project, own_records);
         Ok(inventory)
     }
 
@@ -210,8 +216,8 @@ impl Live {
         let mut bundle_keys: BTreeSet<_> = readable_namespaces(scope)
             .map(|namespace| Key::new(namespace, &operator_name))
             .collect();
-        if let Some(own_bundle) = scope.agent_bundle() {
-            bundle_keys.insert(own_bundle.clone());
+        if let Some(agent_bundle) = scope.agent_bundle_key() {
+            bundle_keys.insert(agent_bundle.clone());
         }
 
         let requests = bundle_keys.into_iter().map(|key| async move {
@@ -232,7 +238,7 @@ impl Live {
 }
 
 /// Whether an object without a manifest is one that `render` or `flow` prints for Jobs.
-fn is_extra_kept_for_jobs(
+fn is_extra_object_for_jobs(
     desired: &Desired,
     project: &ProjectFacts,
     object: &ObjectKey,
@@ -242,6 +248,7 @@ fn is_extra_kept_for_jobs(
         return false;
     };
     let job_secrets = &project.job_secrets;
+    // The rendered Jobs share this label with flows, so only the name identifies a flow.
     if component == names::FLOW {
         let flow_prefix = format!("{}-{}", desired.name, names::FLOW);
         let uses_jobs = !job_secrets.is_empty();
@@ -278,8 +285,11 @@ fn newest_records(
             Entry::Vacant(entry) => {
                 entry.insert(record);
             }
-            Entry::Occupied(_) if is_agent => {}
-            Entry::Occupied(mut entry) => entry.get_mut().fill_gaps_from(&record),
+            Entry::Occupied(mut entry) => {
+                if !is_agent {
+                    entry.get_mut().fill_gaps_from(&record);
+                }
+            }
         }
     }
     newest_by_channel

@@ -50,7 +50,7 @@ pub(super) async fn ask_nodes(
 ) {
     let desired = &live.desired;
     let scope = live.scope();
-    let own_requests = desired.nodes.iter().filter_map(|node| {
+    let own_probe_futures = desired.nodes.iter().filter_map(|node| {
         let pod = observed.pod(node)?;
         pod.is_running.then(|| NodeProbe::new(live, node, pod))
     });
@@ -58,7 +58,7 @@ pub(super) async fn ask_nodes(
         .managed_nodes()
         .flat_map(|node| &node.channels)
         .collect::<BTreeSet<_>>();
-    let partner_requests = desired
+    let partner_probe_futures = desired
         .nodes
         .iter()
         .filter(|node| {
@@ -66,8 +66,8 @@ pub(super) async fn ask_nodes(
         })
         .map(|node| NodeProbe::for_partner(live, node, managed_channels));
     let (mut probes, partner_probes) = tokio::join!(
-        run_concurrently(own_requests),
-        run_concurrently(partner_requests)
+        run_concurrently(own_probe_futures),
+        run_concurrently(partner_probe_futures)
     );
 
     let mut heights = channel_heights(probes.iter().chain(&partner_probes));
@@ -75,13 +75,14 @@ pub(super) async fn ask_nodes(
         raise_to_announced_heights(live, &probes, &mut heights).await;
     }
 
-    let heights = &heights;
     let deadline = Instant::now() + TIME_TO_CATCH_UP;
-    let cluster_state = &*observed;
+    // Each `async move` block needs its own copy of these references.
+    let heights = &heights;
+    let observed_cluster = &*observed;
     run_concurrently(probes.iter_mut().map(|probe| async move {
         probe.wait_for_catch_up(heights, deadline).await;
         probe
-            .observe_failed_dial(heights, cluster_state.pod(probe.node))
+            .observe_failed_dial(heights, observed_cluster.pod(probe.node))
             .await;
         probe.observe_unloaded_channels().await;
         probe.observe_external_orderer_problems().await;
@@ -93,7 +94,7 @@ pub(super) async fn ask_nodes(
     probes.extend(partner_probes);
     hashes::fetch_for_comparison(&mut probes, heights).await;
 
-    let channel_requests = desired.channels.iter().filter_map(|desired_channel| {
+    let channel_futures = desired.channels.iter().filter_map(|desired_channel| {
         let height = *heights.get(&desired_channel.name)?;
         let wanted_config = wanted_configs.get(&desired_channel.name);
         let observation = channel::observe(&probes, desired_channel, wanted_config, height);
@@ -101,7 +102,7 @@ pub(super) async fn ask_nodes(
     });
     observed
         .channels
-        .extend(run_concurrently(channel_requests).await);
+        .extend(run_concurrently(channel_futures).await);
     for probe in probes {
         observed
             .nodes
@@ -216,9 +217,11 @@ async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(),
             .filter_map(|pem| key_fingerprint(pem))
             .collect();
         observed
-            .ca_fingerprints
+            .ca_fingerprints_by_secret
             .insert(org.msp_secret.clone(), fingerprints);
-        let revoked = Revocations::from_secret(&files).cert_names().collect();
+        let revoked = Revocations::from_secret(&files)
+            .revoked_cert_names()
+            .collect();
         observed
             .revocations_by_secret
             .insert(org.msp_secret.clone(), revoked);
@@ -241,9 +244,9 @@ async fn observe_outdated_secrets(
             continue;
         }
 
-        for (secret_name, desired_digest) in facts.secrets_of(node) {
-            let secret = Key::new(&node.key.namespace, secret_name);
-            let files = match live.cluster.read_secret(&secret).await {
+        for (secret_name, certificate_digest) in facts.secret_digests_of(node) {
+            let secret_key = Key::new(&node.key.namespace, secret_name);
+            let files = match live.cluster.read_secret(&secret_key).await {
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => BTreeMap::new(),
                 answer => answer?,
             };
@@ -251,10 +254,12 @@ async fn observe_outdated_secrets(
             let has_all_mounted_files = observed.workloads[&node.key]
                 .secret_items
                 .iter()
-                .filter(|(item_secret, _)| item_secret == secret_name)
+                .filter(|(mounted_secret_name, _)| mounted_secret_name == secret_name)
                 .all(|(_, file_name)| files.contains_key(file_name));
-            let is_up_to_date =
-                has_all_mounted_files && files.values().any(|file| digest(file) == *desired_digest);
+            let is_up_to_date = has_all_mounted_files
+                && files
+                    .values()
+                    .any(|file| digest(file) == *certificate_digest);
             if is_up_to_date {
                 continue;
             }
@@ -263,15 +268,16 @@ async fn observe_outdated_secrets(
                 .nodes_with_outdated_secrets
                 .insert(node.key.clone());
             let is_readable = !files.is_empty();
+            // An agent keeps waiting for the Secret's controller, so it need not know which it is.
             if is_readable
                 && !live.scope().is_agent()
-                && let Some(controller) = live.cluster.secret_controller(&secret).await?
+                && let Some(controller) = live.cluster.secret_controller(&secret_key).await?
             {
                 let stale = StaleSecret {
                     controller,
                     readers: [node.key.clone()].into(),
                 };
-                observed.stale_node_secrets.insert(secret, stale);
+                observed.stale_node_secrets.insert(secret_key, stale);
             }
         }
     }

@@ -22,7 +22,6 @@ use fabric_client::symptom::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
-use std::time::Duration;
 use tokio::time::Instant;
 
 /// A node's ledgers by channel name, each as observed or with the error of asking for it.
@@ -152,21 +151,21 @@ impl<'a> NodeProbe<'a> {
         node: &'a desired::DesiredNode,
         managed_channels: &BTreeSet<&String>,
     ) -> Self {
-        let mut client = Err(Error::NotFound("it has none of these channels".to_owned()));
+        let mut last_client = Err(Error::NotFound("it has none of these channels".to_owned()));
         let mut ledgers = Ledgers::new();
         for channel in node
             .channels
             .iter()
             .filter(|name| managed_channels.contains(name))
         {
-            // Each channel may need another administrator. The probe keeps the last client.
-            client = live
-                .orderer_client_as_admin(node, channel)
-                .map(|orderer| Client::Orderer {
-                    orderer,
-                    participation: None,
-                });
-            let Ok(client) = &mut client else { break };
+            // Each channel may need another administrator.
+            last_client =
+                live.orderer_client_as_admin(node, channel)
+                    .map(|orderer| Client::Orderer {
+                        orderer,
+                        participation: None,
+                    });
+            let Ok(client) = &mut last_client else { break };
             match client.query_ledgers(std::slice::from_ref(channel)).await {
                 Ok(channel_ledgers) => ledgers.extend(channel_ledgers),
                 Err(error) if error.is_transient() => break,
@@ -176,7 +175,7 @@ impl<'a> NodeProbe<'a> {
         Self {
             live,
             node,
-            client,
+            client: last_client,
             observed: ObservedNode::new(Ok(ledgers)),
         }
     }
@@ -205,20 +204,20 @@ impl<'a> NodeProbe<'a> {
     fn lags_behind(&self, heights: &BTreeMap<String, u64>) -> bool {
         self.ledgers().any(|(channel, ledger)| {
             self.node.channels.contains(channel)
-                && !ledger.is_passive
+                && !ledger.is_passive_orderer
                 && ledger.height < heights[channel]
         })
     }
 
-    /// Asks for the node's ledgers again until they reach `heights`, by channel name, or `deadline`
+    /// Asks for the node's ledgers again until they reach `channel_heights`, or `deadline`
     /// has passed. If the node still lags then, it notes the last warning of its container.
     pub(super) async fn wait_for_catch_up(
         &mut self,
-        heights: &BTreeMap<String, u64>,
+        channel_heights: &BTreeMap<String, u64>,
         deadline: Instant,
     ) {
         let mut is_past_deadline = false;
-        while self.lags_behind(heights) {
+        while self.lags_behind(channel_heights) {
             if is_past_deadline {
                 let pod = self.node.pod();
                 let container = self.node.role.as_str();
@@ -227,8 +226,7 @@ impl<'a> NodeProbe<'a> {
                 }
                 return;
             }
-            let shortest_delay = retry::delay(Duration::ZERO);
-            tokio::time::sleep(shortest_delay).await;
+            tokio::time::sleep(retry::MIN_DELAY).await;
 
             let (Ok(client), Ok(ledgers)) = (&mut self.client, &mut self.observed.ledgers) else {
                 return;
@@ -273,9 +271,11 @@ impl<'a> NodeProbe<'a> {
             return;
         }
 
-        let cluster = &self.live.cluster;
-        let log_lines = cluster
-            .first_log_lines(&node.pod(), node.role.as_str())
+        let container = node.role.as_str();
+        let log_lines = self
+            .live
+            .cluster
+            .first_log_lines(&node.pod(), container)
             .await;
         self.observed.unloaded_channels = unloaded_channels(&log_lines)
             .map(|(channel, line)| (channel.to_owned(), line.clone()))
@@ -292,11 +292,8 @@ impl<'a> NodeProbe<'a> {
         channel_heights: &BTreeMap<String, u64>,
         observed_pod: Option<&ObservedPod>,
     ) {
-        let is_unready =
-            observed_pod.is_some_and(|observed_pod| observed_pod.state == PodState::NotReady);
-        let lacks_leader = self
-            .ledgers()
-            .any(|(_, ledger)| ledger.has_leader == Some(false));
+        let is_unready = observed_pod.is_some_and(|pod| pod.state == PodState::NotReady);
+        let lacks_leader = self.ledgers().any(|(_, ledger)| ledger.is_leaderless());
         let has_channels = self.ledgers().next().is_some();
         let may_be_disconnected =
             (is_unready && has_channels) || lacks_leader || self.lags_behind(channel_heights);
@@ -319,7 +316,7 @@ impl<'a> NodeProbe<'a> {
             .desired
             .channels
             .iter()
-            .filter(|channel| channel.has_other_consenters)
+            .filter(|channel| channel.has_external_consenters)
             .collect();
         if externally_ordered_channels.is_empty() {
             return;
@@ -350,10 +347,11 @@ impl<'a> NodeProbe<'a> {
             return;
         };
         for channel in &input.desired.channels {
-            if !input.channels.genesis.contains_key(&channel.name) {
+            let channel_name = &channel.name;
+            let has_genesis_in_project = input.channels.genesis.contains_key(channel_name);
+            if !has_genesis_in_project {
                 continue;
             }
-            let channel_name = &channel.name;
             let (Some(Ok(ledger)), Ok(client)) = (ledgers.get_mut(channel_name), &self.client)
             else {
                 continue;
@@ -423,6 +421,7 @@ impl Client {
         Ok(match (live.admin(&node.org), node.role) {
             (Ok(_), Role::Peer) => Self::Peer(live.peer_as_admin(node)?),
             (Ok(admin), Role::Orderer) => {
+                // The admin port requires a TLS client certificate.
                 let participation = match live.endpoint(node, Listener::Admin, Some(admin)) {
                     Ok(endpoint) if admin.tls().is_some() => {
                         Some(Box::new(Participation::new(endpoint)))
@@ -470,7 +469,8 @@ impl Client {
                         Relation::Consenter | Relation::Other
                     );
                     let mut ledger = ledger_with_height(info.height);
-                    ledger.is_passive = !is_ordering || info.status != ParticipationState::Active;
+                    ledger.is_passive_orderer =
+                        !is_ordering || info.status != ParticipationState::Active;
                     ledgers.insert(channel, Ok(ledger));
                 }
             }
@@ -481,7 +481,7 @@ impl Client {
                 for channel in desired_channels {
                     let height = match orderer.blocks(channel).get(BlockPosition::Newest).await {
                         Err(Error::NotFound(_)) => continue,
-                        answer => answer?.number().saturating_add(1),
+                        newest_block => newest_block?.number().saturating_add(1),
                     };
                     ledgers.insert(channel.clone(), Ok(ledger_with_height(height)));
                 }
@@ -516,14 +516,14 @@ async fn presents_outdated_key(
         return cached_answer;
     }
 
-    let endpoint = [Listener::Grpc, Listener::Admin]
+    let tls_endpoint = [Listener::Grpc, Listener::Admin]
         .into_iter()
         .filter_map(|listener| {
             let admin = live.admin(&node.org).ok();
             live.endpoint(node, listener, admin).ok()
         })
         .find(|endpoint| endpoint.tls.is_some());
-    let Some(endpoint) = endpoint else {
+    let Some(endpoint) = tls_endpoint else {
         return false;
     };
 
@@ -584,13 +584,13 @@ async fn add_consensus_state(
             .get(channel.as_str())
             .filter(|count| **count > 0);
         ledger.active_consenters = active_consenters.and_then(|count| usize::try_from(*count).ok());
-        ledger.has_leader = match (active_consenters, client) {
-            (Some(_), _) => Some(true),
-            (None, Client::Orderer { orderer, .. }) => {
-                // An orderer without a leader refuses to deliver blocks.
-                orderer.blocks(channel).is_served().await.ok()
-            }
-            (None, _) => None,
+        ledger.has_leader = if active_consenters.is_some() {
+            Some(true)
+        } else if let Client::Orderer { orderer, .. } = client {
+            // An orderer without a leader refuses to deliver blocks.
+            orderer.blocks(channel).is_served().await.ok()
+        } else {
+            None
         };
     }))
     .await;

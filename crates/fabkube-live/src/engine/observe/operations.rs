@@ -41,10 +41,13 @@ pub(super) async fn query_operations(
         answers.version = Some(version);
     }
 
+    // Orderers get no health check, because with Kafka it writes to each channel's topic.
     match node.role {
         Role::Orderer => answers.metrics = client.metrics().await.ok(),
-        Role::Peer if pod.state == PodState::Ready => {}
-        Role::Peer => answers.failed_checks = client.failed_checks().await.unwrap_or_default(),
+        Role::Peer if pod.state != PodState::Ready => {
+            answers.failed_checks = client.failed_checks().await.unwrap_or_default();
+        }
+        Role::Peer => {}
     }
     answers
 }

@@ -4,6 +4,7 @@ use crate::cluster::{self, run_concurrently};
 use crate::engine::{Live, is_unanswered};
 use crate::reconcile::Observed;
 use crate::reconcile::history::RunKind;
+use crate::reconcile::observed::ObservedNode;
 use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::{DesiredNode, Key};
 use fabric_client::Error;
@@ -18,7 +19,7 @@ impl Live {
     pub async fn observe_for_status(&self) -> Result<Observed, cluster::Error> {
         let no_wanted_configs = BTreeMap::new();
         let mut observed = self.observe(&no_wanted_configs).await?;
-        let first_attempt_errors = errors_of_silent_nodes(&mut observed);
+        let first_attempt_errors = errors_of_silent_nodes(&observed);
         if !first_attempt_errors.is_empty() || has_unanswered_channel(&observed) {
             // Ask again over new connections, in case the old ones were at fault.
             self.sessions.borrow_mut().clear();
@@ -57,6 +58,7 @@ impl Live {
                 Err(error) => Some(error),
                 // The node was silent twice over a working route, so it is itself at fault.
                 Ok(()) if was_silent_despite_route => None,
+                // The route works now, but the two attempts differed, so it must be flaky.
                 Ok(()) => Some(Error::NoRoute("the connection is unreliable".to_owned())),
             };
             (&node.key, route_error)
@@ -79,21 +81,21 @@ impl Live {
     /// Notes the Secrets and ConfigMaps that workloads mount, but that do not exist. A pod keeps
     /// running without them, so its state does not show their loss.
     async fn add_missing_mounts(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
-        let mut mounted_names = BTreeMap::<_, Vec<&String>>::new();
+        let mut names_by_kind_and_namespace = BTreeMap::<_, Vec<&String>>::new();
         for workload in &self.desired.workloads {
             let Some(observed_workload) = observed.workloads.get(&workload.key) else {
                 continue;
             };
             let namespace = workload.key.namespace.as_str();
             for (kind, name) in &observed_workload.mounts {
-                mounted_names
+                names_by_kind_and_namespace
                     .entry((*kind, namespace))
                     .or_default()
                     .push(name);
             }
         }
 
-        for ((kind, namespace), names) in mounted_names {
+        for ((kind, namespace), names) in names_by_kind_and_namespace {
             let existing_names = match self.cluster.object_names(kind, namespace).await {
                 Err(cluster::Error::Forbidden(_)) => continue,
                 answer => answer?,
@@ -130,7 +132,10 @@ impl Live {
                     .secret_files(&self.desired.name, namespace)
                     .await,
             )?;
-            for certificate in files.iter().flat_map(|file| Certificate::parse(file)) {
+            for certificate in files
+                .iter()
+                .filter_map(|file| Certificate::parse(file).ok())
+            {
                 let holder = Key::new(namespace, &certificate.common_name);
                 certificates_by_holder
                     .entry(holder)
@@ -156,20 +161,19 @@ impl Live {
         let network = &self.desired.name;
         let namespaces = self.desired.namespaces();
         let requests = namespaces.into_iter().map(async |namespace| {
-            let no_volumes_to_resize = &[];
             let answers = tokio::join!(
                 cluster.lease_holder(namespace),
                 cluster.history(network, namespace),
                 cluster.workloads_by_pod(network, namespace),
                 cluster.read_bookkeeping(namespace),
                 cluster.current_job(network, namespace),
-                cluster.claims(namespace, no_volumes_to_resize),
+                cluster.claims(namespace),
             );
             (namespace.to_owned(), answers)
         });
 
         for (namespace, answers) in run_concurrently(requests).await {
-            let (lease_holder, history, pods, bookkeeping, job, claims) = answers;
+            let (lease_holder, history, workload_by_pod, bookkeeping, job, claims) = answers;
             let activity = &mut observed.activity;
             let read_error = bookkeeping.as_ref().err().or(claims.as_ref().err());
             // A forbidden namespace is reported separately.
@@ -198,7 +202,7 @@ impl Live {
             }
             activity
                 .workload_by_pod
-                .extend(default_if_unreadable(pods)?);
+                .extend(default_if_unreadable(workload_by_pod)?);
 
             let claims = default_if_unreadable(claims)?;
             let bookkeeping = default_if_unreadable(bookkeeping)?
@@ -208,7 +212,7 @@ impl Live {
             inventory
                 .stopped_by_backup
                 .extend(bookkeeping.stopped_by_backup);
-            inventory.digests.extend(bookkeeping.digests);
+            inventory.channel_digests.extend(bookkeeping.digests);
             for (record_network, record) in bookkeeping.records {
                 if record_network == *network {
                     inventory.records.insert(record.channel.clone(), record);
@@ -231,18 +235,28 @@ fn default_if_unreadable<T: Default>(
 }
 
 /// The nodes to which a question got no answer, each with the first such error.
-fn errors_of_silent_nodes(observed: &mut Observed) -> BTreeMap<Key, Error> {
+fn errors_of_silent_nodes(observed: &Observed) -> BTreeMap<Key, Error> {
     observed
         .nodes
-        .iter_mut()
-        .filter_map(|(key, node)| {
-            let error = node
-                .errors_mut()
-                .into_iter()
-                .find(|error| is_unanswered(error))?;
-            Some((key.clone(), error.clone()))
-        })
+        .iter()
+        .filter_map(|(key, node)| Some((key.clone(), first_unanswered_error(node)?.clone())))
         .collect()
+}
+
+/// The error of the first query for a node's ledgers or chaincodes that got no answer.
+fn first_unanswered_error(node: &ObservedNode) -> Option<&Error> {
+    let ledgers = match &node.ledgers {
+        Ok(ledgers) => ledgers,
+        Err(error) => return is_unanswered(error).then_some(error),
+    };
+    ledgers.values().find_map(|ledger| match ledger {
+        Ok(ledger) => ledger
+            .chaincodes
+            .values()
+            .filter_map(|answer| answer.as_ref().err())
+            .find(|error| is_unanswered(error)),
+        Err(error) => is_unanswered(error).then_some(error),
+    })
 }
 
 fn has_unanswered_channel(observed: &Observed) -> bool {

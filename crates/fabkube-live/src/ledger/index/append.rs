@@ -25,7 +25,7 @@ impl LedgerIndex {
     pub(in crate::ledger) fn append(
         &self,
         blocks: &[Block],
-        first_block: u64,
+        first_block_number: u64,
     ) -> Result<(), Error> {
         let sql_transaction =
             Transaction::new_unchecked(&self.database, TransactionBehavior::Immediate)?;
@@ -44,7 +44,7 @@ impl LedgerIndex {
                 block.previous_hash() == hash
             } else {
                 // The index is empty.
-                block.number() == first_block
+                block.number() == first_block_number
             };
             if !continues_chain || !block.is_intact() {
                 return Err(Error::BrokenChain(block.number()));
@@ -94,6 +94,7 @@ impl<'a> Inserts<'a> {
             }
         }
 
+        // The statement multiplies the two numbers to find the block's first transaction.
         self.insert_transaction_counts
             .execute([block_number, POSITIONS_PER_BLOCK])?;
         Ok(())

@@ -22,7 +22,7 @@ const MAX_KEY_BYTES: usize = 4096;
 const UPPER_BOUND_SUFFIX: &[u8] = &[0xff; 33];
 
 /// The SQL clauses that select the writes of one key before a position.
-const FROM_WRITES_WHERE_KEY: &str =
+const FROM_EARLIER_KEY_WRITES: &str =
     "FROM writes WHERE chaincode = ? AND collection = ? AND key = ? AND position < ?";
 
 /// A key with its current value.
@@ -77,7 +77,7 @@ pub(super) fn abbreviate_key(key: &[u8]) -> Vec<u8> {
     [&key[..MAX_KEY_BYTES], &Sha256::digest(key)].concat()
 }
 
-/// The parameters of [`FROM_WRITES_WHERE_KEY`].
+/// The parameters of [`FROM_EARLIER_KEY_WRITES`].
 fn key_params(key: &StateKey, before: Height) -> (&str, &str, Vec<u8>, i64) {
     let stored = abbreviate_key(&key.key);
     (
@@ -157,15 +157,18 @@ impl LedgerIndex {
     pub fn state_entries(
         &self,
         selection: &KeySelection,
-        after: Option<&LedgerKey>,
+        resume_after: Option<&LedgerKey>,
         limit: usize,
     ) -> Result<Vec<StateEntry>, Error> {
         let chaincode = &selection.chaincode;
         let mut collections = self.selected_collections(selection)?;
-        let cursor = after.map(LedgerKey::to_state_key).unwrap_or_default();
+        let cursor = resume_after
+            .map(LedgerKey::to_state_key)
+            .unwrap_or_default();
         collections.retain(|collection| *collection >= cursor.collection);
         let definition = self.chaincode_definition_before(chaincode, self.next_height())?;
 
+        // The column `key` abbreviates long keys, and `long_key` then has the whole key.
         // With `max`, SQLite takes the other columns from the row that has the maximum.
         let mut statement = self.database.prepare(
             "SELECT ifnull(long_key, key), max(position), value, checksum FROM writes
@@ -193,8 +196,12 @@ impl LedgerIndex {
                 while entries.len() < limit
                     && let Some(row) = rows.next()?
                 {
-                    let StoredWrite { key, height, value } = StoredWrite::read(row)?;
-                    let age_in_blocks = self.height - height.block;
+                    let StoredWrite {
+                        key,
+                        height: version,
+                        value,
+                    } = StoredWrite::read(row)?;
+                    let age_in_blocks = self.height - version.block;
                     let is_init_marker = key == INIT_MARKER_KEY.as_bytes();
                     if is_private_data_expired(&definition, collection, age_in_blocks)
                         || is_init_marker
@@ -214,7 +221,7 @@ impl LedgerIndex {
                     entries.push(StateEntry {
                         key: LedgerKey::new(&key),
                         value: Value::for_key(&key, &value),
-                        version: height,
+                        version,
                     });
                 }
             }
@@ -241,7 +248,7 @@ impl LedgerIndex {
     /// `None` if no valid transaction has written such a key.
     pub fn find_key(&self, selection: &KeySelection) -> Result<Option<LedgerKey>, Error> {
         // A key in a collection is found by a prefix of its hash, a public one by its whole name.
-        let (candidates, end_suffix) = match selection.collection {
+        let (candidates, range_end_suffix) = match selection.collection {
             Some(_) => (selection.prefixes(), UPPER_BOUND_SUFFIX),
             None => (Vec::from(selection.public_state_keys()), b"".as_slice()),
         };
@@ -251,13 +258,13 @@ impl LedgerIndex {
         // The public state is stored under the empty collection name.
         let collection = selection.collection.clone().unwrap_or_default();
         for candidate in candidates {
-            let start_key = abbreviate_key(&candidate);
-            let end_key = [&start_key, end_suffix].concat();
+            let range_start = abbreviate_key(&candidate);
+            let range_end = [&range_start, range_end_suffix].concat();
             let parameters = params![
                 selection.chaincode,
                 collection,
-                start_key,
-                end_key,
+                range_start,
+                range_end,
                 self.end_position()
             ];
             let stored_key = self
@@ -288,7 +295,7 @@ impl LedgerIndex {
         let end_position = self.end_position_before(before);
         // `is_kept` marks the writes that change only the key's policy.
         let mut statement = self.database.prepare(&format!(
-            "SELECT ifnull(long_key, key), position, value, checksum {FROM_WRITES_WHERE_KEY}
+            "SELECT ifnull(long_key, key), position, value, checksum {FROM_EARLIER_KEY_WRITES}
              AND NOT is_kept
              ORDER BY position DESC LIMIT ?"
         ))?;
@@ -338,8 +345,9 @@ impl LedgerIndex {
         key: &StateKey,
         before: Height,
     ) -> Result<Option<Vec<u8>>, Error> {
+        // `long_key` holds the full key if `key` is abbreviated.
         let mut statement = self.database.prepare(&format!(
-            "SELECT ifnull(long_key, key), position, value, checksum {FROM_WRITES_WHERE_KEY}
+            "SELECT ifnull(long_key, key), position, value, checksum {FROM_EARLIER_KEY_WRITES}
              ORDER BY position DESC LIMIT 1"
         ))?;
         let parameters = key_params(key, before);
@@ -370,13 +378,12 @@ impl LedgerIndex {
     ) -> Result<Option<KeyPolicy>, Error> {
         // Deleting a key also removes its policy, so deletions (a NULL value) count as changes.
         let query = format!(
-            "SELECT position, policy {FROM_WRITES_WHERE_KEY}
+            "SELECT position, policy {FROM_EARLIER_KEY_WRITES}
              AND (policy IS NOT NULL OR value IS NULL) ORDER BY position DESC LIMIT 1"
         );
-        let parameters = key_params(key, before);
         let last_change: Option<(i64, Option<Vec<u8>>)> = self
             .database
-            .query_row(&query, parameters, |row| {
+            .query_row(&query, key_params(key, before), |row| {
                 Ok((row.get("position")?, row.get("policy")?))
             })
             .optional()?;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 impl BackupIndex {
     /// Saves the digests of the network's channels. `stored` has those in the cluster, by ConfigMap.
-    pub fn save_digests(&mut self, desired: &Desired, stored: &BTreeMap<Key, Digests>) {
+    pub fn add_digests(&mut self, desired: &Desired, stored: &BTreeMap<Key, Digests>) {
         for channel in &desired.channels {
             let name = names::digests_config_map(&desired.name, &channel.name);
             for (key, digests) in stored.iter().filter(|(key, _)| key.name == name) {
@@ -83,7 +83,7 @@ mod tests {
         );
 
         let old_digests = Digests::parse("old /Channel");
-        index.save_digests(&desired, &stored("elsewhere", old_digests.clone()));
+        index.add_digests(&desired, &stored("elsewhere", old_digests.clone()));
         for in_cluster in [newer, BTreeMap::new()] {
             assert_eq!(
                 index.restored_digests(&desired, &in_cluster),

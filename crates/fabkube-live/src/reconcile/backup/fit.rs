@@ -39,7 +39,12 @@ impl BackupIndex {
         }
         for channel in &desired.channels {
             self.check_consensus(channel)?;
-            self.add_retired_keys(desired, channel, retired_keys, &mut adjustments)?;
+            self.add_retired_keys_and_check_quorum(
+                desired,
+                channel,
+                retired_keys,
+                &mut adjustments,
+            )?;
         }
 
         let has_all_revocations = desired
@@ -55,8 +60,7 @@ impl BackupIndex {
             return Ok(());
         };
         let desired_version = input.desired.version;
-        let is_downgrade = (saved_version.major, saved_version.minor)
-            > (desired_version.major, desired_version.minor);
+        let is_downgrade = !desired_version.is_at_least(saved_version.major, saved_version.minor);
         let is_major_upgrade = saved_version.major < desired_version.major;
 
         // A major upgrade needs stages, unless only peers of Fabric 2 or later are restored.
@@ -132,11 +136,11 @@ impl BackupIndex {
             .filter_map(|name| record.tls_key_digest(name))
             .map(str::to_owned)
             .collect();
-        let quorum = key_digests.len() / 2 + 1;
-        (!key_digests.is_empty()).then_some((key_digests, quorum))
+        let majority = key_digests.len() / 2 + 1;
+        (!key_digests.is_empty()).then_some((key_digests, majority))
     }
 
-    fn add_retired_keys<'a>(
+    fn add_retired_keys_and_check_quorum<'a>(
         &self,
         desired: &'a Desired,
         channel: &'a DesiredChannel,
@@ -148,36 +152,37 @@ impl BackupIndex {
             return Ok(());
         };
 
-        let is_saved_consenter = |key: &str| saved_key_digests.contains(&digest(key.as_bytes()));
-        let mut usable_count = 0;
+        let is_saved_consenter =
+            |fingerprint: &str| saved_key_digests.contains(&digest(fingerprint.as_bytes()));
+        let mut usable_key_count = 0;
         for orderer in desired.orderers_of(channel) {
             let has_same_key = orderer
                 .tls_key_fingerprint
                 .as_deref()
                 .is_some_and(is_saved_consenter);
             if has_same_key {
-                usable_count += 1;
+                usable_key_count += 1;
                 continue;
             }
             let matching_retired_keys = retired_keys.iter().find(|keys| {
                 keys.holder == orderer.common_name && is_saved_consenter(keys.tls_key_fingerprint())
             });
             if let Some(keys) = matching_retired_keys {
-                usable_count += 1;
+                usable_key_count += 1;
                 adjustments.retired_keys.push((orderer, keys));
             }
         }
 
-        if usable_count >= quorum {
+        if usable_key_count >= quorum {
             return Ok(());
         }
-        if channel.has_other_consenters {
+        if channel.has_external_consenters {
             // `restore_targets` refuses such a channel with its own message.
             return Ok(());
         }
         let message = format!(
             "the backup `{}` needs the keys of {quorum} of its consenters for `{}`, but your \
-             project has {usable_count}",
+             project has {usable_key_count}",
             self.name, channel.name
         );
         let help = "if they have got new keys since, put their folders `renewed-…` back into \

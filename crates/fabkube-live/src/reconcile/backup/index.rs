@@ -54,7 +54,8 @@ pub struct BackupIndex {
     pub created: i64,
     /// Fingerprints of the keys of each org's CAs, by
     /// [`fabkube_generate::desired::DesiredOrg::name`].
-    pub authorities: BTreeMap<String, BTreeSet<String>>,
+    #[serde(rename = "authorities")]
+    pub ca_fingerprints_by_org: BTreeMap<String, BTreeSet<String>>,
     /// The data hash of each channel's genesis block, in hex, by channel name.
     #[serde(rename = "blocks")]
     pub genesis_hashes: BTreeMap<String, String>,
@@ -151,7 +152,8 @@ pub struct VolumeContent {
     /// The sum of the files' sizes, in bytes.
     pub size: u64,
     /// The parts of the text that has a line for each [`super::Entry`].
-    pub list: Vec<KeyedHash>,
+    #[serde(rename = "list")]
+    pub file_list_parts: Vec<KeyedHash>,
 }
 
 /// The stored form of a [`BackupIndex`]: encrypted, and authenticated with an HMAC.
@@ -332,7 +334,7 @@ impl BackupIndex {
             name: name.to_owned(),
             network: input.desired.name.clone(),
             created,
-            authorities: active_cas_by_org,
+            ca_fingerprints_by_org: active_cas_by_org,
             genesis_hashes: genesis_hashes(input),
             ..Self::default()
         }
@@ -378,11 +380,11 @@ impl BackupIndex {
             parts: self.parts.clone(),
             summary: Some(Summary {
                 volumes: self.volume_ids.clone(),
-                is_marked: !self.flaws.is_empty(),
+                has_flaws: !self.flaws.is_empty(),
                 file_sizes: self.file_sizes.clone(),
             }),
         };
-        file.hmac = key.tag(&file.authenticated_bytes());
+        file.hmac = key.mac_hex(&file.authenticated_bytes());
         Ok(serde_json::to_vec(&file)?)
     }
 
@@ -408,7 +410,10 @@ impl BackupIndex {
             .desired
             .orgs
             .iter()
-            .filter_map(|org| Some((org, self.authorities.get(&org.name)?)))
+            .filter_map(|org| {
+                let saved_cas = self.ca_fingerprints_by_org.get(&org.name)?;
+                Some((org, saved_cas))
+            })
             .collect();
         let has_unrelated_org = saved_orgs.iter().any(|(org, saved_cas)| {
             let shares_a_ca = saved_cas

@@ -93,6 +93,8 @@ impl Entry {
     }
 
     fn parse_line(line: &str) -> Option<Self> {
+        const PERMISSION_BITS: u32 = 0o7777;
+
         let fields: Vec<_> = line.split(' ').collect();
         let [kind, mode, modified, size, path, ref content_fields @ ..] = fields[..] else {
             return None;
@@ -111,7 +113,7 @@ impl Entry {
 
         let entry = Self {
             path: unescape(path)?,
-            mode: u32::from_str_radix(mode, 8).ok()? & 0o7777,
+            mode: u32::from_str_radix(mode, 8).ok()? & PERMISSION_BITS,
             modified: modified.parse().ok()?,
             size: size.parse().ok()?,
             kind,

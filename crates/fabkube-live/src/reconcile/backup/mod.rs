@@ -21,7 +21,7 @@ pub(crate) use list::PART_SIZE;
 pub use list::{Entry, EntryKind};
 pub(crate) use series::{Expiry, Verdict};
 pub use series::{SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
-pub(crate) use stops::{NextStop, Stops};
+pub(crate) use stops::{NextStop, StopSequence};
 
 use super::Observed;
 use crate::reconcile::{PlanInput, RunScope};
@@ -59,13 +59,14 @@ pub(crate) fn check_orderers_interchangeable(scope: RunScope<'_>) -> Result<(), 
             "orderers can only be saved and restored with the whole network",
         ));
     }
+    let first_orderer = orderers[0];
     if let Some(differing_orderer) = orderers
         .iter()
-        .find(|node| node.channels != orderers[0].channels)
+        .find(|orderer| orderer.channels != first_orderer.channels)
     {
         return Err(refusal(&format!(
             "all orderers would get the same data, but `{}` and `{}` have different channels",
-            orderers[0].key, differing_orderer.key
+            first_orderer.key, differing_orderer.key
         )));
     }
     if consenters_of_all_channels(scope).next().is_none() {
@@ -107,9 +108,9 @@ pub(crate) fn raft_consenters_by_channel(
         let membership = observed.membership(&channel.name);
         let is_raft_consenter = |node: &DesiredNode| {
             if let Some(membership) = membership
-                && let Some(key) = &node.tls_key_fingerprint
+                && let Some(tls_key) = &node.tls_key_fingerprint
             {
-                membership.is_raft() && membership.consenter_keys.contains(key)
+                membership.is_raft() && membership.consenter_keys.contains(tls_key)
             } else {
                 // The membership or the node's key is unknown, so rely on the project's files.
                 !channel.is_bft && desired.is_consenter(node, channel)
@@ -131,13 +132,13 @@ pub struct RestoreTarget<'a> {
     pub workload: &'a DesiredWorkload,
     /// The names of the channels whose consensus logs this orderer must not get from the backup.
     /// Empty for other StatefulSets.
-    pub channels_without_logs: Vec<&'a str>,
+    pub channels_with_logs_to_discard: Vec<&'a str>,
 }
 
 impl SavedVolume {
     /// Whether a restore gives this volume to a pod of the StatefulSet.
     pub(crate) fn belongs_to(&self, workload: &DesiredWorkload) -> bool {
-        (0..workload.stateful_pods).any(|ordinal| self.owner == workload.backup_owner(ordinal))
+        (0..workload.stateful_replicas).any(|ordinal| self.owner == workload.backup_owner(ordinal))
     }
 }
 
@@ -170,6 +171,7 @@ pub(crate) fn nodes_added_since(
     observed: &Observed,
     index: &BackupIndex,
 ) -> Vec<DesiredWorkload> {
+    // Only the records tell which nodes existed at the time of the backup.
     if index.records.is_empty() {
         return Vec::new();
     }
@@ -185,7 +187,7 @@ pub(crate) fn nodes_added_since(
         .filter(|key| !saved_nodes.contains(&key.name))
         .map(|key| DesiredWorkload {
             key: key.clone(),
-            stateful_pods: 1,
+            stateful_replicas: 1,
             ..DesiredWorkload::default()
         })
         .collect()
@@ -198,7 +200,7 @@ pub(crate) fn nodes_added_since(
 pub fn restore_targets<'a>(
     input: &'a PlanInput,
     index: &'a BackupIndex,
-    added_nodes: &'a [DesiredWorkload],
+    nodes_added_since_backup: &'a [DesiredWorkload],
 ) -> Result<Vec<RestoreTarget<'a>>, Problem> {
     let scope = input.scope();
     index.check_network(input)?;
@@ -219,14 +221,14 @@ pub fn restore_targets<'a>(
         })
         .collect();
     if rolls_back_orderers {
-        workloads.extend(added_nodes);
+        workloads.extend(nodes_added_since_backup);
     }
 
     let targets: Vec<_> = workloads
         .into_iter()
         .map(|workload| RestoreTarget {
             workload,
-            channels_without_logs: channels_without_raft_log(index, workload).collect(),
+            channels_with_logs_to_discard: channels_without_raft_log(index, workload).collect(),
         })
         .collect();
     if targets.is_empty() {
@@ -240,7 +242,7 @@ pub fn restore_targets<'a>(
 
 /// Fails if the whole network is restored from a marked backup. It is for backups without orderers.
 fn check_orderers_not_skipped(scope: RunScope<'_>, index: &BackupIndex) -> Result<(), Problem> {
-    // Any skipped node counts, because it can be Kafka, or an orderer that was removed since.
+    // Any flaw counts, because the skipped node may be Kafka, or an orderer that was removed since.
     let may_have_skipped_nodes = !index.flaws.is_empty();
     let has_orderers = scope.stateful_sets().any(DesiredWorkload::is_orderer);
     let is_whole_network = scope.limits.orgs.is_none();
@@ -262,7 +264,7 @@ fn check_no_external_consenters(desired: &Desired) -> Result<(), Problem> {
     let shared_channel = desired
         .channels
         .iter()
-        .find(|channel| channel.has_other_consenters);
+        .find(|channel| channel.has_external_consenters);
     if let Some(channel) = shared_channel {
         let message = format!(
             "the orderers of others in `{}` would not be restored",
@@ -349,7 +351,7 @@ pub(crate) fn check_orderers_have_blocks(
         .filter_map(|target| desired.node(&target.workload.key))
         .flat_map(|peer| &peer.channels)
         .filter_map(|name| desired.channel(name))
-        .filter(|channel| !channel.has_other_consenters)
+        .filter(|channel| !channel.has_external_consenters)
         .find(|channel| orderers_lack_blocks(channel));
     let Some(channel) = channel_with_lost_blocks else {
         return Ok(());
@@ -400,8 +402,8 @@ pub(crate) fn check_external_couchdbs(
         .filter_map(|target| desired.node(&target.workload.key))
         .filter(|node| node.couchdb == Some(CouchDbLocation::External))
         .collect();
-    let was_saved_here = !index.claim_uids.is_disjoint(deployed_claim_uids);
-    if affected_peers.is_empty() || was_saved_here {
+    let is_backup_of_these_volumes = !index.claim_uids.is_disjoint(deployed_claim_uids);
+    if affected_peers.is_empty() || is_backup_of_these_volumes {
         return Ok(());
     }
 
@@ -443,16 +445,28 @@ pub(crate) fn has_caught_up(
             .any(Result::is_ok)
     };
 
+    // Restored orderers determine the channel's height, so one of them must have answered.
+    let are_heights_known = !restores_orderers(targets)
+        || peer
+            .channels
+            .iter()
+            .filter(|channel| ledgers.contains_key(*channel))
+            .all(|channel| has_orderer_answered(channel));
+    are_heights_known && has_newest_blocks(peer, observed)
+}
+
+/// Whether a peer has reached the observed height of each channel that it has joined.
+pub(crate) fn has_newest_blocks(peer: &DesiredNode, observed: &Observed) -> bool {
+    let Some(ledgers) = observed.ledgers(peer) else {
+        return false;
+    };
     peer.channels
         .iter()
         .filter(|channel_name| ledgers.contains_key(*channel_name))
         .all(|channel_name| {
-            // Restored orderers determine the channel's height, so one of them must have answered.
-            let is_height_known = !restores_orderers(targets) || has_orderer_answered(channel_name);
-            let has_all_blocks = observed
+            observed
                 .ledger(peer, channel_name)
                 .zip(observed.channels.get(channel_name))
-                .is_some_and(|(ledger, channel)| ledger.height >= channel.height);
-            is_height_known && has_all_blocks
+                .is_some_and(|(ledger, channel)| ledger.height >= channel.height)
         })
 }

@@ -19,7 +19,8 @@ pub type VolumeIds = BTreeMap<KeyedHash, KeyedHash>;
 pub(crate) struct Summary {
     pub volumes: VolumeIds,
     /// Whether the backup has a [`super::Flaw`].
-    pub is_marked: bool,
+    #[serde(rename = "isMarked")]
+    pub has_flaws: bool,
     /// The size in bytes of each part's file, in the order of the parts' IDs.
     pub file_sizes: Vec<u64>,
 }
@@ -62,7 +63,7 @@ pub(crate) enum Verdict {
 #[derive(Default)]
 pub(crate) struct Expiry {
     series_finder: SeriesFinder,
-    is_newest_marked: Option<bool>,
+    newest_has_flaws: Option<bool>,
     /// How many backups were of the same series and kind as the newest, including that one.
     counted_backups: usize,
 }
@@ -76,9 +77,9 @@ impl Expiry {
         }
 
         // Only backups of the same kind as the newest one (which is judged first) can expire, so
-        // that backups marked as flawed never displace flawless ones, or the reverse.
-        let is_newest_marked = *self.is_newest_marked.get_or_insert(backup.is_marked);
-        if backup.is_marked != is_newest_marked {
+        // that flawed backups never displace flawless ones, or the reverse.
+        let newest_has_flaws = *self.newest_has_flaws.get_or_insert(backup.has_flaws);
+        if backup.has_flaws != newest_has_flaws {
             return Verdict::Kept;
         }
 
@@ -107,7 +108,7 @@ mod tests {
                     .split(' ')
                     .map(|word| (id(&word[..1]), id(&word[1..2])))
                     .collect(),
-                is_marked: text.ends_with('!'),
+                has_flaws: text.ends_with('!'),
                 ..Summary::default()
             };
             expiry.judge(&summary, 1)

@@ -27,30 +27,30 @@ const MAX_LOST_NODES: usize = 2;
 pub(crate) enum NextStop<'a> {
     /// A peer, a Fabric CA, or all of Kafka and ZooKeeper.
     Workloads(Vec<&'a DesiredWorkload>),
-    /// The orderer that [`Stops::choose_orderer`] returns.
+    /// The orderer that [`StopSequence::choose_orderer`] returns.
     Orderer,
 }
 
 /// The progress of one backup through the nodes: first the peers and Fabric CAs, then one orderer.
 /// Kafka and ZooKeeper are last, because they must have all messages that the orderer has read.
-pub(crate) struct Stops<'a> {
+pub(crate) struct StopSequence<'a> {
     scope: RunScope<'a>,
     /// The state to which all nodes must return before the next stop.
     baseline: Observed,
     /// The StatefulSets for which the backup no longer waits.
-    dead_nodes: BTreeSet<&'a Key>,
+    given_up_nodes: BTreeSet<&'a Key>,
     /// The StatefulSets that the backup has stopped, even if their copy has then failed.
     stopped_nodes: BTreeSet<&'a Key>,
     saved_nodes: BTreeSet<&'a Key>,
 }
 
-impl<'a> Stops<'a> {
+impl<'a> StopSequence<'a> {
     /// The state before the first stop.
     pub(crate) fn new(scope: RunScope<'a>) -> Self {
         Self {
             scope,
             baseline: Observed::default(),
-            dead_nodes: BTreeSet::new(),
+            given_up_nodes: BTreeSet::new(),
             stopped_nodes: BTreeSet::new(),
             saved_nodes: BTreeSet::new(),
         }
@@ -62,8 +62,8 @@ impl<'a> Stops<'a> {
     }
 
     /// Whether the backup has given up waiting for a StatefulSet.
-    pub(crate) fn is_dead(&self, workload: &DesiredWorkload) -> bool {
-        self.dead_nodes.contains(&workload.key)
+    pub(crate) fn has_given_up_on(&self, workload: &DesiredWorkload) -> bool {
+        self.given_up_nodes.contains(&workload.key)
     }
 
     fn is_saved(&self, workload: &DesiredWorkload) -> bool {
@@ -85,7 +85,7 @@ impl<'a> Stops<'a> {
         self.scope
             .desired
             .orderers()
-            .any(|orderer| self.dead_nodes.contains(&orderer.key))
+            .any(|orderer| self.given_up_nodes.contains(&orderer.key))
     }
 
     /// The usual orderer to save, if this run should save one and has not done so.
@@ -99,22 +99,22 @@ impl<'a> Stops<'a> {
     }
 
     /// The StatefulSets that are not saved, except for orderers.
-    fn unsaved_workloads(&self) -> impl Iterator<Item = &'a DesiredWorkload> {
+    fn unsaved_non_orderers(&self) -> impl Iterator<Item = &'a DesiredWorkload> {
         self.scope
             .stateful_sets()
             .filter(move |workload| !workload.is_orderer() && !self.is_saved(workload))
     }
 
     /// Whether Kafka or ZooKeeper is not saved. An orderer cannot be restored without them.
-    pub(crate) fn lacks_brokers(&self) -> bool {
-        self.unsaved_workloads().any(DesiredWorkload::is_broker)
+    pub(crate) fn has_skipped_kafka_or_zookeeper(&self) -> bool {
+        self.unsaved_non_orderers().any(DesiredWorkload::is_broker)
     }
 
     /// The running StatefulSets that the backup still expects to stop.
     pub(crate) fn workloads_to_copy(&self, observed: &Observed) -> Vec<&'a DesiredWorkload> {
         let mut workloads: Vec<_> = self
-            .unsaved_workloads()
-            .filter(|workload| !self.is_dead(workload) && is_ready(workload, observed))
+            .unsaved_non_orderers()
+            .filter(|workload| !self.has_given_up_on(workload) && is_ready(workload, observed))
             .collect();
 
         let no_target_heights = Heights::new();
@@ -128,23 +128,26 @@ impl<'a> Stops<'a> {
 
     /// What to stop next; `None` if everything is saved that can be.
     pub(crate) fn next_stop(&self) -> Option<NextStop<'a>> {
-        let nodes_lost_after_stop = self.stopped_nodes.intersection(&self.dead_nodes).count();
+        let nodes_lost_after_stop = self
+            .stopped_nodes
+            .intersection(&self.given_up_nodes)
+            .count();
         if nodes_lost_after_stop >= MAX_LOST_NODES {
             return None;
         }
 
         let (brokers, peers_and_cas): (Vec<_>, Vec<_>) = self
-            .unsaved_workloads()
+            .unsaved_non_orderers()
             .partition(|workload| workload.is_broker());
         let working_peer_or_ca = peers_and_cas
             .into_iter()
-            .find(|workload| !self.is_dead(workload));
+            .find(|workload| !self.has_given_up_on(workload));
         if let Some(workload) = working_peer_or_ca {
             return Some(NextStop::Workloads(vec![workload]));
         }
 
         // The orderer, Kafka and ZooKeeper can only be restored together, so save all or none.
-        if brokers.iter().any(|broker| self.is_dead(broker)) {
+        if brokers.iter().any(|broker| self.has_given_up_on(broker)) {
             return None;
         }
         if self.unsaved_orderer().is_some() {
@@ -156,11 +159,11 @@ impl<'a> Stops<'a> {
     /// Why the next stop has to wait, if it has already `waited` this long: a node that can still
     /// be expected has not returned to the baseline.
     pub(crate) fn reason_to_wait(&self, observed: &Observed, waited: Duration) -> Option<String> {
-        let mut has_lost_a_node = false;
+        let mut is_any_node_overdue = false;
         for workload in self
             .scope
             .stateful_sets()
-            .filter(|workload| !self.is_dead(workload))
+            .filter(|workload| !self.has_given_up_on(workload))
         {
             let Some(failure) = self.describe_failure(workload, observed) else {
                 continue;
@@ -170,17 +173,17 @@ impl<'a> Stops<'a> {
             if may_still_return {
                 return Some(failure);
             }
-            has_lost_a_node = true;
+            is_any_node_overdue = true;
         }
 
-        // Without the lost node, chaincodes may never have enough endorsers, so don't wait.
-        if has_lost_a_node {
+        // Without the overdue node, chaincodes may never have enough endorsers, so don't wait.
+        if is_any_node_overdue {
             return None;
         }
 
         self.scope
             .managed_nodes()
-            .filter(|node| !self.dead_nodes.contains(&node.key))
+            .filter(|node| !self.given_up_nodes.contains(&node.key))
             .find(|node| self.has_lost_chaincodes(node, observed))
             .map(|node| format!("{}: does not serve its chaincodes yet", node.key))
     }
@@ -191,7 +194,7 @@ impl<'a> Stops<'a> {
         let mut failures = Vec::new();
         for workload in self.scope.stateful_sets() {
             if let Some(failure) = self.describe_failure(workload, &observed)
-                && self.dead_nodes.insert(&workload.key)
+                && self.given_up_nodes.insert(&workload.key)
             {
                 failures.push(failure);
             }
@@ -231,9 +234,7 @@ impl<'a> Stops<'a> {
             (None, _) => false,
             (Some(_), None) => true,
             (Some(old), Some(new)) => {
-                let was_leaderless = old.has_leader == Some(false);
-                let is_leaderless = new.has_leader == Some(false);
-                new.height < old.height || (is_leaderless && !was_leaderless)
+                new.height < old.height || (new.is_leaderless() && !old.is_leaderless())
             }
         };
         let regressed_channel = node
@@ -247,20 +248,19 @@ impl<'a> Stops<'a> {
     }
 
     fn has_lost_chaincodes(&self, node: &DesiredNode, observed: &Observed) -> bool {
-        node.channels
-            .iter()
-            .filter_map(|channel| {
-                self.baseline
-                    .ledger(node, channel)
-                    .zip(observed.ledger(node, channel))
+        node.channels.iter().any(|channel| {
+            let (Some(old_ledger), Some(new_ledger)) = (
+                self.baseline.ledger(node, channel),
+                observed.ledger(node, channel),
+            ) else {
+                return false;
+            };
+            old_ledger.chaincodes.iter().any(|(name, old_state)| {
+                let was_runnable = *old_state == Ok(Runnable::Yes);
+                let is_runnable = new_ledger.chaincodes.get(name) == Some(&Ok(Runnable::Yes));
+                was_runnable && !is_runnable
             })
-            .any(|(old_ledger, new_ledger)| {
-                old_ledger.chaincodes.iter().any(|(name, old_state)| {
-                    let was_runnable = *old_state == Ok(Runnable::Yes);
-                    let is_runnable = new_ledger.chaincodes.get(name) == Some(&Ok(Runnable::Yes));
-                    was_runnable && !is_runnable
-                })
-            })
+        })
     }
 
     /// Chooses the orderer to save: the first that works, has reached the `target_heights`, and can
@@ -277,9 +277,9 @@ impl<'a> Stops<'a> {
         let is_active_with_all_blocks = |node: &DesiredNode| {
             node.channels.iter().all(|channel| {
                 let target_height = target_heights.get(channel).copied().unwrap_or(0);
-                observed
-                    .ledger(node, channel)
-                    .is_some_and(|ledger| !ledger.is_passive && ledger.height >= target_height)
+                observed.ledger(node, channel).is_some_and(|ledger| {
+                    !ledger.is_passive_orderer && ledger.height >= target_height
+                })
             })
         };
         let orderer = consenters_of_all_channels(scope)
@@ -289,7 +289,7 @@ impl<'a> Stops<'a> {
                     .stateful_sets()
                     .find(|workload| workload.key == node.key)
             })
-            .find(|workload| !self.is_dead(workload) && is_ready(workload, observed))
+            .find(|workload| !self.has_given_up_on(workload) && is_ready(workload, observed))
             .ok_or("no working orderer is known to have all blocks")?;
 
         for channel in &scope.desired.channels {
@@ -327,7 +327,7 @@ impl<'a> Stops<'a> {
             !substitutes.is_empty()
                 && substitutes
                     .iter()
-                    .all(|peer| self.dead_nodes.contains(&peer.key))
+                    .all(|peer| self.given_up_nodes.contains(&peer.key))
         })
     }
 
@@ -338,13 +338,13 @@ impl<'a> Stops<'a> {
             kind,
         };
         let skipped = self
-            .unsaved_workloads()
+            .unsaved_non_orderers()
             .map(|workload| &workload.key)
             .chain(self.unsaved_orderer().map(|orderer| &orderer.key))
             .map(|key| flaw(key, FlawKind::Skipped));
         let unrecovered = self
             .saved_nodes
-            .intersection(&self.dead_nodes)
+            .intersection(&self.given_up_nodes)
             .map(|key| flaw(key, FlawKind::FailedToRecover));
         unrecovered.chain(skipped).collect()
     }
@@ -365,7 +365,7 @@ fn is_ready(workload: &DesiredWorkload, observed: &Observed) -> bool {
     let ready_pods = pods(workload, observed)
         .filter(|pod| pod.state == PodState::Ready)
         .count();
-    ready_pods >= workload.stateful_pods
+    ready_pods >= workload.stateful_replicas
 }
 
 /// Whether a working consenter may stop: the others are a quorum, or all of them work. A channel
@@ -387,7 +387,7 @@ fn can_spare_a_consenter(
 
     // Without an org's admin credentials, only metrics show that its orderers work. `Quorum`
     // treats their votes as doubtful, so add them here.
-    let unconfirmed_votes = quorum
+    let votes_from_metrics = quorum
         .consenters_with(Vote::Doubtful)
         .filter(|node| {
             let is_pod_ready = observed
@@ -403,11 +403,11 @@ fn can_spare_a_consenter(
             is_pod_ready && is_up_to_date && lacks_credentials
         })
         .count();
-    let votes = quorum.available_votes + unconfirmed_votes;
+    let votes = quorum.available_votes + votes_from_metrics;
 
     // Without the configuration, `Quorum` assumes a majority, which is too few for BFT.
     let has_spare_vote = if membership.is_none() && channel.is_bft {
-        !channel.has_other_consenters && votes > bft_quorum(quorum.size)
+        !channel.has_external_consenters && votes > bft_quorum(quorum.size)
     } else {
         votes > quorum.needed_votes
     };

@@ -35,7 +35,7 @@ fn saved() -> (Case, BackupIndex) {
 }
 
 fn orderer(case: &Case) -> Result<&str, String> {
-    let found = Stops::new(case.input.scope())
+    let found = StopSequence::new(case.input.scope())
         .choose_orderer(&case.observed, &channel_heights(&case.observed))?;
     Ok(&found.key.name)
 }
@@ -85,7 +85,7 @@ fn six_bft_orderers_can_spare_a_second_one_without_the_configuration() {
 fn next_node_stops_only_after_the_previous_one_is_back() {
     let (mut case, _) = saved();
     let input = case.input.clone();
-    let mut stops = Stops::new(input.scope());
+    let mut stops = StopSequence::new(input.scope());
     stops.set_baseline(case.observed.clone());
     assert_eq!(stops.reason_to_wait(&case.observed, Duration::ZERO), None);
     case.ledger("a0")
@@ -105,7 +105,7 @@ fn a_backup_waits_longer_for_a_machine_if_it_has_stopped_the_node() {
     let found = case.observed.workloads.get_mut(&workload.key).unwrap();
     found.pods[0].state = PodState::Unschedulable;
 
-    let mut stops = Stops::new(case.input.scope());
+    let mut stops = StopSequence::new(case.input.scope());
     let later = Duration::from_secs(90);
     assert!(
         stops
@@ -123,7 +123,9 @@ fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
     index.volumes.retain(|volume| volume.owner != "a/a1-0");
     assert_eq!(restore_targets(&case.input, &index, &[]).unwrap().len(), 7);
 
-    index.authorities.insert("a".into(), ["ca".into()].into());
+    index
+        .ca_fingerprints_by_org
+        .insert("a".into(), ["ca".into()].into());
     case.input.limits.orgs = Some(["a".into()].into());
     assert_eq!(restore_targets(&case.input, &index, &[]).unwrap().len(), 1);
 }
@@ -218,7 +220,7 @@ fn a_later_orderer_gets_no_raft_log() {
     let targets = restore_targets(&case.input, &index, &[]).unwrap();
     let without = targets
         .iter()
-        .filter(|target| !target.channels_without_logs.is_empty());
+        .filter(|target| !target.channels_with_logs_to_discard.is_empty());
     assert_eq!(
         without
             .map(|target| &target.workload.key.name)
@@ -230,7 +232,7 @@ fn a_later_orderer_gets_no_raft_log() {
 #[test]
 fn orderers_are_not_restored_without_those_of_other_companies() {
     let (mut case, index) = saved();
-    case.input.desired.channels[0].has_other_consenters = true;
+    case.input.desired.channels[0].has_external_consenters = true;
     assert_eq!(
         restore_targets(&case.input, &index, &[]).unwrap_err().code,
         Code::PartialOrdererRestore
@@ -242,7 +244,7 @@ fn a_backup_of_another_network_is_refused() {
     let (case, index) = saved();
     let mut keys = index.clone();
     let mut blocks = index;
-    keys.authorities
+    keys.ca_fingerprints_by_org
         .values_mut()
         .for_each(|authorities| *authorities = ["other".into()].into());
     blocks.genesis_hashes.insert("one".into(), "00".into());

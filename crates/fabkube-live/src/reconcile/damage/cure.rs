@@ -40,7 +40,7 @@ pub(crate) struct QuorumRecovery<'a> {
 
 /// How much of a node's data is wrong, at least.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum DamageDepth {
+enum DamageExtent {
     Databases,
     Ledgers,
 }
@@ -48,15 +48,15 @@ enum DamageDepth {
 impl NodeFault {
     /// The data that a cure for this fault must replace. `None` if the node has blocks that no
     /// other has, so that every cure would lose them.
-    fn depth(&self) -> Option<DamageDepth> {
+    fn curable_depth(&self) -> Option<DamageExtent> {
         match self {
             Self::DamagedDatabase | Self::UnloadableLedger { .. } | Self::StaleState { .. } => {
-                Some(DamageDepth::Databases)
+                Some(DamageExtent::Databases)
             }
             // A rebuild goes by the verdicts that the peer has stored in its blocks.
             Self::ForkedState { .. }
             | Self::DisputedValidity { .. }
-            | Self::DamagedConsensusLog => Some(DamageDepth::Ledgers),
+            | Self::DamagedConsensusLog => Some(DamageExtent::Ledgers),
             Self::ForkedBlocks { .. } | Self::RejectsBlocks => None,
         }
     }
@@ -76,7 +76,7 @@ pub(crate) fn next_cures<'a>(
         let deepest_damage = damages
             .iter()
             .filter(|damage| damage.is_at_node(&node.key))
-            .filter_map(|damage| damage.fault()?.depth())
+            .filter_map(|damage| damage.fault()?.curable_depth())
             .max();
         let Some(depth) = deepest_damage else {
             continue;
@@ -141,10 +141,10 @@ fn choose_node_cure<'a>(
     desired: &Desired,
     observed: &Observed,
     node: &'a DesiredNode,
-    depth: DamageDepth,
+    depth: DamageExtent,
     last_cure: Option<&Cure<'_>>,
 ) -> Result<Cure<'a>, Problem> {
-    if depth == DamageDepth::Databases && last_cure.is_none() {
+    if depth == DamageExtent::Databases && last_cure.is_none() {
         return Ok(Cure::RebuildDatabases(node));
     }
 
@@ -180,7 +180,7 @@ fn check_blocks_exist_elsewhere(
         if !node.channels.contains(channel_name) {
             continue;
         }
-        if channel.has_other_consenters {
+        if channel.has_external_consenters {
             // The orderers of other companies are assumed to have the blocks.
             continue;
         }
@@ -258,7 +258,7 @@ impl QuorumRecovery<'_> {
         let subject = list_at_most(no_limit, recipient_names);
         let reason = "it has every block that your peers have; these orderers all stop meanwhile";
         Step {
-            interrupts: true,
+            interrupts_clients: true,
             ..Step::new(Action::DisplayOnly, Effect::Change, title, &subject).with_reason(reason)
         }
     }
@@ -275,12 +275,17 @@ impl<'a> Cure<'a> {
         }
     }
 
+    /// The damaged node, or the survivor of a quorum recovery.
+    pub(crate) fn main_node(&self) -> &'a DesiredNode {
+        match self {
+            Self::RebuildDatabases(node) | Self::DeleteLedgers(node) => node,
+            Self::QuorumRecovery(recovery) => recovery.survivor,
+        }
+    }
+
     /// Describes the cure as a step of a plan: what it does, and what it loses.
     pub(crate) fn to_step(&self, desired: &Desired) -> Step {
-        let node = match self {
-            Self::RebuildDatabases(node) | Self::DeleteLedgers(node) => *node,
-            Self::QuorumRecovery(recovery) => recovery.survivor,
-        };
+        let node = self.main_node();
         let mut step = match self {
             Self::RebuildDatabases(_) => {
                 let title = "rebuild databases";
@@ -289,20 +294,22 @@ impl<'a> Cure<'a> {
                 )
             }
             Self::DeleteLedgers(_) => {
+                let title = "empty";
                 let reason =
                     "it fetches all blocks again; fabkube first checks that an orderer has them";
-                let mut step = Step::new(Action::DisplayOnly, Effect::Remove, "empty", &node.key)
+                let mut step = Step::new(Action::DisplayOnly, Effect::Remove, title, &node.key)
                     .with_reason(reason);
                 if node.role == Role::Peer {
                     step.hazards
-                        .push(Harm::LosesPrivateData.into_hazard(&[&node.key.qualified()]));
+                        .push(Harm::LosesPrivateData.identified_by(&[&node.key.qualified()]));
                 }
                 let is_in_shared_channel = desired.channels.iter().any(|channel| {
-                    channel.has_other_consenters && node.channels.contains(&channel.name)
+                    channel.has_external_consenters && node.channels.contains(&channel.name)
                 });
                 if is_in_shared_channel {
-                    let caveat = "it has to assume that for the orderers of other companies";
-                    step.details.push(caveat.to_owned());
+                    let block_check_caveat =
+                        "it has to assume that for the orderers of other companies";
+                    step.details.push(block_check_caveat.to_owned());
                 }
                 step
             }
@@ -315,7 +322,7 @@ impl<'a> Cure<'a> {
                     .push("deletes all databases in its external CouchDB".to_owned());
             } else {
                 step.hazards
-                    .push(Harm::KeepsStaleState.into_hazard(&[&node.key.qualified()]));
+                    .push(Harm::KeepsStaleState.identified_by(&[&node.key.qualified()]));
             }
         }
         step

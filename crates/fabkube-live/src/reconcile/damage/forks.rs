@@ -56,6 +56,7 @@ fn compare_ledgers<'a>(
         .iter()
         .flat_map(|(_, ledger)| ledger.block_hashes.keys().copied())
         .collect();
+    let last_block = block_numbers.last().copied().unwrap_or_default();
     let mut search = ForkSearch {
         channel: &channel.name,
         trusted_ledgers,
@@ -80,7 +81,7 @@ fn compare_ledgers<'a>(
             search.damage.push(Damage::LostBlocks {
                 channel: channel.name.clone(),
                 first: block,
-                last: *block_numbers.last().unwrap_or(&block),
+                last: last_block,
                 are_replaced: true,
             });
             return search;
@@ -144,8 +145,9 @@ impl<'a> ForkSearch<'a> {
     }
 
     fn compare_commit_hashes(&mut self, block: u64) {
-        let (_, minority) =
-            self.best_group_and_rest(block, |hashes| &hashes.commit_hash, |_, group| group.len());
+        let rank_by_size = |_hash: &[u8], group: &[&DesiredNode]| group.len();
+        let (_majority, minority) =
+            self.best_group_and_rest(block, |hashes| &hashes.commit_hash, rank_by_size);
         if minority.is_empty() || self.commit_hash_fork_block.is_some() {
             return;
         }
@@ -158,6 +160,8 @@ impl<'a> ForkSearch<'a> {
                 .filter(|(_, ledger)| ledger.block_hashes.contains_key(&block))
                 .all(|(_, ledger)| ledger.block_hashes.contains_key(&(block - 1)));
         if is_first_difference {
+            // The peers have accepted the same transactions in this block, so none is blamed: the
+            // hashes can differ just because CouchDB reformats JSON.
             self.commit_hash_fork_block = Some(block);
         } else {
             let channel = self.channel.to_owned();
@@ -181,21 +185,21 @@ impl<'a> ForkSearch<'a> {
     /// other nodes. A node without that part is in neither.
     fn best_group_and_rest<R: Ord>(
         &self,
-        block: u64,
-        select_field: impl Fn(&BlockHashes) -> &Vec<u8>,
+        block_number: u64,
+        compared_field: impl Fn(&BlockHashes) -> &Vec<u8>,
         rank: impl Fn(&[u8], &[&DesiredNode]) -> R,
     ) -> (Vec<&'a DesiredNode>, Vec<&'a DesiredNode>) {
-        let mut nodes_by_field = BTreeMap::<_, Vec<_>>::new();
+        let mut nodes_by_value = BTreeMap::<_, Vec<_>>::new();
         for (node, ledger) in &self.trusted_ledgers {
-            if let Some(field) = ledger.block_hashes.get(&block).map(&select_field)
-                && !field.is_empty()
+            if let Some(value) = ledger.block_hashes.get(&block_number).map(&compared_field)
+                && !value.is_empty()
             {
-                nodes_by_field.entry(field).or_default().push(*node);
+                nodes_by_value.entry(value).or_default().push(*node);
             }
         }
 
-        let mut worst_to_best: Vec<_> = nodes_by_field.into_iter().collect();
-        worst_to_best.sort_by_key(|(field, group)| rank(field, group));
+        let mut worst_to_best: Vec<_> = nodes_by_value.into_iter().collect();
+        worst_to_best.sort_by_key(|(value, group)| rank(value, group));
         let best_group = worst_to_best
             .pop()
             .map(|(_, group)| group)

@@ -98,6 +98,7 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
         fault,
         details: details.to_vec(),
     };
+    // Misplaced ledgers are not damaged, and a repair would discard them.
     if let Some(pod) = observed.pod(node)
         && let PodState::Crashing { container, .. } = &pod.state
         && container == node.role.as_str()
@@ -263,6 +264,8 @@ fn diagnose_lost_blocks(
         .filter_map(height_of)
         .max()
         .unwrap_or(0)
+        // Ignore blocks that are newer than the start of the observation, because the consenters
+        // may have been asked before they had them.
         .min(observed.channel_height(channel_name));
     let max_orderer_height = quorum
         .own_consenters
@@ -271,6 +274,7 @@ fn diagnose_lost_blocks(
         .filter_map(height_of)
         .max()
         .unwrap_or(0);
+    // Blocks are numbered from 0, so a height is the number of the next block.
     (max_orderer_height < max_peer_height).then(|| Damage::LostBlocks {
         channel: channel_name.clone(),
         first: max_orderer_height,
@@ -304,18 +308,18 @@ fn diagnose_lost_quorum(
             .ledger(node, channel)
             .map_or(0, |ledger| ledger.height)
     };
-    let highest_orderer = quorum
+    let most_advanced_consenter = quorum
         .own_consenters
         .iter()
         .max_by_key(|node| height_of(node))?;
     let owns_all_consenters = quorum.own_consenters.len() == quorum.size;
     let can_copy_ledger = owns_all_consenters
         && !scope.desired.has_system_channel()
-        && height_of(highest_orderer) > 0;
+        && height_of(most_advanced_consenter) > 0;
     Some(Damage::LostQuorum {
         channel: channel.to_owned(),
         empty_consenters,
-        survivor: can_copy_ledger.then(|| highest_orderer.key.clone()),
+        survivor: can_copy_ledger.then(|| most_advanced_consenter.key.clone()),
     })
 }
 

@@ -50,7 +50,7 @@ pub struct ObservedCronJob {
     /// When the newest Job was created; `None` if no Job exists.
     pub last_run: Option<OffsetDateTime>,
     /// The Jobs that have failed since the last success, and all unfinished ones, the newest first.
-    pub jobs: Vec<ObservedJob>,
+    pub unresolved_jobs: Vec<ObservedJob>,
 }
 
 /// A Job of the manifests, or of a CronJob.

@@ -14,7 +14,7 @@ pub struct OrgApprovals {
     pub current: Option<lifecycle::Definition>,
     /// The definition that the org has approved for the next sequence, if any. It is queried only
     /// if the files need that sequence, or if others could commit it.
-    pub next: Option<lifecycle::Definition>,
+    pub for_next_sequence: Option<lifecycle::Definition>,
     /// Whether none of the org's peers knows which package the org has approved. That is private
     /// data, which peers lose with their volumes.
     pub is_package_id_lost: bool,
@@ -119,7 +119,7 @@ impl ObservedDefinition {
     ) -> Option<&'static str> {
         let expected = &desired.definition;
         let actual = &self.content;
-        if self.version != expected.version {
+        if actual.version != expected.version {
             Some("version")
         } else if actual.validation_parameter != expected.validation_parameter {
             Some("policy")

@@ -30,7 +30,7 @@ pub struct Observed {
     pub forbidden_namespaces: BTreeMap<String, String>,
     /// Fingerprints of the CAs' keys in each org's Secret, by that Secret. A Secret that does not
     /// exist or cannot be read has no entry.
-    pub ca_fingerprints: BTreeMap<Key, BTreeSet<String>>,
+    pub ca_fingerprints_by_secret: BTreeMap<Key, BTreeSet<String>>,
     /// The revoked certificates that each org's Secret lists, by that Secret.
     pub revocations_by_secret: BTreeMap<Key, BTreeSet<String>>,
     /// The answers of each node whose main container runs, by node.
@@ -63,7 +63,7 @@ pub struct Inventory {
     pub records: BTreeMap<String, Record>,
     /// The digests of the files that were last deployed to each channel, by the ConfigMap that
     /// stores them. Each namespace has its own.
-    pub digests: BTreeMap<Key, desired::Digests>,
+    pub channel_digests: BTreeMap<Key, desired::Digests>,
     /// The records of networks with other names in the same namespaces.
     pub foreign_records: Vec<Record>,
     /// The namespaces in which the network has records or other bookkeeping.
@@ -107,7 +107,7 @@ impl Inventory {
         self.signatures.iter().filter(move |signature| {
             signature.channel == channel
                 && signature.sequence == sequence
-                && signature.checksum == checksum
+                && signature.bundle_checksum == checksum
         })
     }
 }
@@ -126,7 +126,7 @@ pub enum ObjectState {
     Rejected {
         reason: String,
         /// The tool that has applied the object, such as `Helm`; `None` if there is no such tool.
-        applier: Option<&'static str>,
+        applying_tool: Option<&'static str>,
     },
     /// A workload that has to be applied, but a dry run of its pod failed with this message.
     PodRefused(String),
@@ -153,7 +153,7 @@ pub struct ObjectChange {
     /// for this network.
     pub is_unowned: bool,
     /// The other tool that has applied the object, such as `Helm`; `None` if there is none.
-    pub applier: Option<&'static str>,
+    pub applying_tool: Option<&'static str>,
     /// The field manager that has last changed the object; `None` if that is fabkube, or unknown.
     pub last_writer: Option<String>,
     /// The names of a StatefulSet's claim templates, if these templates differ. They are
@@ -216,7 +216,7 @@ impl Observed {
     /// Whether an orderer says that it does not order a channel.
     pub fn is_passive(&self, node: &desired::DesiredNode, channel: &str) -> bool {
         self.ledger(node, channel)
-            .is_some_and(|ledger| ledger.is_passive)
+            .is_some_and(|ledger| ledger.is_passive_orderer)
     }
 
     /// Whether an orderer says that it leads a channel.
@@ -269,7 +269,7 @@ impl Observed {
 
     /// Whether the Secret of an org has only CAs that the project has never had.
     pub fn secret_has_only_unknown_cas(&self, org: &desired::DesiredOrg) -> bool {
-        let Some(secret_cas) = self.ca_fingerprints.get(&org.msp_secret) else {
+        let Some(secret_cas) = self.ca_fingerprints_by_secret.get(&org.msp_secret) else {
             return false;
         };
         let has_project_ca = org
@@ -319,7 +319,7 @@ pub struct ObservedWorkload {
     pub revision: Revision,
     /// Whether Kubernetes has not processed the workload's last change yet, or still replaces its
     /// pods.
-    pub is_changing: bool,
+    pub is_rolling_out: bool,
     pub pods: Vec<ObservedPod>,
     /// Why Kubernetes cannot create pods, if the workload has none.
     pub pod_creation_failure: Option<String>,
@@ -339,7 +339,7 @@ pub struct ObservedPod {
     pub uid: String,
     pub state: PodState,
     /// The user ID of the container that crashes. `None` if none does, or if its image sets the ID.
-    pub crashing_run_as_user: Option<u32>,
+    pub crashing_container_user_id: Option<u32>,
     /// Whether the pod's main container runs.
     pub is_running: bool,
     /// The total number of restarts of the pod's containers.
@@ -354,11 +354,11 @@ impl ObservedPod {
     /// Whether `templates/_ledgers.sh` has found the node's ledgers in another folder. They are not
     /// damaged, and a repair would discard them.
     pub fn has_misplaced_ledgers(&self) -> bool {
-        self.mentions(&["the volume has block files in "])
+        self.details_mention_any(&["the volume has block files in "])
     }
 
     /// Whether the pod's [`Self::details`] contain one of these phrases.
-    pub fn mentions(&self, phrases: &[&str]) -> bool {
+    pub fn details_mention_any(&self, phrases: &[&str]) -> bool {
         let details = self.details.concat();
         phrases.iter().any(|phrase| details.contains(phrase))
     }
@@ -504,7 +504,7 @@ pub struct ObservedLedger {
     /// not delivered has no entry.
     pub block_hashes: BTreeMap<u64, BlockHashes>,
     /// Whether an orderer says that it does not order this channel.
-    pub is_passive: bool,
+    pub is_passive_orderer: bool,
     /// The error with which the node refuses to deliver blocks, if it does. An orderer may still
     /// have its vote.
     pub deliver_error: Option<fabric_client::Error>,
@@ -517,6 +517,13 @@ pub struct ObservedLedger {
     pub has_joined_since_start: bool,
     /// Whether this peer can serve each chaincode that the files give it, by chaincode name.
     pub chaincodes: BTreeMap<String, QueryResult<Runnable>>,
+}
+
+impl ObservedLedger {
+    /// Whether the node reports that it knows no leader.
+    pub fn is_leaderless(&self) -> bool {
+        self.has_leader == Some(false)
+    }
 }
 
 /// Whether a peer can serve the clients of a chaincode.

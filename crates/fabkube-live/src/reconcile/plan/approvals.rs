@@ -3,7 +3,7 @@
 //! An org approves one package for all of its peers. If the files have never had that package,
 //! peers outside the files may run it, and they stop endorsing when the approval is replaced.
 
-use super::definitions::record_key;
+use super::definitions::key_in_record;
 use super::draft::Draft;
 use super::planner::Planner;
 use super::rollout::Rollout;
@@ -36,7 +36,7 @@ impl<'a> Planner<'a> {
     ) {
         let chaincode_name = &chaincode.name;
         let record_predates_package_tracking = view.stored_record.is_some_and(|record| {
-            record.values.contains_key(&record_key(chaincode))
+            record.value_digests.contains_key(&key_in_record(chaincode))
                 && !record.approvals.contains_key(chaincode_name)
         });
 
@@ -86,7 +86,10 @@ impl<'a> Planner<'a> {
             let is_desired = |approval: &Definition| package_id(approval) == desired_package;
             if let Some(observed_approvals) = rollout.observed.approvals_by_org.get(msp_id)
                 && observed_approvals.current.as_ref().is_some_and(is_desired)
-                && observed_approvals.next.as_ref().is_none_or(is_desired)
+                && observed_approvals
+                    .for_next_sequence
+                    .as_ref()
+                    .is_none_or(is_desired)
             {
                 *recorded_approvals = RecordedApprovals::with_only_package(desired_package);
             }
@@ -99,14 +102,14 @@ impl<'a> Planner<'a> {
         rollout: &Rollout<'_, 'a>,
         draft: &Draft<'a>,
     ) -> BTreeMap<&'a str, Hazard> {
-        let Some(recorded_by_org) = draft.record.approvals.get(&rollout.chaincode.name) else {
+        let Some(recorded_by_msp_id) = draft.record.approvals.get(&rollout.chaincode.name) else {
             return BTreeMap::new();
         };
         let approvers: BTreeMap<_, _> = self
             .managed_msp_ids(rollout)
             .into_iter()
             .filter_map(|msp_id| {
-                let recorded_approvals = recorded_by_org.get(msp_id)?;
+                let recorded_approvals = recorded_by_msp_id.get(msp_id)?;
                 Some((msp_id, self.approver(rollout, msp_id, recorded_approvals)))
             })
             .collect();
@@ -135,7 +138,7 @@ impl<'a> Planner<'a> {
         hazards_by_msp_id: BTreeMap<&str, Hazard>,
     ) -> Vec<Step> {
         let must_wait =
-            !hazards_by_msp_id.is_empty() && !self.are_nodes_ready_to_take_over(rollout);
+            !hazards_by_msp_id.is_empty() && !self.are_nodes_ready_for_new_approvals(rollout);
         for (msp_id, hazard) in hazards_by_msp_id {
             if let Some(step) = steps
                 .iter_mut()
@@ -166,7 +169,7 @@ impl<'a> Planner<'a> {
             };
         };
 
-        let first_peer = rollout.peers_by_org[msp_id][0];
+        let first_peer = rollout.peers_by_msp_id[msp_id][0];
         let digests = self.digests_in_namespace_of(first_peer, rollout.view);
         let has_unrecorded_package = |approval: &Definition| {
             let package = package_id(approval);
@@ -176,21 +179,21 @@ impl<'a> Planner<'a> {
             package != NO_PACKAGE && !recorded_approvals.has_package(package) && !is_from_job
         };
 
-        // These two cases are suspicious only until the org's approval first matches the files.
-        // After that, a lost approval is fabkube's, and one for the next sequence may be left over
-        // from an edit that was reverted.
-        let has_doubtful_approval = observed_approvals.is_package_id_lost
-            || observed_approvals
-                .next
-                .as_ref()
-                .is_some_and(has_unrecorded_package);
-        let is_current_foreign = observed_approvals
+        let is_current_unrecorded = observed_approvals
             .current
             .as_ref()
             .is_some_and(has_unrecorded_package);
-        if is_current_foreign
-            || (has_doubtful_approval && !recorded_approvals.has_ever_matched_files)
-        {
+        let is_next_unrecorded = || {
+            observed_approvals
+                .for_next_sequence
+                .as_ref()
+                .is_some_and(has_unrecorded_package)
+        };
+        // Once the org's approval has matched the files, a lost package ID is fabkube's, and an
+        // approval for the next sequence may be left over from an edit that was reverted.
+        let may_be_foreign = !recorded_approvals.has_ever_matched_files
+            && (observed_approvals.is_package_id_lost || is_next_unrecorded());
+        if is_current_unrecorded || may_be_foreign {
             Approver::Foreign
         } else {
             Approver::Fabkube
@@ -204,7 +207,7 @@ impl<'a> Planner<'a> {
             observed,
             ..
         } = *rollout;
-        let sequence = observed.committed_sequence();
+        let committed_sequence = observed.committed_sequence();
 
         let harm = Harm::ReplacesApproval {
             msp_id: msp_id.to_owned(),
@@ -212,18 +215,18 @@ impl<'a> Planner<'a> {
         };
         // The hazard's ID omits the old package, which may become visible only after the user has
         // consented to that ID.
-        harm.into_hazard(&[
+        harm.identified_by(&[
             view.name(),
             &chaincode.name,
             msp_id,
-            &sequence.to_string(),
+            &committed_sequence.to_string(),
             self.desired_package(view, chaincode, msp_id),
         ])
     }
 
     /// Whether all managed nodes have caught up, and all orgs can run their new packages. New
     /// orderers count too, because only a consenter is sure to know the channel's height.
-    fn are_nodes_ready_to_take_over(&self, rollout: &Rollout<'_, 'a>) -> bool {
+    fn are_nodes_ready_for_new_approvals(&self, rollout: &Rollout<'_, 'a>) -> bool {
         let view = rollout.view;
         let are_peers_synced = self
             .managed_among(&view.peers)
@@ -232,11 +235,11 @@ impl<'a> Planner<'a> {
             .managed_among(&view.orderers)
             .filter(|orderer| view.desired.consenters.contains(&orderer.key))
             .all(|orderer| self.ordering_ledger(orderer, view).is_some());
-        let awaits_package = self
+        let awaits_package_or_server = self
             .managed_msp_ids(rollout)
             .into_iter()
             .any(|msp_id| self.awaits_package_or_server(rollout, msp_id));
-        are_peers_synced && are_consenters_ordering && !awaits_package
+        are_peers_synced && are_consenters_ordering && !awaits_package_or_server
     }
 
     /// The ID of the package that the files give to an org, or [`NO_PACKAGE`].
@@ -247,7 +250,7 @@ impl<'a> Planner<'a> {
         org: &str,
     ) -> &'a str {
         self.facts
-            .packages_of(view.name(), &chaincode.name)
+            .package_ids_of(view.name(), &chaincode.name)
             .get(org)
             .map_or(NO_PACKAGE, String::as_str)
     }
@@ -262,7 +265,7 @@ impl<'a> Planner<'a> {
         let name = names::digests_config_map(&self.desired.name, view.name());
         self.observed
             .inventory
-            .digests
+            .channel_digests
             .get(&Key::new(&peer.key.namespace, &name))
     }
 }

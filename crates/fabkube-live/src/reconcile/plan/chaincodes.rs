@@ -1,7 +1,7 @@
 //! Approves, commits and initializes chaincode definitions.
 
 use super::definitions::{
-    Replacement, check_definition, missing_upgrade_arguments_problem, record_key,
+    Replacement, check_definition, key_in_record, missing_upgrade_arguments_problem,
 };
 use super::draft::Draft;
 use super::planner::Planner;
@@ -36,7 +36,7 @@ impl<'a> Planner<'a> {
             self.record_packages(view, chaincode, draft);
             if !manages_peers && self.scope.is_agent() {
                 // An agent without peers cannot see definitions, so its record would get outdated.
-                draft.record.mark_origin_unknown(record_key(chaincode));
+                draft.record.mark_origin_unknown(key_in_record(chaincode));
                 continue;
             }
             if !manages_peers || !self.is_selected(chaincode) {
@@ -49,6 +49,7 @@ impl<'a> Planner<'a> {
                 .and_then(|channel| channel.chaincodes.get(&chaincode.name));
             let observed = match answer {
                 Some(Ok(observed)) if are_answers_current => observed,
+                // Only a transaction can define a chaincode, so no answer is needed.
                 _ if has_no_transactions => &undefined_chaincode,
                 _ => {
                     keep_recorded_definition(view, chaincode, draft);
@@ -69,7 +70,7 @@ impl<'a> Planner<'a> {
                 view,
                 chaincode,
                 observed,
-                peers_by_org: &peers_by_org,
+                peers_by_msp_id: &peers_by_org,
                 awaits_config_update: draft.awaits_config_update,
             };
             self.forget_superseded_packages(&rollout, draft);
@@ -84,7 +85,7 @@ impl<'a> Planner<'a> {
         } = *rollout;
         let committed = rollout.observed.committed.as_ref();
         let Some(Replacement {
-            hazards,
+            hazards: replacement_hazards,
             is_rollback,
         }) = check_definition(view, chaincode, committed, draft)
         else {
@@ -98,11 +99,12 @@ impl<'a> Planner<'a> {
         }
 
         let may_need_init = matches!(rollout.observed.is_initialized, Some(Ok(false) | Err(_)));
-        let is_desired_committed = committed.is_some_and(|committed| committed.matches(chaincode));
-        let is_in_effect = is_desired_committed && !self.has_lost_approval(rollout);
+        let is_definition_committed =
+            committed.is_some_and(|committed| committed.matches(chaincode));
+        let is_in_effect = is_definition_committed && !self.has_lost_approval(rollout);
         let foreign_approval_hazards = self.foreign_approval_hazards(rollout, draft);
         let mut steps = match chaincode.lifecycle {
-            Lifecycle::Instantiation if is_desired_committed => Vec::new(),
+            Lifecycle::Instantiation if is_definition_committed => Vec::new(),
             Lifecycle::Instantiation => self.instantiation_step(rollout).into_iter().collect(),
             // A first definition can need several commits to reach its `sequence`. Call `Init`
             // before the further ones, or the call would be taken for that of an upgrade.
@@ -126,9 +128,9 @@ impl<'a> Planner<'a> {
                 &chaincode.definition.version,
             );
         }
-        if !hazards.is_empty() {
+        if !replacement_hazards.is_empty() {
             match steps.last_mut() {
-                Some(last_step) => last_step.hazards = hazards,
+                Some(last_step) => last_step.hazards = replacement_hazards,
                 // No step asks for consent, so the record must not announce the change.
                 None => keep_recorded_definition(view, chaincode, draft),
             }
@@ -187,26 +189,26 @@ impl<'a> Planner<'a> {
         };
 
         let mut steps = Vec::new();
-        let managed_orgs = self.managed_msp_ids(rollout);
-        for &org in &managed_orgs {
-            let desired_approval = self.definition_to_approve(rollout, org, next_sequence);
+        let managed_msp_ids = self.managed_msp_ids(rollout);
+        for &msp_id in &managed_msp_ids {
+            let desired_approval = self.definition_to_approve(rollout, msp_id, next_sequence);
             let has_other_package = observed
                 .approvals_by_org
-                .get(org)
-                .and_then(|approvals| approvals.next.as_ref())
+                .get(msp_id)
+                .and_then(|approvals| approvals.for_next_sequence.as_ref())
                 .is_some_and(|approval| approval.source != desired_approval.source);
             // An approval that the org's peers have lost is not repeated: its hash in the ledger
             // still counts, and Fabric would reject the duplicate.
-            if !observed.is_next_approved_by(org) || has_other_package {
+            if !observed.is_next_approved_by(msp_id) || has_other_package {
                 steps.push(
-                    self.approval_step(rollout, org, desired_approval)
+                    self.approval_step(rollout, msp_id, desired_approval)
                         .with_reason(&reason),
                 );
             }
         }
 
         let is_approving = !steps.is_empty();
-        if !managed_orgs.is_empty() {
+        if !managed_msp_ids.is_empty() {
             let commit = self.commit_step(rollout, next_sequence).with_reason(reason);
             steps.push(commit.deferred_if(is_approving));
         }
@@ -223,24 +225,26 @@ impl<'a> Planner<'a> {
             observed,
             ..
         } = *rollout;
-        let key = record_key(chaincode);
+        let chaincode_key = key_in_record(chaincode);
         let Some(recorded_digests) = view
             .stored_record
-            .and_then(|record| record.values.get(&key))
+            .and_then(|record| record.value_digests.get(&chaincode_key))
         else {
             return Vec::new();
         };
         let desired_digest = definition_digest(&chaincode.definition);
-        let is_from_earlier_files = |pending_definition: &&Definition| {
+        let is_from_earlier_files = |pending_definition: &Definition| {
             let digest = definition_digest(pending_definition);
             digest != desired_digest && recorded_digests.contains(&digest)
         };
 
         let mut steps = Vec::new();
         for (org, approvals) in &observed.approvals_by_org {
-            if let Some(pending_definition) = approvals.next.as_ref().filter(is_from_earlier_files)
+            if let Some(pending_definition) = &approvals.for_next_sequence
+                && is_from_earlier_files(pending_definition)
                 && self.acts_for(rollout, org)
             {
+                // Fabric cannot delete an approval, so another one has to replace it.
                 let desired_approval =
                     self.definition_to_approve(rollout, org, pending_definition.sequence);
                 let step = self.approval_step(rollout, org, desired_approval);
@@ -266,21 +270,22 @@ impl<'a> Planner<'a> {
         let sequence = observed.committed_sequence();
 
         let mut steps = Vec::new();
-        for org in self.managed_msp_ids(rollout) {
-            let desired_approval = self.definition_to_approve(rollout, org, sequence);
-            let has_approved = observed.is_committed_with_approval_of(org);
-            // Only its own peers know an org's package, but all know whether it has approved.
-            let has_other_package = match observed.approvals_by_org.get(org) {
+        for msp_id in self.managed_msp_ids(rollout) {
+            let desired_approval = self.definition_to_approve(rollout, msp_id, sequence);
+            let has_approved = observed.is_committed_with_approval_of(msp_id);
+            // Only its own peers know an org's package, but any peer knows if it has approved.
+            let may_have_other_package = match observed.approvals_by_org.get(msp_id) {
                 Some(approvals) => approvals
                     .current
                     .as_ref()
                     .is_none_or(|approval| approval.source != desired_approval.source),
-                None => foreign_approval_hazards.contains_key(org),
+                // While its package is unknown, an approval that may be foreign is replaced.
+                None => foreign_approval_hazards.contains_key(msp_id),
             };
             if !has_approved {
-                steps.push(self.approval_step(rollout, org, desired_approval));
-            } else if has_other_package {
-                let step = self.approval_step(rollout, org, desired_approval);
+                steps.push(self.approval_step(rollout, msp_id, desired_approval));
+            } else if may_have_other_package {
+                let step = self.approval_step(rollout, msp_id, desired_approval);
                 steps.push(step.with_reason("its package has changed"));
             }
         }
@@ -312,7 +317,7 @@ impl<'a> Planner<'a> {
         } = rollout.chaincode;
         let endorser = self
             .managed_among(&rollout.view.peers)
-            .find(|peer| self.runnable(rollout, peer) == Some(Runnable::Yes));
+            .find(|peer| self.runnability(rollout, peer) == Some(Runnable::Yes));
         let call = if rollout.observed.is_first_version() {
             LifecycleCall::Init
         } else {
@@ -328,25 +333,30 @@ impl<'a> Planner<'a> {
 
     /// The step in which an org approves a definition. All of its peers endorse, so that each has
     /// the approval's private data without gossip.
-    fn approval_step(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
-        let endorsers = self.ready_endorsers(rollout, org);
+    fn approval_step(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        msp_id: &str,
+        definition: Definition,
+    ) -> Step {
+        let endorsers = self.ready_endorsers(rollout, msp_id);
         let mut step = rollout.lifecycle_step(LifecycleCall::Approve, definition, &endorsers);
         // Without any endorser, `lifecycle_step` has already deferred the step.
         let has_too_few_endorsers = !endorsers.is_empty()
             && rollout
                 .view
                 .comparison
-                .is_some_and(|comparison| !comparison.can_approve(org, endorsers.len()));
+                .is_some_and(|comparison| !comparison.can_approve(msp_id, endorsers.len()));
         if has_too_few_endorsers {
-            let reason = format!("{org}: too few peers are ready for its policy `Endorsement`");
+            let reason = format!("{msp_id}: too few peers are ready for its policy `Endorsement`");
             step.wait = Some(Wait::Network(reason));
         }
 
-        step.subject = org.into();
-        step.signers = vec![org.to_owned()];
-        let are_approvals_unknown = !rollout.observed.approvals_by_org.contains_key(org);
+        step.subject = msp_id.into();
+        step.signers = vec![msp_id.to_owned()];
+        let are_approvals_unknown = !rollout.observed.approvals_by_org.contains_key(msp_id);
         step.deferred_if(are_approvals_unknown)
-            .deferred_if(self.awaits_package_or_server(rollout, org))
+            .deferred_if(self.awaits_package_or_server(rollout, msp_id))
     }
 
     fn instantiation_step(&self, rollout: &Rollout<'_, 'a>) -> Option<Step> {
@@ -355,14 +365,14 @@ impl<'a> Planner<'a> {
             observed,
             ..
         } = *rollout;
-        let managed_orgs: Vec<_> = chaincode
+        let managed_msp_ids: Vec<_> = chaincode
             .orgs
             .iter()
-            .filter(|org| self.acts_for(rollout, org))
+            .filter(|msp_id| self.acts_for(rollout, msp_id))
             .collect();
-        let instantiating_org = managed_orgs.first()?;
+        let instantiating_msp_id = managed_msp_ids.first()?;
         let endorser = self
-            .ready_endorsers(rollout, instantiating_org)
+            .ready_endorsers(rollout, instantiating_msp_id)
             .first()
             .copied();
 
@@ -372,9 +382,9 @@ impl<'a> Planner<'a> {
             LifecycleCall::Instantiate
         };
         let step = rollout.lifecycle_step(call, chaincode.definition.clone(), endorser.as_slice());
-        let awaits_package = managed_orgs
+        let awaits_package = managed_msp_ids
             .iter()
-            .any(|org| self.awaits_package_or_server(rollout, org));
+            .any(|msp_id| self.awaits_package_or_server(rollout, msp_id));
         Some(step.deferred_if(awaits_package))
     }
 
@@ -385,16 +395,16 @@ impl<'a> Planner<'a> {
         } = *rollout;
         let name = &chaincode.name;
         let channel = view.name();
-        let chaincode_orgs: BTreeSet<_> = chaincode.orgs.iter().collect();
+        let chaincode_msp_ids: BTreeSet<_> = chaincode.orgs.iter().collect();
         let unmanaged_orgs: Vec<_> = self.unmanaged_msp_ids(view).into_iter().collect();
 
         for peer in self.managed_among(&view.peers) {
-            let should_run_chaincode =
-                chaincode_orgs.contains(&peer.msp_id) && self.synced_ledger(peer, view).is_some();
+            let should_run_chaincode = chaincode_msp_ids.contains(&peer.msp_id)
+                && self.synced_ledger(peer, view).is_some();
             if !should_run_chaincode {
                 continue;
             }
-            let step = match self.runnable(rollout, peer) {
+            let step = match self.runnability(rollout, peer) {
                 Some(Runnable::Yes) => continue,
                 Some(Runnable::NoEndorsers) => Step {
                     awaited_orgs: unmanaged_orgs.clone(),
@@ -403,7 +413,9 @@ impl<'a> Planner<'a> {
                         format!("has not found enough endorsers of `{name}` in `{channel}`"),
                     )
                 },
-                _ => Step::wait_only(&peer.key, format!("cannot run `{name}` in `{channel}` yet")),
+                Some(Runnable::NoPackage) | None => {
+                    Step::wait_only(&peer.key, format!("cannot run `{name}` in `{channel}` yet"))
+                }
             };
             draft.plan.add(step);
         }
@@ -414,12 +426,12 @@ impl<'a> Planner<'a> {
 /// of any of them can still exist, even if the files have had others since, or if no peer shows it
 /// now.
 fn keep_uncommitted_digests<'a>(rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
-    let key = record_key(rollout.chaincode);
+    let key = key_in_record(rollout.chaincode);
     let old_record = rollout.view.stored_record;
-    let Some(old_digests) = old_record.and_then(|record| record.values.get(&key)) else {
+    let Some(old_digests) = old_record.and_then(|record| record.value_digests.get(&key)) else {
         return;
     };
-    let Some(new_digests) = draft.record.values.get_mut(&key) else {
+    let Some(new_digests) = draft.record.value_digests.get_mut(&key) else {
         return;
     };
     let Some(committed) = &rollout.observed.committed else {
@@ -456,7 +468,7 @@ fn keep_recorded_definition<'a>(
 ) {
     draft
         .record
-        .copy_value_from(view.stored_record, record_key(chaincode));
+        .copy_value_from(view.stored_record, key_in_record(chaincode));
 }
 
 fn lost_approval_problem(chaincode: &DesiredChaincode, next_sequence: i64) -> Problem {

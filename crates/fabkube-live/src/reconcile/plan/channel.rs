@@ -27,15 +27,14 @@ impl<'a> Planner<'a> {
     /// Plans the joins, config updates, chaincodes and records of all channels.
     pub(super) fn plan_channels(&self, views: &[ChannelView<'a>]) -> ChannelsPlan<'a> {
         let mut combined = ChannelsPlan {
-            plan: Plan::refused(self.impossible_migration_problems(views)),
+            plan: Plan::from_refusals(self.impossible_migration_problems(views)),
             ..ChannelsPlan::default()
         };
-        let may_have_old_consensus = views.iter().any(ChannelView::may_have_old_consensus);
         let mut is_system_channel_changing = false;
         let mut has_ready_snapshot = false;
         for view in views {
-            if let Some(channel) = view.observed
-                && let Some(Err(problems)) = &channel.comparison
+            if let Some(observed_channel) = view.observed
+                && let Some(Err(problems)) = &observed_channel.comparison
             {
                 combined.plan.refusals.extend(problems.iter().cloned());
                 continue;
@@ -53,11 +52,10 @@ impl<'a> Planner<'a> {
             }
             self.check_genesis(view, views, draft);
 
-            // A creation waits for updates of the system channel, snapshots are copied one at a
-            // time, and a migration ends only once all channels have the new consensus type.
+            // A creation waits for updates of the system channel, and snapshots are copied one at a
+            // time.
             let creation_wait = is_system_channel_changing.then_some(Wait::EarlierSteps);
             let snapshot_wait = has_ready_snapshot.then_some(Wait::EarlierSteps);
-            let migration_wait = may_have_old_consensus.then_some(&Wait::EarlierSteps);
 
             let lost_orderers = self.record_orderers_and_find_lost(view, draft);
             self.plan_creation(view, creation_wait, draft);
@@ -66,7 +64,7 @@ impl<'a> Planner<'a> {
             self.record_follower_goal_heights(view, draft);
             self.record_stale_gateways(view, draft);
             self.plan_config_updates(view, &lost_orderers, draft);
-            self.finish_migration(view, migration_wait, draft);
+            self.finish_migration(view, views, draft);
             self.plan_chaincodes(view, draft);
             self.plan_health_waits(view, draft);
 
@@ -114,12 +112,12 @@ impl<'a> Planner<'a> {
 
         let mut node_names = old_record.nodes;
         node_names.extend(nodes.iter().map(|node| node.key.name.clone()));
-        let is_provisional = view.settled_record().is_none()
+        let is_provisional = view.non_provisional_record().is_none()
             && (!view.accepts_transactions() || self.may_show_old_blocks(view));
 
         Record {
             channel: view.name().to_owned(),
-            authorities: self
+            ca_fingerprints: self
                 .desired
                 .orgs
                 .iter()
@@ -133,7 +131,8 @@ impl<'a> Planner<'a> {
                 .map(|version| version.to_string())
                 .or(old_record.fabric_version),
             backup_key: self.facts.backup_key.clone().or(old_record.backup_key),
-            values: BTreeMap::new(),
+            // The comparisons of the settings and chaincodes fill this in later.
+            value_digests: BTreeMap::new(),
             digest_format: DIGEST_FORMAT,
             couchdb_peers,
             removed_chaincodes: self.removed_chaincodes(view),
@@ -162,28 +161,30 @@ impl<'a> Planner<'a> {
     /// The next [`Record::removed_chaincodes`]. A record is written only with consent to the whole
     /// plan, which marks the deletion of a server as destructive once a peer has answered.
     fn removed_chaincodes(&self, view: &ChannelView<'a>) -> BTreeSet<String> {
-        let mut once_deployed = view
+        let mut ever_deployed = view
             .stored_record
             .map(|record| record.removed_chaincodes.clone())
             .unwrap_or_default();
+        // Recording a removal needs the user's consent, and the plan does not ask for that until a
+        // peer has answered.
         if !self.scope.is_agent() && self.has_synced_peer(view) {
             if let Some(record) = view.stored_record {
                 let deployed_names = record
                     .versions
                     .keys()
                     .filter(|name| was_deployed(record, name));
-                once_deployed.extend(deployed_names.cloned());
+                ever_deployed.extend(deployed_names.cloned());
             }
-            for digests in &view.digests {
-                once_deployed.extend(digests.deployed_chaincodes().map(str::to_owned));
+            for digests in &view.deployed_digests {
+                ever_deployed.extend(digests.deployed_chaincodes().map(str::to_owned));
             }
         }
 
         // A chaincode counts as removed only if the files no longer have it.
         for chaincode in &view.desired.chaincodes {
-            once_deployed.remove(&chaincode.name);
+            ever_deployed.remove(&chaincode.name);
         }
-        once_deployed
+        ever_deployed
     }
 
     /// Whether a peer's CouchDB has the state of a channel. See `NodeFault::StaleState`.
@@ -260,10 +261,10 @@ impl<'a> Planner<'a> {
                 }) => wait(format!(
                     "does not deliver the blocks of `{channel}`: {error}"
                 )),
-                Ok(ledger) if ledger.is_passive && view.has_consenter(node) => {
+                Ok(ledger) if ledger.is_passive_orderer && view.has_consenter(node) => {
                     wait(format!("does not order `{channel}` yet"))
                 }
-                Ok(ledger) if !ledger.is_passive && view.lags(node, ledger) => {
+                Ok(ledger) if !ledger.is_passive_orderer && view.lags(node, ledger) => {
                     wait(self.lag_reason(node, view))
                 }
                 Ok(_) => continue,

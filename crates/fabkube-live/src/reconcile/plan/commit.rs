@@ -11,24 +11,25 @@ use std::collections::BTreeSet;
 impl<'a> Planner<'a> {
     /// The step that commits the definition in the files with this sequence.
     pub(super) fn commit_step(&self, rollout: &Rollout<'_, 'a>, sequence: i64) -> Step {
-        let policy = rollout
+        let commit_policy = rollout
             .view
             .comparison
             .map(|comparison| &comparison.commit_policy);
-        let sufficient_endorsers = self.fewest_sufficient_endorsers(rollout, policy);
+        let sufficient_endorsers = self.fewest_sufficient_endorsers(rollout, commit_policy);
 
-        let one_peer_per_org = self.commit_endorsers(rollout, 1);
-        let ready_orgs: BTreeSet<_> = one_peer_per_org
+        let peers_per_org = 1;
+        let one_peer_per_org = self.commit_endorsers(rollout, peers_per_org);
+        let ready_msp_ids: BTreeSet<_> = one_peer_per_org
             .iter()
             .map(|peer| peer.msp_id.as_str())
             .collect();
-        let all_peers_of_ready_orgs = ready_orgs
+        let all_peers_of_ready_orgs = ready_msp_ids
             .iter()
-            .flat_map(|org| &rollout.peers_by_org[org])
+            .flat_map(|msp_id| &rollout.peers_by_msp_id[msp_id])
             .copied()
             .collect();
         let awaits_unready_peers = sufficient_endorsers.is_none()
-            && choose_endorsers(policy, all_peers_of_ready_orgs).is_some();
+            && choose_endorsers(commit_policy, all_peers_of_ready_orgs).is_some();
         let call = if sufficient_endorsers.is_some() || awaits_unready_peers {
             LifecycleCall::Commit
         } else {
@@ -44,12 +45,13 @@ impl<'a> Planner<'a> {
         endorsers.sort_by_key(|peer| !self.scope.manages(&peer.org));
         let mut step = rollout.lifecycle_step(call, definition, &endorsers);
         // Transactions that were endorsed with the old definition are invalid after the commit.
-        step.interrupts = rollout.observed.committed.is_some();
+        step.interrupts_clients = rollout.observed.committed.is_some();
 
         let mut awaited_orgs = self.partners_without_approval(rollout);
-        let unmet_policy = policy.filter(|rule| !self.has_enough_approvals(rollout, rule));
-        if let Some(rule) = unmet_policy {
-            for msp_id in rule.msp_ids() {
+        let unmet_policy =
+            commit_policy.filter(|policy| !self.has_enough_approvals(rollout, policy));
+        if let Some(policy) = unmet_policy {
+            for msp_id in policy.msp_ids() {
                 if !self.counts_as_approved(rollout, msp_id) {
                     awaited_orgs.insert(msp_id);
                 }
@@ -58,13 +60,12 @@ impl<'a> Planner<'a> {
         let awaits_approvals = !awaited_orgs.is_empty() || unmet_policy.is_some();
         if awaits_approvals && !rollout.awaits_config_update {
             step.awaited_orgs = awaited_orgs.into_iter().map(str::to_owned).collect();
-            return step.with_wait(Some(Wait::OtherOrgs));
+            return step.with_wait_if_unset(Some(Wait::OtherOrgs));
         }
 
-        let awaits_managed_org = self
-            .managed_msp_ids(rollout)
-            .into_iter()
-            .any(|org| !ready_orgs.contains(org) || self.awaits_package_or_server(rollout, org));
+        let awaits_managed_org = self.managed_msp_ids(rollout).into_iter().any(|msp_id| {
+            !ready_msp_ids.contains(msp_id) || self.awaits_package_or_server(rollout, msp_id)
+        });
         step.deferred_if(awaits_unready_peers || awaits_managed_org)
     }
 
@@ -74,7 +75,7 @@ impl<'a> Planner<'a> {
         rollout: &Rollout<'_, 'a>,
         policy: Option<&Rule>,
     ) -> Option<Vec<&'a DesiredNode>> {
-        let max_peers_per_org = rollout.peers_by_org.values().map(Vec::len).max()?;
+        let max_peers_per_org = rollout.peers_by_msp_id.values().map(Vec::len).max()?;
         (1..=max_peers_per_org)
             .map(|limit_per_org| self.commit_endorsers(rollout, limit_per_org))
             .find_map(|peers| choose_endorsers(policy, peers))
@@ -86,7 +87,7 @@ impl<'a> Planner<'a> {
         self.scope
             .partners()
             .map(|partner| partner.msp_id.as_str())
-            .filter(|msp_id| rollout.peers_by_org.contains_key(msp_id))
+            .filter(|msp_id| rollout.peers_by_msp_id.contains_key(msp_id))
             .filter(|msp_id| !self.counts_as_approved(rollout, msp_id))
             .collect()
     }
@@ -110,11 +111,11 @@ impl<'a> Planner<'a> {
         limit_per_org: usize,
     ) -> Vec<&'a DesiredNode> {
         rollout
-            .peers_by_org
+            .peers_by_msp_id
             .keys()
-            .filter(|org| self.counts_as_approved(rollout, org))
-            .flat_map(|org| {
-                self.ready_endorsers(rollout, org)
+            .filter(|msp_id| self.counts_as_approved(rollout, msp_id))
+            .flat_map(|msp_id| {
+                self.ready_endorsers(rollout, msp_id)
                     .into_iter()
                     .take(limit_per_org)
             })
@@ -135,13 +136,16 @@ fn choose_endorsers<'a>(
         return Some(peers);
     }
 
-    // An endorser set lists an org's MSP ID once for each peer that it needs from that org.
+    // Fewer peers may still satisfy the rule, because Fabric assigns signatures greedily.
     let endorser_sets = rule.endorser_sets(&msp_ids);
-    let needed_msp_ids = endorser_sets.first()?;
+    let smallest_set = endorser_sets.first()?;
+
+    // The set is sorted, and repeats an org's MSP ID for each peer that it needs from that org.
     let mut endorsers = Vec::new();
-    for same_org_ids in needed_msp_ids.chunk_by(PartialEq::eq) {
-        let needed_peer_count = same_org_ids.len();
-        let org_peers = peers.iter().filter(|peer| peer.msp_id == same_org_ids[0]);
+    for org_entries in smallest_set.chunk_by(PartialEq::eq) {
+        let msp_id = org_entries[0];
+        let needed_peer_count = org_entries.len();
+        let org_peers = peers.iter().filter(|peer| peer.msp_id == msp_id);
         endorsers.extend(org_peers.take(needed_peer_count));
     }
     Some(endorsers)

@@ -2,7 +2,7 @@
 
 use super::difference::{Difference, is_consenter_entry_for};
 use super::draft::Draft;
-use super::groups::Groups;
+use super::groups::DifferencesByGroup;
 use super::planner::Planner;
 use super::view::ChannelView;
 use crate::reconcile::action::{Effect, Step};
@@ -58,8 +58,8 @@ impl<'a> Planner<'a> {
             return;
         };
         let mut differences = self.compare_settings(view, comparison, lost_orderers, draft);
-        self.take_back_rights(view, &mut differences);
-        let (external_changes, mut to_apply): (Vec<_>, Vec<_>) = differences
+        self.take_back_foreign_rights(view, &mut differences);
+        let (external_changes, mut differences_to_apply): (Vec<_>, Vec<_>) = differences
             .iter()
             .partition(|difference| difference.origin == DifferenceOrigin::ChannelChanged);
         if !external_changes.is_empty() {
@@ -69,12 +69,12 @@ impl<'a> Planner<'a> {
                 .push(drift_problem(view, &external_changes));
         }
 
-        to_apply.retain(|difference| !self.replaces_unmanaged_key(view, difference));
-        let mut steps: Vec<_> = to_apply
+        differences_to_apply.retain(|difference| !self.replaces_unmanaged_key(view, difference));
+        let mut steps: Vec<_> = differences_to_apply
             .iter()
             .filter_map(|difference| self.revoke_users_step(view, difference, draft))
             .collect();
-        let groups = self.group_differences(view, &to_apply, lost_orderers);
+        let groups = self.group_differences(view, &differences_to_apply, lost_orderers);
         steps.extend(self.update_steps(view, groups, lost_orderers, draft));
 
         let is_unplanned_maintenance =
@@ -115,12 +115,16 @@ impl<'a> Planner<'a> {
 
     /// Makes the plan undo the changes that have given others rights over our organizations. That
     /// needs consent, so it comes after revocations, which must not wait for any.
-    fn take_back_rights(&self, view: &ChannelView<'a>, differences: &mut Vec<Difference<'a>>) {
+    fn take_back_foreign_rights(
+        &self,
+        view: &ChannelView<'a>,
+        differences: &mut Vec<Difference<'a>>,
+    ) {
         let rights = foreign_rights(self.desired, self.observed, view.name());
         let granting_settings: Vec<_> = rights
             .iter()
             .filter_map(|right| right.fixable_setting.as_ref())
-            .map(|(key, _)| key)
+            .map(|setting| &setting.key)
             .collect();
         let revokes_certificates = differences.iter().any(|difference| {
             difference.origin == DifferenceOrigin::FilesChanged
@@ -161,7 +165,7 @@ impl<'a> Planner<'a> {
     fn update_steps(
         &self,
         view: &ChannelView<'a>,
-        groups: Groups<'_, 'a>,
+        groups: DifferencesByGroup<'_, 'a>,
         lost_orderers: &[&'a DesiredNode],
         draft: &mut Draft<'a>,
     ) -> Vec<Step> {
@@ -172,6 +176,7 @@ impl<'a> Planner<'a> {
                     draft.awaits_config_update = true;
                     steps.push(self.update_step_after_restarts(view, &differences));
                 }
+                // These settings need the signatures of others, so chaincodes do not wait for them.
                 UpdateGroup::SharedSettings => {
                     steps.push(self.update_step_after_restarts(view, &differences));
                 }
@@ -216,7 +221,7 @@ impl<'a> Planner<'a> {
         let old_record = if view.is_new {
             None
         } else {
-            view.settled_record()
+            view.non_provisional_record()
         };
         let mut keys: BTreeSet<_> = comparison.running.keys().collect();
         keys.extend(comparison.wanted.keys());
@@ -227,6 +232,7 @@ impl<'a> Planner<'a> {
                 .iter()
                 .any(|node| is_consenter_entry_for(key, node));
             let running_setting = comparison.running.get(key);
+            // A lost consenter is repaired by removing it first and adding it again later.
             let wanted_setting = if is_lost_consenter {
                 None
             } else {
@@ -262,11 +268,11 @@ impl<'a> Planner<'a> {
                 draft.record.forget_digest(&key.to_string(), running_digest);
             }
 
-            let parent = key
+            let running_parent = key
                 .parent()
                 .filter(|parent_key| comparison.wanted.contains_key(parent_key))
                 .and_then(|parent_key| comparison.running.get(&parent_key));
-            let Some(parent) = parent else {
+            let Some(running_parent) = running_parent else {
                 // A group that is added or removed is one difference, including its contents.
                 continue;
             };
@@ -275,7 +281,7 @@ impl<'a> Planner<'a> {
             let guarding_setting = match (running_setting, wanted_setting) {
                 (Some(running), Some(_)) => running,
                 (Some(setting), None) | (None, Some(setting)) if is_consenter => setting,
-                _ => parent,
+                _ => running_parent,
             };
             differences.push(Difference {
                 key,
@@ -308,14 +314,14 @@ impl<'a> Planner<'a> {
             return DifferenceOrigin::FilesChanged;
         }
 
-        let mut origin = view.origin_corrected_by_digests(
+        let mut origin = view.origin_corrected_by_job_digests(
             recorded_origin,
             &key.to_string(),
             running_digest,
             wanted_digest,
         );
         if origin == DifferenceOrigin::Unknown {
-            origin = view.unrecorded_origin(key, running_digest, wanted_digest);
+            origin = view.infer_origin_without_record(key, running_digest, wanted_digest);
         }
         self.origin_corrected_for_consenters(view, comparison, setting, origin)
     }
@@ -328,22 +334,22 @@ impl<'a> Planner<'a> {
         setting: ChangedSetting<'a>,
         origin: DifferenceOrigin,
     ) -> DifferenceOrigin {
-        let old_record = view.settled_record();
-        let has_new_tls_key = setting.has_new_tls_key(comparison, old_record);
+        let record = view.non_provisional_record();
+        let has_new_tls_key = setting.has_new_tls_key(comparison, record);
         let was_key_changed_by_others =
             has_new_tls_key && origin == DifferenceOrigin::ChannelChanged;
-        // Without a record, the origin comes from the Job's digests. The Job cannot read a BFT
-        // channel, so they can still list a key that has been replaced.
-        let restores_old_key = was_key_changed_by_others && old_record.is_none();
+        // Without a record, the origin comes from the Job's digests. These can still list a key
+        // that has been replaced, because the Job cannot read a BFT channel.
+        let may_restore_old_key = was_key_changed_by_others && record.is_none();
 
         // A partner repairs its lost consenter by removing it and adding it again, so a missing
         // one is not somebody else's change.
-        let is_added_again =
+        let is_readded_by_partner =
             setting.running_digest.is_none() && self.partner_consenter(view, setting.key).is_some();
         let is_own_consenter_change =
-            (has_new_tls_key || is_added_again) && view.has_record_or_digests();
+            (has_new_tls_key || is_readded_by_partner) && view.has_record_or_digests();
 
-        if is_own_consenter_change && !restores_old_key {
+        if is_own_consenter_change && !may_restore_old_key {
             DifferenceOrigin::FilesChanged
         } else if was_key_changed_by_others {
             // The channel cannot keep a key that the orderer does not have.
@@ -364,8 +370,11 @@ impl<'a> Planner<'a> {
             .managed_among(&view.orderers)
             .chain(self.managed_among(&view.peers));
         if let Some(msp_id) = difference.revoking_msp_id() {
+            // A node must stop using its old key before the channel revokes its certificate.
             return nodes.any(|node| node.msp_id == msp_id && self.may_use_old_key(node, view));
         }
+
+        // Nodes must have their new version and certificates before the channel requires them.
         let needs_up_to_date_nodes =
             difference.key.is_value_named("Capabilities") || difference.key.is_value_named("MSP");
         needs_up_to_date_nodes
@@ -414,10 +423,10 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'a>,
         differences: &[&Difference<'a>],
     ) -> Step {
-        let policies = differences
+        let required_signers = differences
             .iter()
             .map(|difference| difference.required_signers);
-        let mut step = self.signed_update_step(view, edit_for(differences), policies);
+        let mut step = self.signed_update_step(view, edit_for(differences), required_signers);
 
         let orgs = &self.desired.orgs;
         for difference in differences {
@@ -430,7 +439,7 @@ impl<'a> Planner<'a> {
             let adds_group =
                 difference.key.part == SettingPart::Group && difference.running.is_none();
             if adds_group {
-                step.new_members.push(difference.key.clone());
+                step.added_org_groups.push(difference.key.clone());
             }
         }
         step.hazards.extend(breakage_hazards(view, differences));
@@ -448,6 +457,7 @@ fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> 
     let Some(comparison) = view.comparison else {
         return Vec::new();
     };
+    // A consenter or a revocation must not wait for consent to the other changes.
     let risky_differences = differences.iter().filter(|difference| {
         let is_revocation = difference.revoking_msp_id().is_some();
         !difference.key.is_consenter() && !is_revocation
@@ -470,7 +480,7 @@ fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> 
             let harm = Harm::MayBreakChannel {
                 reason: reason.clone(),
             };
-            harm.into_hazard(&[view.name(), reason_id, &joined_digests])
+            harm.identified_by(&[view.name(), reason_id, &joined_digests])
         })
         .collect()
 }
@@ -533,6 +543,8 @@ fn default_anchors_reason(
     view: &ChannelView<'_>,
     differences: &[&Difference<'_>],
 ) -> Option<String> {
+    const MAX_LISTED_ORGS: usize = 5;
+
     let orgs_without_anchors: Vec<_> = differences
         .iter()
         .filter(|difference| difference.key.is_value_named("AnchorPeers"))
@@ -544,9 +556,8 @@ fn default_anchors_reason(
         return None;
     }
 
-    let max_listed = 5;
     Some(format!(
         "configtx.yaml has no anchor peers for {}, so each gets its first peer",
-        list_at_most(max_listed, orgs_without_anchors.iter())
+        list_at_most(MAX_LISTED_ORGS, orgs_without_anchors.iter())
     ))
 }

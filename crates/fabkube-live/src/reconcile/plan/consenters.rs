@@ -21,7 +21,7 @@ use fabkube_model::diag::{Code, Problem};
 use fabkube_model::words::list_at_most;
 
 /// When the update of a consenter runs, compared with the others of its channel.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy)]
 struct ConsenterChange {
     /// Whether the consenter works. Those that do not come first, because changing them costs no
     /// vote. One that fabkube cannot ask counts as working, unless the leader misses it.
@@ -63,6 +63,7 @@ impl<'a> Planner<'a> {
             return Vec::new();
         }
 
+        // Only the record of who has voted tells a lost ledger from one that never existed.
         let quorum = &view.quorum;
         let assume_all_have_voted = self.must_assume_all_have_voted(view);
         let mut lost_orderers = Vec::new();
@@ -120,8 +121,8 @@ impl<'a> Planner<'a> {
                 continue;
             }
             let name = &orderer.key.name;
-            let goal = match self.ledger_presence(orderer, view.name()) {
-                LedgerPresence::Present(ledger) if ledger.is_passive => {
+            let goal_height = match self.ledger_presence(orderer, view.name()) {
+                LedgerPresence::Present(ledger) if ledger.is_passive_orderer => {
                     Some(old_goals.get(name).unwrap_or(&view.height))
                 }
                 LedgerPresence::Unknown => old_goals.get(name),
@@ -129,8 +130,8 @@ impl<'a> Planner<'a> {
                     None
                 }
             };
-            if let Some(goal) = goal {
-                draft.record.goal_heights.insert(name.clone(), *goal);
+            if let Some(goal_height) = goal_height {
+                draft.record.goal_heights.insert(name.clone(), *goal_height);
             }
         }
     }
@@ -145,19 +146,20 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) -> Option<Wait> {
         let quorum = &view.quorum;
-        let empty_consenters: Vec<_> = quorum
+        let consenters_without_ledger: Vec<_> = quorum
             .own_consenters
             .iter()
             .filter(|consenter| self.lacks_ledger(consenter, view.name()))
             .copied()
             .collect();
-        let has_quorum = quorum.size - empty_consenters.len() >= quorum.needed_votes;
-        if has_quorum && !view.is_raft() {
+        let others_have_quorum =
+            quorum.size - consenters_without_ledger.len() >= quorum.needed_votes;
+        if others_have_quorum && !view.is_raft() {
             // BFT tolerates a consenter that has forgotten its votes.
             return None;
         }
 
-        // An unreachable consenter may be empty too, or may be the only one with the blocks.
+        // An unreachable consenter may lack the ledger too, or may be the only one that has it.
         if let Some(unreachable_node) = quorum
             .own_consenters
             .iter()
@@ -171,11 +173,11 @@ impl<'a> Planner<'a> {
         if !has_voted {
             return None;
         }
-        if has_quorum {
-            // The node counts as lost, and its join already waits for its removal.
+        if others_have_quorum {
+            // The node is first removed from the consenters, and its join already waits for that.
             return None;
         }
-        self.rejoin_wait_without_quorum(view, &empty_consenters, draft)
+        self.rejoin_wait_without_quorum(view, &consenters_without_ledger, draft)
     }
 
     /// Why the `empty_consenters` may not join a channel that has lost its quorum with them.
@@ -186,12 +188,12 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) -> Option<Wait> {
         let quorum = &view.quorum;
-        // With two consenters, every block needs both votes, so either one has all blocks.
         let synced_ledgers: Vec<_> = quorum
             .own_consenters
             .iter()
             .filter_map(|node| self.synced_ledger(node, view))
             .collect();
+        // With two consenters, every block needs both votes, so either one has all blocks.
         let survivor_has_all_blocks = quorum.size == 2 && synced_ledgers.len() == 1;
 
         // A channel with only its genesis block has nothing to lose. But peers of other companies
@@ -245,7 +247,7 @@ impl<'a> Planner<'a> {
         draft: &Draft<'a>,
     ) -> Vec<Step> {
         let quorum = &view.quorum;
-        let first_added_entry = differences
+        let first_added_consenter = differences
             .iter()
             .find(|difference| difference.running.is_none())
             .map(|difference| difference.key);
@@ -269,34 +271,34 @@ impl<'a> Planner<'a> {
             if change.operation == Operation::Add {
                 step.title = format!("add consenter {name}");
                 step.effect = Effect::Add;
-                let adds_second_consenter =
-                    quorum.size == 1 && Some(difference.key) == first_added_entry;
-                step.interrupts = adds_second_consenter;
-                step = step.with_wait(self.consenter_addition_wait(node, view, draft));
+                // With a second consenter, the channel has no quorum until that one votes.
+                step.interrupts_clients =
+                    quorum.size == 1 && Some(difference.key) == first_added_consenter;
+                step = step.with_wait_if_unset(self.consenter_addition_wait(node, view, draft));
             } else if change.operation == Operation::Remove {
                 step.title = format!("remove consenter {name}");
                 step.effect = Effect::Remove;
                 // A consenter that is not in the files is not observed, so it may be the leader.
-                step.interrupts = change.is_leader || node.is_none();
+                step.interrupts_clients = change.is_leader || node.is_none();
                 if lost_orderers.iter().any(|orderer| orderer.key.name == name) {
                     step.hazards.clear();
                     step = step.with_reason("it has lost its ledger, and is added again");
                 }
                 // A working consenter stays until its successors vote, peers know their addresses,
                 // and no peer's gateway sends transactions to it.
-                let has_pending_additions = first_added_entry.is_some();
+                let has_pending_additions = first_added_consenter.is_some();
                 let must_stay = change.is_working
                     && (has_pending_additions
                         || view.replaces_all_endpoints()
                         || draft.has_stale_gateways);
                 step = step
                     .deferred_if(must_stay)
-                    .with_wait(self.consenter_removal_wait(difference, node, view));
+                    .with_wait_if_unset(self.consenter_removal_wait(difference, node, view));
             } else if let Some(node) = node
                 && view.lists_old_key_of(node)
             {
                 step.title = format!("replace the key of consenter {name}");
-                step.interrupts = change.is_leader;
+                step.interrupts_clients = change.is_leader;
                 // Override any wait for signatures, so that other orgs are asked to sign only once
                 // the key can be replaced.
                 step.wait = self.key_replacement_wait(node, view).or(step.wait);
@@ -309,8 +311,9 @@ impl<'a> Planner<'a> {
             steps.push((change, step));
         }
 
-        // Consenters that do not work come first, because changing them costs no vote.
-        steps.sort_by_key(|(change, _)| *change);
+        // Consenters that do not work come first, because changing them costs no vote. The leader
+        // comes after the others, so that there is only one election.
+        steps.sort_by_key(|(change, _)| (change.is_working, change.operation, change.is_leader));
         steps.into_iter().map(|(_, step)| step).collect()
     }
 
@@ -339,7 +342,7 @@ impl<'a> Planner<'a> {
 
     /// What its pod and the record say about a consenter that the files lack, and that is therefore
     /// not asked. It has no vote if it is not ready, or last ran with another key than the channel's.
-    fn apparent_vote(&self, entry: &SettingKey, address: &str, view: &ChannelView<'a>) -> Vote {
+    fn apparent_vote(&self, consenter: &SettingKey, address: &str, view: &ChannelView<'a>) -> Vote {
         let workload_key = workload_at(address);
         let Some(workload) = self.observed.workloads.get(&workload_key) else {
             return Vote::Unknown;
@@ -348,7 +351,7 @@ impl<'a> Planner<'a> {
             return Vote::Missing;
         }
 
-        let SettingPart::Consenter(tls_key) = &entry.part else {
+        let SettingPart::Consenter(tls_key_fingerprint) = &consenter.part else {
             return Vote::Unknown;
         };
         let Some(record) = view.stored_record else {
@@ -356,9 +359,10 @@ impl<'a> Planner<'a> {
         };
         if !record.key_digests.contains_key(&workload_key.name) {
             Vote::Unknown
-        } else if record.has_other_key(&workload_key.name, tls_key) {
+        } else if record.has_other_key(&workload_key.name, tls_key_fingerprint) {
             Vote::Missing
         } else {
+            // The consenter seems to run with the right key, but it has not been asked.
             Vote::Doubtful
         }
     }
@@ -390,6 +394,8 @@ impl<'a> Planner<'a> {
             })
             .collect();
 
+        // The leader reports how many votes it misses, but not whose. So a silent consenter only
+        // counts as down if enough votes are missing for all the silent ones.
         view.is_raft()
             && silent_external_consenters.contains(&difference.key)
             && silent_external_consenters.len() <= quorum.missing_external_votes()
@@ -400,34 +406,38 @@ impl<'a> Planner<'a> {
     /// new quorum without it.
     fn consenter_addition_wait(
         &self,
-        own_node: Option<&DesiredNode>,
+        own_orderer: Option<&DesiredNode>,
         view: &ChannelView<'a>,
         draft: &Draft<'a>,
     ) -> Option<Wait> {
-        if let Some(node) = own_node {
-            if self.key_rotation.awaits_turn(node) {
+        if let Some(orderer) = own_orderer {
+            if self.key_rotation.awaits_turn(orderer) {
                 return Some(Wait::EarlierSteps);
             }
 
-            let goal_height = draft.record.goal_heights.get(&node.key.name);
-            let ledger = self.observed.ledger(node, view.name());
+            let goal_height = draft.record.goal_heights.get(&orderer.key.name);
+            let ledger = self.observed.ledger(orderer, view.name());
             let has_caught_up = ledger
                 .zip(goal_height)
                 .is_some_and(|(ledger, goal_height)| ledger.height >= *goal_height);
             // With a system channel, an orderer gets the blocks only as a consenter.
             let can_be_added = has_caught_up || self.desired.has_system_channel();
-            if !self.is_ready(node) || !can_be_added {
-                let reason = format!("{}: is fetching the blocks of `{}`", node.key, view.name());
+            if !self.is_ready(orderer) || !can_be_added {
+                let reason = format!(
+                    "{}: is fetching the blocks of `{}`",
+                    orderer.key,
+                    view.name()
+                );
                 return Some(Wait::Network(reason));
             }
         }
 
         let quorum = &view.quorum;
-        let new_quorum = view.membership()?.quorum_for_size(quorum.size + 1)?;
+        let quorum_after_addition = view.membership()?.quorum_for_size(quorum.size + 1)?;
         // Going from one consenter to two always pauses ordering until the new one votes, so never
         // require more votes than there are consenters now.
-        let needed_votes = new_quorum.min(quorum.size);
-        (quorum.available_votes < needed_votes).then(|| view.quorum_wait())
+        let required_votes = quorum_after_addition.min(quorum.size);
+        (quorum.available_votes < required_votes).then(|| view.quorum_wait())
     }
 
     /// Why a consenter may not be removed yet; `None` if it may. The remaining consenters must be a
@@ -443,7 +453,7 @@ impl<'a> Planner<'a> {
             .consenters_with(Vote::Reliable)
             .filter(|consenter| own_node.is_none_or(|node| node.key != consenter.key))
             .count();
-        let is_working = match own_node {
+        let removes_working_consenter = match own_node {
             Some(node) => self.ordering_ledger(node, view).is_some(),
             // The apparent vote can be stale. Only Raft refuses a removal that costs the quorum
             // (`UnacceptableQuorumLoss` in Fabric), which makes a wrong guess harmless.
@@ -456,7 +466,7 @@ impl<'a> Planner<'a> {
 
         // The votes that the leader reports include external consenters, but can be some seconds
         // old, so use the higher of the two counts.
-        let reported_other_votes = if is_working {
+        let reported_other_votes = if removes_working_consenter {
             quorum.available_votes.saturating_sub(1)
         } else {
             quorum.available_votes

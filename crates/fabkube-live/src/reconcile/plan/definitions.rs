@@ -14,7 +14,7 @@ use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 
 /// The key of a chaincode in the record.
-pub(super) fn record_key(chaincode: &DesiredChaincode) -> String {
+pub(super) fn key_in_record(chaincode: &DesiredChaincode) -> String {
     format!("chaincode {}", chaincode.name)
 }
 
@@ -44,14 +44,14 @@ pub(super) fn check_definition(
         let old_digest = None;
         draft
             .record
-            .record_pending_change(record_key(chaincode), old_digest, Some(&new_digest));
+            .record_pending_change(key_in_record(chaincode), old_digest, Some(&new_digest));
         return Some(Replacement::default());
     };
 
     let old_digest = definition_digest(&committed.content);
     let origin_if_changed = draft.record.compare_and_record(
         view.stored_record,
-        record_key(chaincode),
+        key_in_record(chaincode),
         Some(&old_digest),
         Some(&new_digest),
     );
@@ -59,19 +59,19 @@ pub(super) fn check_definition(
     let past_versions = draft.record.versions.entry(name.clone()).or_default();
     past_versions.insert(committed.version.clone());
     let is_rollback = rolls_back(view, chaincode, committed, past_versions);
-    let Some(origin) = origin_if_changed else {
+    let Some(recorded_origin) = origin_if_changed else {
         return Some(Replacement::default());
     };
-    let origin = view.origin_corrected_by_digests(
-        origin,
-        &record_key(chaincode),
+    let origin_by_digests = view.origin_corrected_by_job_digests(
+        recorded_origin,
+        &key_in_record(chaincode),
         Some(&old_digest),
         Some(&new_digest),
     );
-    let origin = actual_origin(view, chaincode, committed, origin);
+    let origin = origin_of_definition_change(view, chaincode, committed, origin_by_digests);
     if origin == DifferenceOrigin::FilesChanged {
         draft.record.record_pending_change(
-            record_key(chaincode),
+            key_in_record(chaincode),
             Some(&old_digest),
             Some(&new_digest),
         );
@@ -83,7 +83,7 @@ pub(super) fn check_definition(
     if origin == DifferenceOrigin::ChannelChanged {
         draft
             .record
-            .forget_digest(&record_key(chaincode), Some(&old_digest));
+            .forget_digest(&key_in_record(chaincode), Some(&old_digest));
         draft
             .plan
             .obstacles
@@ -109,10 +109,10 @@ pub(super) fn check_definition(
 
     // Hazard IDs include the sequence, so that consent does not cover a later repeat of the change.
     let sequence = sequence_after(committed).to_string();
-    let change_identity = [view.name(), name, &sequence, &old_digest, &new_digest];
+    let hazard_id_parts = [view.name(), name, &sequence, &old_digest, &new_digest];
     let hazards = harms
         .into_iter()
-        .map(|harm| harm.into_hazard(&change_identity))
+        .map(|harm| harm.identified_by(&hazard_id_parts))
         .collect();
     Some(Replacement {
         hazards,
@@ -125,7 +125,7 @@ fn sequence_after(committed: &ObservedDefinition) -> u64 {
 }
 
 /// Who has changed a definition, given what the record and the digests say.
-fn actual_origin(
+fn origin_of_definition_change(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
     committed: &ObservedDefinition,
@@ -138,9 +138,9 @@ fn actual_origin(
         return DifferenceOrigin::FilesChanged;
     }
 
-    let is_unrecorded = recorded_origin == DifferenceOrigin::Unknown
-        || (recorded_origin == DifferenceOrigin::BothChanged
-            && !view.was_in_earlier_files(chaincode));
+    let was_added_after_record =
+        recorded_origin == DifferenceOrigin::BothChanged && !view.was_in_earlier_files(chaincode);
+    let is_unrecorded = recorded_origin == DifferenceOrigin::Unknown || was_added_after_record;
     if is_unrecorded && !view.is_defined_by_others {
         // No genesis block has a definition, so one without a record is somebody else's.
         return DifferenceOrigin::ChannelChanged;
@@ -192,7 +192,7 @@ fn rolls_back(
     let version = &chaincode.definition.version;
     let has_run_before = past_versions.contains(version)
         || view
-            .digests
+            .deployed_digests
             .iter()
             .any(|digests| digests.has_version(&chaincode.name, version));
     // If the versions cannot be ordered, one that has run before counts as the older.
@@ -221,8 +221,8 @@ pub(super) fn missing_upgrade_arguments_problem(
         // The first definition can replace an instantiation of Fabric 1.4, and inherits its data.
         None => observed.is_instantiated,
         Some(committed) => {
-            let awaits_reinit =
-                observed.is_initialized == Some(Ok(false)) && !observed.is_first_version();
+            let is_uninitialized = observed.is_initialized == Some(Ok(false));
+            let awaits_reinit = is_uninitialized && !observed.is_first_version();
             committed.version != definition.version
                 || committed.content.init_required != definition.init_required
                 || awaits_reinit
@@ -252,7 +252,7 @@ fn sequence_or_version_problem(
     changed_field: &str,
 ) -> Option<Problem> {
     let subject = format!("`{}` in `{}`", chaincode.name, view.name());
-    let Some(sequence) = committed.sequence else {
+    let Some(committed_sequence) = committed.sequence else {
         // Fabric 1.4 has no sequences.
         if committed.version != chaincode.definition.version {
             return None;
@@ -264,7 +264,8 @@ fn sequence_or_version_problem(
         return Some(Problem::new(Code::ChangeNotPermitted, message).help(help));
     };
 
-    let next_sequence = sequence.saturating_add(1);
+    let next_sequence = committed_sequence.saturating_add(1);
+    // Fabric's sequences have a signed type, but are never negative.
     let desired_sequence = chaincode.definition.sequence.unsigned_abs();
     let is_shared = view.is_shared();
     let is_sequence_unset = desired_sequence == 0;
@@ -273,8 +274,9 @@ fn sequence_or_version_problem(
         return None;
     }
 
-    let message =
-        format!("{subject} has sequence {sequence}, and another `{changed_field}` than your files");
+    let message = format!(
+        "{subject} has sequence {committed_sequence}, and another `{changed_field}` than your files"
+    );
     let remedy = if is_shared {
         let how_to_accept = committed.how_to_accept(view.name());
         format!("write `sequence: {next_sequence}`, as the other companies must; {how_to_accept}")
@@ -332,9 +334,8 @@ fn check_collections(
 
 fn collection_members(collection: &StaticCollectionConfig) -> BTreeSet<String> {
     collection
-        .member_orgs_policy
-        .iter()
-        .flat_map(|policy| &policy.signature_policy)
+        .member_policy()
+        .into_iter()
         .flat_map(msp_ids)
         .collect()
 }

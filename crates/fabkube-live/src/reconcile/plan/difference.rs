@@ -47,14 +47,15 @@ impl<'a> Difference<'a> {
     /// A line for each fact that differs.
     pub(super) fn diff_lines(&self) -> Vec<String> {
         let label = self.label();
-        let is_group = self.key.part == SettingPart::Group;
-        let is_consenter = matches!(self.key.part, SettingPart::Consenter(_));
-        if (is_group || is_consenter) && self.running.is_none() {
-            return vec![format!("+ {label}")];
-        }
-        // A group only differs by being added or removed.
-        if is_group || (is_consenter && self.wanted.is_none()) {
-            return vec![format!("- {label}")];
+        match (&self.key.part, self.running, self.wanted) {
+            (SettingPart::Group | SettingPart::Consenter(_), None, _) => {
+                return vec![format!("+ {label}")];
+            }
+            // A group only differs by being added or removed.
+            (SettingPart::Group, Some(_), _) | (SettingPart::Consenter(_), Some(_), None) => {
+                return vec![format!("- {label}")];
+            }
+            _ => {}
         }
 
         let old_facts = self.running.map(Setting::describe).unwrap_or_default();
@@ -70,6 +71,7 @@ impl<'a> Difference<'a> {
                 (Some(old_value), None) => ("-", old_value.clone()),
                 _ => continue,
             };
+            // A list item has no value, and a setting's only value has no name.
             let mut words = vec![sign, &label, name, &value];
             words.retain(|word| !word.is_empty());
             lines.push(words.join(" "));
@@ -127,10 +129,10 @@ impl<'a> Difference<'a> {
     /// of their org's root CAs.
     pub(super) fn locked_out_users_line(&self, orgs: &[DesiredOrg]) -> Option<String> {
         let (org, [old_roots, new_roots]) = self.org_and_roots(orgs)?;
-        if old_roots.is_subset(new_roots) || org.users.is_empty() {
+        if old_roots.is_subset(new_roots) || org.users_of_retired_cas.is_empty() {
             return None;
         }
-        let users = list_at_most(20, org.users.iter());
+        let users = list_at_most(20, org.users_of_retired_cas.iter());
         Some(format!(
             "applications need the new certificates and keys of {users}"
         ))
@@ -146,13 +148,15 @@ impl<'a> Difference<'a> {
         }
 
         let mut harms: Vec<_> = setting_hazards.into_iter().map(Harm::Setting).collect();
-        let is_admission = self.running.is_none() && self.key.is_member_or_consenter();
-        if is_admission && self.origin == DifferenceOrigin::Unknown {
-            harms.push(Harm::AdmitsUnrecorded { what: self.label() });
+        let is_unrecorded = self.origin == DifferenceOrigin::Unknown;
+        let adds_member_or_consenter = self.running.is_none() && self.key.is_member_or_consenter();
+        if adds_member_or_consenter && is_unrecorded {
+            harms.push(Harm::AdmitsUnrecorded {
+                setting: self.label(),
+            });
         }
 
-        let may_undo_unrecorded_removal =
-            self.origin == DifferenceOrigin::Unknown && self.may_undo_removal();
+        let may_undo_unrecorded_removal = is_unrecorded && self.may_undo_removal();
         let may_overwrite = may_undo_unrecorded_removal || !self.only_adds();
         if harms.is_empty()
             && may_overwrite
@@ -166,7 +170,7 @@ impl<'a> Difference<'a> {
         let change_identity = [channel, &key, old_digest, new_digest];
         harms
             .into_iter()
-            .map(|harm| harm.into_hazard(&change_identity))
+            .map(|harm| harm.identified_by(&change_identity))
             .collect()
     }
 
@@ -198,12 +202,12 @@ pub(super) fn workload_at(address: &str) -> Key {
     Key::new(namespace, name)
 }
 
-/// The harm of overwriting the value `what`, if somebody else may have changed it too.
-pub(super) fn overwrite_harm(origin: DifferenceOrigin, what: &str) -> Option<Harm> {
-    let what = what.to_owned();
+/// The harm of overwriting the value `setting`, if somebody else may have changed it too.
+pub(super) fn overwrite_harm(origin: DifferenceOrigin, setting: &str) -> Option<Harm> {
+    let setting = setting.to_owned();
     match origin {
         DifferenceOrigin::FilesChanged | DifferenceOrigin::ChannelChanged => None,
-        DifferenceOrigin::BothChanged => Some(Harm::OverwritesChange { what }),
-        DifferenceOrigin::Unknown => Some(Harm::OverwritesUnrecorded { what }),
+        DifferenceOrigin::BothChanged => Some(Harm::OverwritesChange { setting }),
+        DifferenceOrigin::Unknown => Some(Harm::OverwritesUnrecorded { setting }),
     }
 }

@@ -12,7 +12,7 @@ impl<'a> Planner<'a> {
     /// Marks other digests than those of the files as unfinished before a channel or a pod changes,
     /// and replaces them when nothing else is left.
     pub(super) fn with_digest_steps(&self, mut plan: Plan) -> Plan {
-        let stored_digests = &self.observed.inventory.digests;
+        let stored_digests = &self.observed.inventory.channel_digests;
         let wanted_digests = self.wanted_digests();
         let has_converged = plan.is_empty();
         if has_converged {
@@ -30,7 +30,7 @@ impl<'a> Planner<'a> {
         }
 
         // Mark the digests as unfinished before the network changes, in case the run is aborted.
-        let marking_steps = self.unfinished_mark_steps(&wanted_digests);
+        let marking_steps = self.steps_to_mark_unfinished(&wanted_digests);
         if !marking_steps.is_empty() {
             for step in plan.steps.iter_mut().filter(|step| changes_network(step)) {
                 step.wait = Some(Wait::EarlierSteps);
@@ -40,10 +40,10 @@ impl<'a> Planner<'a> {
         plan
     }
 
-    fn unfinished_mark_steps(&self, wanted_digests: &BTreeMap<Key, Digests>) -> Vec<Step> {
+    fn steps_to_mark_unfinished(&self, wanted_digests: &BTreeMap<Key, Digests>) -> Vec<Step> {
         let managed_namespaces = self.scope.managed_namespaces();
         let mut marking_steps = Vec::new();
-        for (key, old_digests) in &self.observed.inventory.digests {
+        for (key, old_digests) in &self.observed.inventory.channel_digests {
             let will_be_outdated = match wanted_digests.get(key) {
                 Some(new_digests) => old_digests != new_digests,
                 // The files no longer have this channel, but an agent never removes one.
@@ -79,8 +79,8 @@ impl<'a> Planner<'a> {
                 digests_by_key
                     .entry(Key::new(&node.key.namespace, &config_map_name))
                     .or_insert_with_key(|key| {
-                        let stored_digests = self.observed.inventory.digests.get(key);
-                        file_digests.with_versions_from(stored_digests)
+                        let stored_digests = self.observed.inventory.channel_digests.get(key);
+                        file_digests.with_chaincode_versions_from(stored_digests)
                     });
             }
         }
@@ -103,7 +103,7 @@ impl<'a> Planner<'a> {
         let name = names::digests_config_map(&self.desired.name, channel);
         self.observed
             .inventory
-            .digests
+            .channel_digests
             .iter()
             .filter(|(key, _)| key.name == name)
             .map(|(_, digests)| digests)

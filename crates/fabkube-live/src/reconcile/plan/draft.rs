@@ -79,8 +79,13 @@ impl Plan {
             .collect()
     }
 
+    /// Whether any step has a hazard.
+    pub fn has_destructive_steps(&self) -> bool {
+        self.steps.iter().any(|step| !step.hazards.is_empty())
+    }
+
     /// A plan without steps, and with these refusals.
-    pub(crate) fn refused(refusals: impl IntoIterator<Item = Problem>) -> Self {
+    pub(crate) fn from_refusals(refusals: impl IntoIterator<Item = Problem>) -> Self {
         Self {
             refusals: refusals.into_iter().collect(),
             ..Self::default()

@@ -43,6 +43,7 @@ impl<'a> Planner<'a> {
             return;
         }
 
+        // For a channel that its peer had at startup, a gateway keeps the orderers of that moment.
         let running_endpoints = orderer_endpoints(&comparison.running);
         let has_lost_endpoint =
             !draft.record.endpoints.is_subset(&running_endpoints) && !view.is_new;

@@ -8,7 +8,7 @@ use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeMap;
 
 /// The differences in each update group. A group without differences has no entry.
-pub(super) type Groups<'d, 'a> = BTreeMap<UpdateGroup, Vec<&'d Difference<'a>>>;
+pub(super) type DifferencesByGroup<'d, 'a> = BTreeMap<UpdateGroup, Vec<&'d Difference<'a>>>;
 
 impl<'a> Planner<'a> {
     /// Sorts the differences that this run applies into their groups. `lost_orderers` comes from
@@ -18,17 +18,17 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'a>,
         differences: &[&'d Difference<'a>],
         lost_orderers: &[&DesiredNode],
-    ) -> Groups<'d, 'a> {
-        let order = UpdateOrder {
+    ) -> DifferencesByGroup<'d, 'a> {
+        let update_order = UpdateOrder {
             differences: differences
                 .iter()
                 .map(|difference| (difference.key, difference.operation()))
                 .collect(),
             is_migration: view.is_migrating(),
         };
-        let mut groups = Groups::new();
+        let mut groups = DifferencesByGroup::new();
         for &difference in differences {
-            let group = match order.group_of(difference.key, difference.operation()) {
+            let group = match update_order.group_of(difference.key, difference.operation()) {
                 // `UpdateOrder` does not know who must sign, so this group is divided further.
                 UpdateGroup::OwnSettings => self.setting_group(difference, view),
                 group => group,
@@ -63,29 +63,31 @@ impl<'a> Planner<'a> {
 
     /// Merges all that other companies must sign into one update, so that they sign only once. This
     /// exception to the groups applies only if exactly one consenter is added or removed.
-    fn merge_shared_updates(&self, groups: &mut Groups<'_, 'a>) {
+    fn merge_shared_updates(&self, groups: &mut DifferencesByGroup<'_, 'a>) {
         let Some(&[only_consenter_change]) = groups.get(&UpdateGroup::Consensus).map(Vec::as_slice)
         else {
             return;
         };
         let changes_existing_consenter =
             only_consenter_change.running.is_some() && only_consenter_change.wanted.is_some();
+        // An update is shared if other companies must sign it, that is, if we cannot sign it alone.
         if changes_existing_consenter || self.can_sign(only_consenter_change.required_signers) {
             return;
         }
 
-        let shared_follow_ups: Vec<_> = groups
+        let shared_later_changes: Vec<_> = groups
             .entry(UpdateGroup::AfterConsensus)
             .or_default()
             .extract_if(.., |difference| !self.can_sign(difference.required_signers))
             .collect();
         let has_other_shared_changes =
-            groups.contains_key(&UpdateGroup::SharedSettings) || !shared_follow_ups.is_empty();
+            groups.contains_key(&UpdateGroup::SharedSettings) || !shared_later_changes.is_empty();
         if has_other_shared_changes {
+            // Put everything into one update, so that the other companies sign only once.
             groups.remove(&UpdateGroup::Consensus);
             let shared_settings = groups.entry(UpdateGroup::SharedSettings).or_default();
             shared_settings.push(only_consenter_change);
-            shared_settings.extend(shared_follow_ups);
+            shared_settings.extend(shared_later_changes);
         }
         groups.retain(|_, differences| !differences.is_empty());
     }

@@ -4,6 +4,7 @@ use super::planner::Planner;
 use crate::reconcile::observed::ObjectState;
 use crate::reconcile::owner::{LedgerVerdict, VolumeOwner, fetch_genesis_help, other_network_help};
 use crate::reconcile::{Observed, PlanInput};
+use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{Desired, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{FabricVersion, Role};
@@ -29,8 +30,8 @@ pub(crate) fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> O
             Some(Problem::new(Code::OtherNetwork, volume.message()).help(volume.help()))
         }
         LedgerVerdict::ThisNetwork | LedgerVerdict::Pending(_) => {
-            let reason = foreign_object_evidence(desired, observed)?;
-            Some(Problem::new(Code::OtherNetwork, reason).help(other_network_help()))
+            let evidence = foreign_object_evidence(desired, observed)?;
+            Some(Problem::new(Code::OtherNetwork, evidence).help(other_network_help()))
         }
     }
 }
@@ -50,8 +51,8 @@ pub fn other_network_problem(desired: &Desired, observed: &Observed) -> Option<P
         VolumeOwner::ThisNetwork => None,
         VolumeOwner::Unknown => foreign_ca_evidence(desired, observed),
     };
-    let reason = ca_evidence.or_else(|| foreign_object_evidence(desired, observed))?;
-    Some(Problem::new(Code::OtherNetwork, reason).help(other_network_help()))
+    let evidence = ca_evidence.or_else(|| foreign_object_evidence(desired, observed))?;
+    Some(Problem::new(Code::OtherNetwork, evidence).help(other_network_help()))
 }
 
 /// The evidence of another network in Secrets, TLS certificates and records, as a message. It is
@@ -71,18 +72,18 @@ fn foreign_ca_evidence(desired: &Desired, observed: &Observed) -> Option<String>
 
     // Matching Secrets do not prove ownership, because kubectl may just have overwritten them, so a
     // record must match too.
-    let inventory = &observed.inventory;
-    let has_read_org_secret = !observed.ca_fingerprints.is_empty();
+    let has_read_org_secret = !observed.ca_fingerprints_by_secret.is_empty();
     let is_ownership_proven = has_read_org_secret
-        && inventory
+        && observed
+            .inventory
             .records
             .values()
             .any(|record| record.belongs_to(desired));
-    let untrusted_node = observed
+    let node_with_unknown_ca = observed
         .nodes
         .iter()
         .find(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)));
-    if !is_ownership_proven && let Some((node, _)) = untrusted_node {
+    if !is_ownership_proven && let Some((node, _)) = node_with_unknown_ca {
         return Some(format!(
             "the TLS certificate of `{node}` is not from a CA in your `crypto-config`"
         ));
@@ -103,7 +104,7 @@ fn foreign_volume_evidence(desired: &Desired, observed: &Observed) -> Option<Str
         .nodes
         .iter()
         .filter(|node| foreign_nodes.contains(&node.key.name))
-        .map(|node| node.key.claim_for_template("data"))
+        .map(|node| node.key.data_claim())
         .find(|claim| inventory.claims.contains_key(claim))?;
     Some(format!(
         "the volume `{}/{}` belongs to another project's network, with other CAs",
@@ -131,7 +132,7 @@ fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<Str
         .nodes
         .iter()
         .any(|node| observed.workloads.contains_key(&node.key));
-    let has_own_org_secret = !observed.ca_fingerprints.is_empty();
+    let has_own_org_secret = !observed.ca_fingerprints_by_secret.is_empty();
     if has_own_node || has_own_org_secret {
         return None;
     }
@@ -173,7 +174,7 @@ impl Planner<'_> {
     /// The refusals for administrators whose certificates are revoked, or whose keys cannot be
     /// used. Without an administrator, a node's state stays unknown.
     pub(super) fn unusable_admin_problems(&self) -> Vec<Problem> {
-        let mut refusals = Vec::new();
+        let mut problems = Vec::new();
         let locked_out_orgs = self
             .scope
             .managed_orgs()
@@ -187,7 +188,7 @@ impl Planner<'_> {
                 "run {}",
                 command::fabkube(format!("crypto renew --new-key --node {}", org.admin))
             );
-            refusals.push(Problem::new(Code::RevokedButNeeded, message).help(help));
+            problems.push(Problem::new(Code::RevokedButNeeded, message).help(help));
         }
 
         let credentials_errors: BTreeSet<_> = self
@@ -202,9 +203,9 @@ impl Planner<'_> {
                 command::fabkube("crypto unseal"),
                 command::fabkube("crypto renew")
             );
-            refusals.push(Problem::new(Code::MissingPrivateKey, error).help(help));
+            problems.push(Problem::new(Code::MissingPrivateKey, error).help(help));
         }
-        refusals
+        problems
     }
 
     /// The refusal if a node cannot change directly to the Fabric version in the files.
@@ -220,23 +221,23 @@ impl Planner<'_> {
 
         self.managed_nodes().find_map(|node| {
             let has_pod = self.pod(node).is_some();
-            let running_version = match self.observed.version(node) {
+            let current_version = match self.observed.version(node) {
                 Some(version) => version,
                 // After `destroy`, the volumes remain, and only the record has their version.
                 None if !has_pod && !self.is_new(node) => recorded_version?,
                 None => return None,
             };
-            let is_pending_downgrade = running_version.major > desired_version.major
+            let is_pending_downgrade = current_version.major > desired_version.major
                 && (self.is_outdated(node) || !has_pod);
             let remedy = if is_pending_downgrade {
-                format!("set `fabric.version` to {running_version} or later in values.yaml")
+                format!("set `fabric.version` to {current_version} or later in values.yaml")
             } else {
-                self.unmet_upgrade_prerequisite(node, running_version)?
+                self.unmet_upgrade_prerequisite(node, current_version)?
                     .to_owned()
             };
 
             let message = format!(
-                "`{}` cannot change from Fabric {running_version} to {desired_version}",
+                "`{}` cannot change from Fabric {current_version} to {desired_version}",
                 node.key
             );
             let help = advice!(
@@ -257,12 +258,12 @@ impl Planner<'_> {
             (1, 2) if !self.desired.has_system_channel() => {
                 Some("keep the system channel during the upgrade")
             }
-            (2, 3..) => self.unmet_fabric_3_prerequisite(node),
+            (2, 3..) => self.advice_before_fabric_3(node),
             _ => None,
         }
     }
 
-    fn unmet_fabric_3_prerequisite(&self, node: &DesiredNode) -> Option<&'static str> {
+    fn advice_before_fabric_3(&self, node: &DesiredNode) -> Option<&'static str> {
         if node.role == Role::Peer {
             return None;
         }
@@ -272,7 +273,7 @@ impl Planner<'_> {
             .channels
             .keys()
             .filter_map(|channel| self.observed.membership(channel))
-            .any(|membership| membership.quorum().is_none());
+            .any(Membership::is_solo_or_kafka);
         if has_solo_or_kafka {
             return Some("keep Fabric 2.5, change to Raft");
         }

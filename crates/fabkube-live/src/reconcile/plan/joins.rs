@@ -69,9 +69,10 @@ impl<'a> Planner<'a> {
         let has_starting_orderer = view.orderers.iter().any(|orderer| {
             !self.is_ready(orderer) && !self.scope.is_partner_namespace(&orderer.key.namespace)
         });
-        draft
-            .plan
-            .add(step.with_wait(wait).deferred_if(has_starting_orderer));
+        draft.plan.add(
+            step.with_wait_if_unset(wait)
+                .deferred_if(has_starting_orderer),
+        );
     }
 
     /// An MSP ID for each administrator of a member that can sign in this run. The policy for new
@@ -80,7 +81,7 @@ impl<'a> Planner<'a> {
         let members: BTreeSet<_> = view.peers.iter().map(|peer| &peer.msp_id).collect();
         let limits = self.scope.limits;
         let mut signers: Vec<_> = limits
-            .signers
+            .signer_msp_ids
             .iter()
             .chain(limits.additional_admins.iter())
             .filter(|msp_id| members.contains(msp_id))
@@ -110,7 +111,7 @@ impl<'a> Planner<'a> {
         let is_unused_system_channel = view.desired.created_by == CreatedBy::SystemBlock
             && has_only_genesis_block
             && view.stored_record.is_none()
-            && view.digests.is_empty()
+            && view.deployed_digests.is_empty()
             && is_only_running_channel;
         let starts_from_genesis = view.is_new || is_unused_system_channel;
         if !starts_from_genesis || view.is_shared() {
@@ -148,20 +149,22 @@ impl<'a> Planner<'a> {
     fn genesis_part_missing_from_files(&self, channel: &str) -> Option<&'static str> {
         let genesis = self.input.channels.genesis.get(channel)?;
         let comparison = genesis.comparison.as_ref()?;
+        // In this comparison, the genesis block takes the place of the running channel.
         let genesis_settings = &comparison.running;
-        let remaining_consenters = genesis_settings
+        let remaining_consenter_count = genesis_settings
             .keys()
             .filter(|key| matches!(key.part, SettingPart::Consenter(_)))
             .filter(|key| comparison.wanted.contains_key(key))
             .count();
 
         let quorum = comparison.membership.quorum();
-        let is_solo_or_kafka = quorum.is_none();
-        if quorum.is_some_and(|quorum| remaining_consenters < quorum) {
+        if quorum.is_some_and(|quorum| remaining_consenter_count < quorum) {
             Some("the orderers")
         } else if self.trusts_retired_ca_without_successor(comparison) {
             Some("a CA")
-        } else if is_solo_or_kafka && comparison.consensus_change().is_some() {
+        } else if comparison.membership.is_solo_or_kafka()
+            && comparison.consensus_change().is_some()
+        {
             Some("the Solo or Kafka ordering service")
         } else {
             None
@@ -196,18 +199,19 @@ impl<'a> Planner<'a> {
         lost_orderers: &[&'a DesiredNode],
         draft: &mut Draft<'a>,
     ) {
-        let name = view.name();
+        let channel = view.name();
         let has_system_channel = self.desired.has_system_channel();
         for node in self.managed_among(&view.orderers) {
-            let is_consenter = view.quorum.has_consenter(node);
-            match self.ledger_presence(node, name) {
+            let is_consenter = view.quorum.has_own_consenter(node);
+            match self.ledger_presence(node, channel) {
                 LedgerPresence::Unknown => {}
                 LedgerPresence::Present(ledger) => {
                     // An orderer that has missed its removal would keep using its old Raft ID.
-                    let has_missed_removal = view.is_raft() && !is_consenter && !ledger.is_passive;
+                    let has_missed_removal =
+                        view.is_raft() && !is_consenter && !ledger.is_passive_orderer;
                     let will_be_added_again = view.desired.consenters.contains(&node.key);
                     if has_missed_removal && will_be_added_again && !has_system_channel {
-                        let step = leave_step(node, name)
+                        let step = leave_step(node, channel)
                             .with_reason("it joins again as a new consenter")
                             .deferred_if(!view.accepts_transactions());
                         draft.plan.add_for_node(node, step);
@@ -215,8 +219,10 @@ impl<'a> Planner<'a> {
                 }
                 // With a system channel, the channel participation API cannot join orderers.
                 LedgerPresence::Absent | LedgerPresence::NewNode if has_system_channel => {
-                    if is_consenter && view.observed.is_some() {
-                        let reason = format!("has not received `{name}` from the other orderers");
+                    let any_node_has_channel = view.observed.is_some();
+                    if is_consenter && any_node_has_channel {
+                        let reason =
+                            format!("has not received `{channel}` from the other orderers");
                         draft
                             .plan
                             .add_for_node(node, Step::wait_only(&node.key, reason));
@@ -237,7 +243,7 @@ impl<'a> Planner<'a> {
         lost_orderers: &[&'a DesiredNode],
         draft: &mut Draft<'a>,
     ) -> Step {
-        let is_consenter = view.quorum.has_consenter(node);
+        let is_consenter = view.quorum.has_own_consenter(node);
         // An unreachable node may have blocks, so joining from the genesis block could fork.
         let is_channel_state_known = view.is_new || view.comparison.is_some();
         // A consenter must join a new channel first, because a follower delivers no blocks.
@@ -255,7 +261,7 @@ impl<'a> Planner<'a> {
             .deferred_if(awaits_first_consenter)
             .deferred_if(awaits_removal);
         if is_consenter {
-            step = step.with_wait(self.rejoin_wait(node, view, draft));
+            step = step.with_wait_if_unset(self.rejoin_wait(node, view, draft));
         }
         if !view.is_new && view.has_recorded_orderer(node) {
             step = step.with_reason("it has lost its ledger");
@@ -271,11 +277,11 @@ impl<'a> Planner<'a> {
         mut snapshot_wait: Option<Wait>,
         draft: &mut Draft<'a>,
     ) {
-        let name = view.name();
+        let channel_name = view.name();
         let mut snapshot_sources = BTreeMap::new();
         let mut orgs_with_possible_ledger = BTreeSet::new();
         for &peer in &view.peers {
-            if !self.lacks_ledger(peer, name) {
+            if !self.lacks_ledger(peer, channel_name) {
                 orgs_with_possible_ledger.insert(&peer.org);
             }
             if self.synced_ledger(peer, view).is_some() {
@@ -285,18 +291,18 @@ impl<'a> Planner<'a> {
             }
         }
 
-        let has_transactions = view.height > 1;
-        let members = view.member_msp_ids();
-        let awaits_first_orderer = !has_transactions && self.awaits_first_recorded_orderer(view);
+        let is_past_genesis = view.height > 1;
+        let member_msp_ids = view.member_msp_ids();
+        let awaits_first_orderer = !is_past_genesis && self.awaits_first_recorded_orderer(view);
 
         for peer in self.managed_among(&view.peers) {
-            if !self.lacks_ledger(peer, name) {
+            if !self.lacks_ledger(peer, channel_name) {
                 continue;
             }
 
             let wants_snapshot = peer.join_by == JoinBy::Snapshot
                 && self.desired.version.features().has_snapshots
-                && has_transactions;
+                && is_past_genesis;
             let snapshot_source = if wants_snapshot {
                 snapshot_sources.get(&peer.org)
             } else {
@@ -305,20 +311,21 @@ impl<'a> Planner<'a> {
             let mut step = match snapshot_source {
                 Some(source) => self
                     .snapshot_join_step(peer, view, source)
-                    .with_wait(snapshot_wait.clone()),
+                    .with_wait_if_unset(snapshot_wait.clone()),
                 None => self.genesis_join_step(peer, view),
             };
 
             // If another peer of the org may yet provide a snapshot, don't join from genesis.
-            let awaits_source = wants_snapshot
+            let awaits_snapshot_source = wants_snapshot
                 && snapshot_source.is_none()
                 && orgs_with_possible_ledger.contains(&peer.org);
             // In a shared channel, the peer may have to join before it can see its org's admission.
             let awaits_membership = !view.is_shared()
-                && members
+                && member_msp_ids
                     .as_ref()
-                    .is_some_and(|members| !members.contains(peer.msp_id.as_str()));
-            step = step.deferred_if(awaits_first_orderer || awaits_membership || awaits_source);
+                    .is_some_and(|member_msp_ids| !member_msp_ids.contains(peer.msp_id.as_str()));
+            step = step
+                .deferred_if(awaits_first_orderer || awaits_membership || awaits_snapshot_source);
 
             // A peer makes or imports one snapshot at a time.
             let starts_snapshot = snapshot_source.is_some() && step.wait.is_none();
@@ -343,7 +350,7 @@ impl<'a> Planner<'a> {
     fn snapshot_join_step(&self, peer: &DesiredNode, view: &ChannelView<'a>, source: &Key) -> Step {
         let reason = format!("from a snapshot of {source}, which commits no blocks meanwhile");
         let mut step = self.join_step(peer, view, JoinSource::Snapshot(source.clone()));
-        step.interrupts = true;
+        step.interrupts_clients = true;
         step.with_reason(reason)
     }
 
@@ -361,10 +368,10 @@ impl<'a> Planner<'a> {
     }
 
     fn join_step(&self, node: &DesiredNode, view: &ChannelView<'a>, from: JoinSource) -> Step {
-        let name = view.name();
+        let channel_name = view.name();
         let action = Action::Join {
             node: node.key.clone(),
-            channel: name.to_owned(),
+            channel: channel_name.to_owned(),
             from,
         };
         // An older version of Fabric would crash on the channel's new capabilities.
@@ -373,12 +380,20 @@ impl<'a> Planner<'a> {
             self.is_outdated(node) && (node.role == Role::Peer || may_have_older_version);
 
         // Only a node that runs can report that it lacks the ledger.
-        let has_answered = matches!(self.ledger_presence(node, name), LedgerPresence::Absent);
-        let pod_wait =
-            (!has_answered).then(|| Wait::Network(format!("{}: the pod does not run", node.key)));
-        Step::new(action, Effect::Add, format!("join `{name}`"), &node.key)
-            .with_wait(pod_wait)
-            .deferred_if(must_restart_first)
+        let reports_missing_ledger = matches!(
+            self.ledger_presence(node, channel_name),
+            LedgerPresence::Absent
+        );
+        let pod_wait = (!reports_missing_ledger)
+            .then(|| Wait::Network(format!("{}: the pod does not run", node.key)));
+        Step::new(
+            action,
+            Effect::Add,
+            format!("join `{channel_name}`"),
+            &node.key,
+        )
+        .with_wait_if_unset(pod_wait)
+        .deferred_if(must_restart_first)
     }
 
     /// Removes nodes from channels that the files do not give them.
@@ -401,9 +416,10 @@ impl<'a> Planner<'a> {
                 // A former system channel needs no record, because the lock file names it.
                 let is_former_system_channel =
                     self.facts.former_system_channel.as_ref() == Some(channel);
-                let must_stay = is_unrecorded(channel, self.desired, &self.observed.inventory)
-                    && !is_former_system_channel;
-                if must_stay {
+                let lacks_required_record =
+                    is_unrecorded(channel, self.desired, &self.observed.inventory)
+                        && !is_former_system_channel;
+                if lacks_required_record {
                     unrecorded_channels.insert(channel.as_str());
                     continue;
                 }
@@ -455,7 +471,7 @@ impl<'a> Planner<'a> {
     fn shared_consenter_problem(&self, orderer: &DesiredNode, channel: &str) -> Option<Problem> {
         let record = self.observed.inventory.records.get(channel)?;
         let ledger = self.observed.ledger(orderer, channel)?;
-        if !record.is_shared || ledger.is_passive {
+        if !record.is_shared || ledger.is_passive_orderer {
             return None;
         }
 
@@ -481,8 +497,9 @@ fn orderer_departure_step(
     let harm = Harm::DeletesLedgers {
         channels: vec![channel.to_owned()],
     };
+    let hazard_id_parts: [&str; 2] = [&orderer.key.qualified(), channel];
     leave_step(orderer, channel)
-        .with_hazard(harm.into_hazard(&[&orderer.key.qualified(), channel]))
+        .with_hazard(harm.identified_by(&hazard_id_parts))
         .with_reason("not in your files")
         .deferred_if(may_be_consenter)
 }

@@ -71,7 +71,8 @@ impl ChannelView<'_> {
             ..stored_record.clone()
         }));
         let reason = format!("the cluster has {old_key}, and your files have {new_key}");
-        let hazard = Harm::ChangesBackupKey.into_hazard(&[self.name(), old_key, new_key]);
+        let hazard_id_parts = [self.name(), old_key, new_key];
+        let hazard = Harm::ChangesBackupKey.identified_by(&hazard_id_parts);
         let step = Step::new(action, Effect::Remove, "replace backup key", &self.name());
         Some(step.with_reason(reason).with_hazard(hazard))
     }
@@ -89,11 +90,12 @@ impl ChannelView<'_> {
                 .map(String::as_str)
                 .collect();
             if !lost_revocations.is_empty() {
-                let harm = Harm::UndoesRevocations {
+                let harm = Harm::DropsRecordedRevocations {
                     msp_id: msp_id.clone(),
-                    number: lost_revocations.len(),
+                    certificate_count: lost_revocations.len(),
                 };
-                hazards.push(harm.into_hazard(&[self.name(), msp_id, &lost_revocations.join(" ")]));
+                let hazard_id_parts: &[&str] = &[self.name(), msp_id, &lost_revocations.join(" ")];
+                hazards.push(harm.identified_by(hazard_id_parts));
             }
         }
         if hazards.is_empty() {
@@ -128,18 +130,15 @@ impl<'a> Planner<'a> {
             .min_by_key(|node| self.rotation_order(node, views));
 
         // The previously rotated consenter looks healthy until it restarts with its new key, so the
-        // next rotation must wait for that restart.
+        // next rotation must wait for that restart, unless it has begun or its node is down anyway.
         let awaits_previous_restart = rotated_orderers.iter().any(|orderer| {
             channels_ordered_by(orderer, views).any(|view| view.has_consenter(orderer))
                 && !self.has_up_to_date_pod(orderer)
         });
-        let has_begun = next_consenter
+        let has_begun_or_is_down = next_consenter
             .is_some_and(|node| self.has_begun_rotation(node, views) || !self.is_ready(node));
-        let rotating_consenter = if has_begun || !awaits_previous_restart {
-            next_consenter
-        } else {
-            None
-        };
+        let must_wait = awaits_previous_restart && !has_begun_or_is_down;
+        let rotating_consenter = if must_wait { None } else { next_consenter };
 
         let may_restart = |node: &DesiredNode| {
             channels_ordered_by(node, views)
@@ -157,7 +156,7 @@ impl<'a> Planner<'a> {
         );
         KeyRotation {
             rotating_consenter: rotating_consenter.map(|node| &node.key),
-            has_begun,
+            is_consenter_disrupted: has_begun_or_is_down,
             held_back_nodes,
         }
     }
@@ -189,7 +188,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a node's next pod would have the new key. Its present pod still votes.
     fn has_new_secret(&self, node: &DesiredNode) -> bool {
-        self.facts.secrets_of(node).keys().any(|name| {
+        self.facts.secret_digests_of(node).keys().any(|name| {
             let secret = ObjectKey::new("Secret", &node.key.namespace, name);
             self.observed.inventory.objects.get(&secret) == Some(&ObjectState::Same)
         })
@@ -237,11 +236,11 @@ impl<'a> Planner<'a> {
         view.desired.is_bft
             && view.comparison.is_some()
             && quorum.size > quorum.needed_votes
-            && !view.desired.has_other_consenters
+            && !view.desired.has_external_consenters
             && quorum
                 .own_consenters
                 .iter()
-                .all(|consenter| self.scope.limits.signers.contains(&consenter.msp_id))
+                .all(|consenter| self.scope.limits.signer_msp_ids.contains(&consenter.msp_id))
     }
 
     /// Why a channel cannot get the new key of a consenter yet; `None` if it can.
@@ -261,17 +260,20 @@ impl<'a> Planner<'a> {
         {
             return Some(Wait::EarlierSteps);
         }
-        if self.key_rotation.has_begun {
+        // Once the change has begun or the node is down, waiting no longer protects the quorum.
+        if self.key_rotation.is_consenter_disrupted {
             return None;
         }
 
         let quorum = &view.quorum;
-        let other_votes = if self.ordering_ledger(node, view).is_some() {
+        let is_node_voting = self.ordering_ledger(node, view).is_some();
+        let other_votes = if is_node_voting {
             quorum.available_votes - 1
         } else {
             quorum.available_votes
         };
-        let are_all_others_up = other_votes + 1 >= quorum.size;
+        let other_consenter_count = quorum.size.saturating_sub(1);
+        let are_all_others_up = other_votes >= other_consenter_count;
         let is_safe = are_all_others_up && other_votes >= quorum.needed_votes;
         (!is_safe).then(|| view.quorum_wait())
     }
@@ -288,11 +290,12 @@ impl<'a> Planner<'a> {
             return false;
         }
 
-        let ordered_channels: Vec<_> = channels_ordered_by(node, views).collect();
-        let channels_have_new_key = !ordered_channels.is_empty()
-            && ordered_channels
-                .iter()
-                .all(|view| view.comparison.is_some() && view.has_consenter(node));
+        let served_channels: Vec<_> = channels_ordered_by(node, views).collect();
+        let channels_have_new_key = !served_channels.is_empty()
+            && served_channels.iter().all(|view| {
+                let is_config_known = view.comparison.is_some();
+                is_config_known && view.has_consenter(node)
+            });
         channels_have_new_key || self.observed.has_reverted_key(node)
     }
 
@@ -315,16 +318,16 @@ impl<'a> Planner<'a> {
         let old_digests = key_digests.clone();
         // Keep the digests of consenters even if the files no longer have them: `apparent_vote`
         // needs them to tell whether such a consenter still votes.
-        key_digests.retain(|name, _| view.may_have_consenter_named(name));
+        key_digests.retain(|node_name, _| view.may_have_consenter_named(node_name));
 
         for &node in view.orderers.iter().chain(&view.peers) {
             let uses_desired_keys = self.scope.manages(&node.org)
                 && (self.is_new(node) || self.has_up_to_date_pod(node));
-            let name = &node.key.name;
+            let node_name = &node.key.name;
             if uses_desired_keys {
-                key_digests.insert(name.clone(), key_digest(node, self.facts));
-            } else if let Some(digest) = old_digests.get(name) {
-                key_digests.insert(name.clone(), digest.clone());
+                key_digests.insert(node_name.clone(), key_digest(node, self.facts));
+            } else if let Some(digest) = old_digests.get(node_name) {
+                key_digests.insert(node_name.clone(), digest.clone());
             }
         }
         self.record_revocations_and_retired_cas(&mut draft.record);
@@ -335,11 +338,13 @@ impl<'a> Planner<'a> {
             record
                 .revoked
                 .insert(org.msp_id.clone(), self.facts.revocations_of(org).clone());
-            for ca in org.retired_cas.keys() {
-                if let Some(retirement) = Retirement::for_ca(ca, org) {
+            for ca_fingerprint in org.retired_cas.keys() {
+                if let Some(retirement) = Retirement::for_ca(ca_fingerprint, org) {
                     // A retirement only advances, even if the files are older than the record.
-                    let recorded_retirement =
-                        record.former_cas.entry(ca.clone()).or_insert(retirement);
+                    let recorded_retirement = record
+                        .retired_cas
+                        .entry(ca_fingerprint.clone())
+                        .or_insert(retirement);
                     *recorded_retirement = retirement.max(*recorded_retirement);
                 }
             }

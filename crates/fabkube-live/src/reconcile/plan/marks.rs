@@ -21,7 +21,7 @@ impl Planner<'_> {
 
         let mut nodes_to_mark = BTreeSet::new();
         for node in self.managed_nodes() {
-            let claim = node.key.claim_for_template("data");
+            let claim = node.key.data_claim();
             let Some(observed_claim) = self.observed.inventory.claims.get(&claim) else {
                 continue;
             };
@@ -51,7 +51,7 @@ impl Planner<'_> {
                 let action = Action::MarkVolume {
                     claim,
                     mark: new_mark,
-                    wrong_genesis_hashes: wrong_fingerprints,
+                    wrong_fingerprints,
                 };
                 plan.add(Step::new(action, Effect::None, "mark volume", &node.key));
             }

@@ -5,7 +5,7 @@ use super::difference::Difference;
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::reconcile::action::{Step, Wait};
+use crate::reconcile::action::Step;
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::record::Migration;
 use fabkube_generate::channel::OrdererType::{Bft, Kafka, Raft, Solo};
@@ -19,15 +19,15 @@ fn consensus_type_key() -> SettingKey {
     SettingKey::new(&["Orderer"], SettingPart::Value("ConsensusType".to_owned()))
 }
 
-fn consenter_keys(settings: &ChannelSettings) -> Vec<&SettingKey> {
+fn consenter_setting_keys(settings: &ChannelSettings) -> Vec<&SettingKey> {
     settings.keys().filter(|key| key.is_consenter()).collect()
 }
 
 /// What to do if Fabric does not allow a channel's change of the consensus type; otherwise `None`.
 fn unsupported_migration_help(comparison: &Comparison) -> Option<String> {
     let (old_type, new_type) = comparison.consensus_change()?;
-    let old_consenters = consenter_keys(&comparison.running);
-    let new_consenters = consenter_keys(&comparison.wanted);
+    let old_consenters = consenter_setting_keys(&comparison.running);
+    let new_consenters = consenter_setting_keys(&comparison.wanted);
     let help = match (old_type, new_type) {
         (Solo, Raft) if new_consenters.len() > 1 => {
             "first change to Raft with only the running orderer, and add others later".to_owned()
@@ -60,7 +60,7 @@ impl ChannelView<'_> {
 impl<'a> Planner<'a> {
     /// The changes of the consensus type that Fabric does not allow.
     pub(super) fn impossible_migration_problems(&self, views: &[ChannelView<'a>]) -> Vec<Problem> {
-        let mut refusals = Vec::new();
+        let mut problems = Vec::new();
         for view in views {
             let Some(comparison) = view.comparison else {
                 continue;
@@ -99,9 +99,9 @@ impl<'a> Planner<'a> {
                 view.name()
             );
             let problem = Problem::new(Code::UpgradeSkipsStage, message).at(&view.desired.place);
-            refusals.push(problem.help(format!("{help} (`fabkube explain upgrade`)")));
+            problems.push(problem.help(format!("{help} (`fabkube explain upgrade`)")));
         }
-        refusals
+        problems
     }
 
     /// The steps that start maintenance mode, and put the new consensus type into the
@@ -117,17 +117,16 @@ impl<'a> Planner<'a> {
             .orderers
             .iter()
             .any(|node| self.is_outdated(node) || !self.is_ready(node));
-        let start_maintenance = self.state_change_step_if_needed(view, ConsensusState::Maintenance);
-        let type_change = self
+        let maintenance_step = self.state_change_step_if_needed(view, ConsensusState::Maintenance);
+        let type_change_step = self
             .consensus_change_step(view, differences)
-            .deferred_if(start_maintenance.is_some());
+            .deferred_if(maintenance_step.is_some());
 
-        let mut steps = Vec::new();
-        if let Some(step) = start_maintenance {
-            steps.push(step.deferred_if(awaits_orderers));
-        }
-        steps.push(type_change.deferred_if(awaits_orderers));
-        steps
+        maintenance_step
+            .into_iter()
+            .chain([type_change_step])
+            .map(|step| step.deferred_if(awaits_orderers))
+            .collect()
     }
 
     fn consensus_change_step(
@@ -139,13 +138,13 @@ impl<'a> Planner<'a> {
         step.title = "change the consensus type".into();
         step.details.clear();
 
-        let mut change_identity = vec![view.name()];
+        let mut hazard_id_parts = vec![view.name()];
         if let Some((old_type, new_type)) = view.comparison.and_then(Comparison::consensus_change) {
             step.details.push(format!("{old_type} → {new_type}"));
-            change_identity.extend([old_type.name(), new_type.name()]);
+            hazard_id_parts.extend([old_type.name(), new_type.name()]);
         }
-        step.interrupts = true;
-        let hazard = Harm::ChangesConsensus.into_hazard(&change_identity);
+        step.interrupts_clients = true;
+        let hazard = Harm::ChangesConsensus.identified_by(&hazard_id_parts);
         step.with_reason("all orderers restart, and transactions stop until the end")
             .with_hazard(hazard)
     }
@@ -156,15 +155,15 @@ impl<'a> Planner<'a> {
     pub(super) fn finish_migration(
         &self,
         view: &ChannelView<'a>,
-        other_channels_wait: Option<&Wait>,
+        all_views: &[ChannelView<'a>],
         draft: &mut Draft<'a>,
     ) {
         let (Some(comparison), Some(migration)) = (view.comparison, draft.record.migration.clone())
         else {
             return;
         };
-        let has_old_type = comparison.consensus_change().is_some();
-        if has_old_type {
+        let has_old_consensus = comparison.consensus_change().is_some();
+        if has_old_consensus {
             return;
         }
 
@@ -172,7 +171,8 @@ impl<'a> Planner<'a> {
         let are_orderers_synced = orderers
             .iter()
             .all(|orderer| self.synced_ledger(orderer, view).is_some());
-        let Some(end_maintenance) = self.state_change_step_if_needed(view, ConsensusState::Normal)
+        let Some(end_maintenance_step) =
+            self.state_change_step_if_needed(view, ConsensusState::Normal)
         else {
             // Maintenance mode has ended. Peers get no blocks during maintenance and may show an
             // older config, so the migration counts as finished only if the orderers are synced.
@@ -185,7 +185,10 @@ impl<'a> Planner<'a> {
 
         match migration {
             Migration::Begun => {
-                if other_channels_wait.is_none() && are_orderers_synced {
+                // Maintenance ends only after the orderers have restarted with the new consensus.
+                let awaits_other_channels =
+                    all_views.iter().any(ChannelView::may_have_old_consensus);
+                if !awaits_other_channels && are_orderers_synced {
                     let pod_uids: BTreeSet<_> = orderers
                         .iter()
                         .filter_map(|orderer| self.pod(orderer))
@@ -193,7 +196,7 @@ impl<'a> Planner<'a> {
                         .collect();
                     draft.record.migration = Some(Migration::Restarting(pod_uids));
                 }
-                draft.plan.add(end_maintenance.deferred());
+                draft.plan.add(end_maintenance_step.deferred());
             }
             Migration::Restarting(old_pod_uids) => {
                 let orderers_to_restart: Vec<_> = orderers
@@ -205,7 +208,7 @@ impl<'a> Planner<'a> {
                     .collect();
                 let must_wait = !orderers_to_restart.is_empty() || !view.accepts_transactions();
                 draft.migrating_orderers.extend(orderers_to_restart);
-                draft.plan.add(end_maintenance.deferred_if(must_wait));
+                draft.plan.add(end_maintenance_step.deferred_if(must_wait));
             }
         }
     }
@@ -215,19 +218,19 @@ impl<'a> Planner<'a> {
     fn state_change_step_if_needed(
         &self,
         view: &ChannelView<'a>,
-        state: ConsensusState,
+        target_state: ConsensusState,
     ) -> Option<Step> {
         let comparison = view.comparison?;
-        if comparison.state == state {
+        if comparison.state == target_state {
             return None;
         }
-        let mod_policy = comparison
+        let required_signers = comparison
             .running
             .get(&consensus_type_key())
             .map(|setting| &setting.required_signers);
-        let mut step = self.signed_update_step(view, Edit::State(state), mod_policy.into_iter());
-        let starts_maintenance = state == ConsensusState::Maintenance;
-        step.interrupts = starts_maintenance;
+        let mut step = self.signed_update_step(view, Edit::State(target_state), required_signers);
+        let starts_maintenance = target_state == ConsensusState::Maintenance;
+        step.interrupts_clients = starts_maintenance;
         let verb = if starts_maintenance { "start" } else { "end" };
         step.title = format!("{verb} maintenance mode");
         Some(step)

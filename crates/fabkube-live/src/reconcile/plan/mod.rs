@@ -56,15 +56,12 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         .or_else(|| other_ledgers_problem(input, observed))
         .or_else(|| agents::bundle_mismatch_problem(input.scope(), observed));
     if let Some(refusal) = refusal {
-        return Plan::refused([refusal]);
+        return Plan::from_refusals([refusal]);
     }
 
-    let planner = Planner::new(input, observed);
+    let mut planner = Planner::new(input, observed);
     let views = planner.channel_views();
-    let planner = Planner {
-        key_rotation: planner.plan_key_rotation(&views),
-        ..planner
-    };
+    planner.key_rotation = planner.plan_key_rotation(&views);
 
     let object_changes = planner.plan_objects();
     let channel_changes = planner.plan_channels(&views);
@@ -73,10 +70,11 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         migrating_orderers: channel_changes.migrating_orderers,
         gateway_restarts: channel_changes.gateway_restarts,
         channels_to_leave: departures.channels_to_leave,
+        // A node that restarts would lose the revocations that the files lack.
         awaits_objects: object_changes.has_pending_changes || channel_changes.undoes_revocations,
     };
 
-    let mut plan = Plan::refused(planner.unusable_admin_problems());
+    let mut plan = Plan::from_refusals(planner.unusable_admin_problems());
     plan.obstacles
         .extend(planner.damage.iter().map(Damage::to_problem));
     plan.damage.clone_from(&planner.damage);

@@ -67,7 +67,7 @@ impl<'a> Planner<'a> {
             plan.refuse(problem);
         }
 
-        let help_for_tool = if self.is_rotating_orderer_keys() {
+        let make_other_tool_help = if self.is_rotating_orderer_keys() {
             take_over_help
         } else {
             skip_manifests_help
@@ -83,7 +83,7 @@ impl<'a> Planner<'a> {
             if let Some(problem) = reason_not_to_apply(object, state) {
                 plan.refuse(problem);
             }
-            match apply_step(object, state, help_for_tool) {
+            match apply_step(object, state, make_other_tool_help) {
                 Some(step) if self.key_rotation.holds_back_object(object, self.facts) => {
                     plan.add(step.deferred());
                 }
@@ -98,20 +98,20 @@ impl<'a> Planner<'a> {
             }
         }
 
-        let first_stage = applicable_steps
+        let earliest_stage = applicable_steps
             .iter()
             .map(|(object, _)| ApplyStage::for_object(object))
             .min();
         for (object, step) in applicable_steps {
-            let is_first_stage = first_stage == Some(ApplyStage::for_object(object));
+            let is_earliest_stage = earliest_stage == Some(ApplyStage::for_object(object));
             plan.add(Step {
                 dependent_workload: object.is_workload().then(|| object.key.clone()),
-                ..step.deferred_if(!is_first_stage)
+                ..step.deferred_if(!is_earliest_stage)
             });
         }
         ObjectsPlan {
             plan,
-            has_pending_changes: first_stage.is_some(),
+            has_pending_changes: earliest_stage.is_some(),
         }
     }
 
@@ -160,10 +160,10 @@ impl<'a> Planner<'a> {
             .map(|volume| (&volume.workload, volume.name))
             .collect();
         let inventory = &self.observed.inventory;
-        let has_claim = |workload: &Key, name| {
+        let has_claim = |workload: &Key, template_name| {
             inventory
                 .claims
-                .contains_key(&workload.claim_for_template(name))
+                .contains_key(&workload.claim_for_template(template_name))
         };
 
         for (ObjectKey { kind, key }, state) in &inventory.objects {
@@ -179,6 +179,7 @@ impl<'a> Planner<'a> {
             let workload_exists = *state != ObjectState::Missing;
             let wants_data_volume = desired_volumes.contains(&(key, "data"));
             let wants_couchdb = desired_volumes.contains(&(key, "couchdb"));
+            // Only nodes and CAs have desired volumes; other volumes, such as Kafka's, are fixed.
             if workload_exists && !wants_data_volume {
                 let message = format!("the volumes of `{key}` cannot change");
                 refuse_volume_change_once(message, "restore its `storage`", plan);
@@ -193,8 +194,8 @@ impl<'a> Planner<'a> {
     }
 
     fn plan_volumes(&self, plan: &mut Plan) {
-        let scope = self.scope;
-        let managed_workloads: BTreeSet<_> = scope
+        let managed_workloads: BTreeSet<_> = self
+            .scope
             .managed_workloads()
             .map(|workload| &workload.key)
             .collect();
@@ -215,7 +216,7 @@ impl<'a> Planner<'a> {
             let grows = parse_quantity(new_size) > parse_quantity(old_size);
             let size_remedy = format!("set its `storage.size` to {old_size} again");
             if let Some(class) = &storage.class
-                && claim.storage_class != storage.class
+                && claim.storage_class.as_ref() != Some(class)
             {
                 let message =
                     format!("the volume `{claim_key}` cannot move to the class `{class}`");
@@ -244,23 +245,24 @@ impl<'a> Planner<'a> {
     /// of `earlier_plan`, when no channel needs them.
     pub(super) fn plan_deletions(&self, views: &[ChannelView<'a>], earlier_plan: &Plan) -> Plan {
         let mut plan = Plan::default();
-        let extra_objects = self.deletable_objects();
-        if extra_objects.is_empty() {
+        let deletable_objects = self.deletable_objects();
+        if deletable_objects.is_empty() {
             return plan;
         }
 
         let package_uses = self.package_uses();
         let project_namespaces = self.scope.project_namespaces();
-        let mut must_wait = !earlier_plan.steps.is_empty() || !earlier_plan.obstacles.is_empty();
+        // Deletions wait for the rest of the plan, because channels may still need the objects.
+        let mut must_defer = !earlier_plan.steps.is_empty() || !earlier_plan.obstacles.is_empty();
         let mut deferrable_steps = Vec::new();
-        for (object, component) in extra_objects {
+        for (object, component) in deletable_objects {
             let key = &object.key;
-            let change_identity = [object.kind.as_str(), &key.qualified()];
+            let hazard_id_parts = [object.kind.as_str(), &key.qualified()];
             let title = format!("delete {}", object.kind);
             let mut step = Step::new(Action::Delete(object.clone()), Effect::Remove, title, key);
             if object.kind == "StatefulSet" {
                 check_not_consenter(key, views, &mut plan);
-                step = step.with_hazard(Harm::RemovesNode.into_hazard(&change_identity));
+                step = step.with_hazard(Harm::RemovesNode.identified_by(&hazard_id_parts));
             } else if object.is_workload()
                 && component == names::CHAINCODE
                 && let Some(server) = self.observed.workloads.get(key)
@@ -268,12 +270,13 @@ impl<'a> Planner<'a> {
                 && let Some(server_uses) = package_uses.get(package_id)
             {
                 for package_use in server_uses {
-                    if is_use_ending(package_use, views) {
-                        must_wait = true;
+                    if is_ended_by_other_steps(package_use, views) {
+                        must_defer = true;
                     } else {
                         let channel = package_use.channel.clone();
                         step = step.with_hazard(
-                            Harm::RemovesChaincodeServer { channel }.into_hazard(&change_identity),
+                            Harm::RemovesChaincodeServer { channel }
+                                .identified_by(&hazard_id_parts),
                         );
                     }
                 }
@@ -283,7 +286,7 @@ impl<'a> Planner<'a> {
                 step.subject = key.qualified();
                 let namespace = key.namespace.clone();
                 step = step.with_hazard(
-                    Harm::DeletesInUnlistedNamespace { namespace }.into_hazard(&change_identity),
+                    Harm::DeletesInUnlistedNamespace { namespace }.identified_by(&hazard_id_parts),
                 );
             }
 
@@ -296,7 +299,7 @@ impl<'a> Planner<'a> {
         }
 
         for step in deferrable_steps {
-            plan.add(step.deferred_if(must_wait));
+            plan.add(step.deferred_if(must_defer));
         }
         plan
     }
@@ -381,7 +384,7 @@ fn apply_step(
     let mut step = Step::new(Action::Apply(object.clone()), effect, title, key);
     if let ObjectState::Changed(change) = state {
         step.details.clone_from(&change.fields);
-        if let Some(other_tool) = change.applier {
+        if let Some(other_tool) = change.applying_tool {
             step.details.push(help_for_tool(other_tool));
         }
         step.last_writer.clone_from(&change.last_writer);
@@ -391,7 +394,7 @@ fn apply_step(
         }
         if change.is_unowned {
             step.subject = key.qualified();
-            step = step.with_hazard(Harm::TakesOverObject.into_hazard(&[kind, &key.qualified()]));
+            step = step.with_hazard(Harm::TakesOverObject.identified_by(&[kind, &key.qualified()]));
         }
     }
     Some(step)
@@ -401,10 +404,13 @@ fn apply_step(
 fn reason_not_to_apply(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
     let ObjectKey { kind, key } = object;
     match state {
-        ObjectState::Rejected { reason, applier } => {
+        ObjectState::Rejected {
+            reason,
+            applying_tool,
+        } => {
             let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
             let is_port_taken = reason.contains("port is already allocated");
-            let help = match (kind.as_str(), applier) {
+            let help = match (kind.as_str(), applying_tool) {
                 (_, Some(tool)) => skip_manifests_help(tool).into(),
                 ("Namespace", None) => advice!(
                     "if the cluster's administrator creates it, write `namespaces: {{create: \
@@ -446,7 +452,7 @@ fn reason_not_to_apply(object: &ObjectKey, state: &ObjectState) -> Option<Proble
 }
 
 /// Whether other steps end this use: by a new definition, or because peers leave the channel.
-fn is_use_ending(package_use: &PackageUse, views: &[ChannelView<'_>]) -> bool {
+fn is_ended_by_other_steps(package_use: &PackageUse, views: &[ChannelView<'_>]) -> bool {
     let Some(view) = views.iter().find(|view| view.name() == package_use.channel) else {
         return true;
     };

@@ -10,7 +10,7 @@ impl Planner<'_> {
     /// Plans the installation of the chaincode packages that managed peers lack.
     pub(super) fn plan_installs(&self) -> Plan {
         let mut plan = Plan::default();
-        let selected_packages = self.selected_packages();
+        let selected_packages = self.selected_package_ids();
         let is_limited_to_some_chaincodes = self.scope.limits.chaincodes.is_some();
 
         for peer in self.managed_nodes() {
@@ -18,15 +18,17 @@ impl Planner<'_> {
             if desired_packages.is_empty() {
                 continue;
             }
-            let package_query = self
+            let installed_packages = self
                 .observed
                 .nodes
                 .get(&peer.key)
                 .and_then(|node| node.packages.as_ref());
-            let wait = match package_query {
+            let needs_restart = || self.is_outdated(peer);
+            let wait = match installed_packages {
                 // Install after a pending restart, which may add the builder that a package needs.
-                Some(Ok(_)) => self.is_outdated(peer).then_some(Wait::EarlierSteps),
-                Some(Err(error)) if !self.is_outdated(peer) => {
+                Some(Ok(_)) if needs_restart() => Some(Wait::EarlierSteps),
+                Some(Ok(_)) => None,
+                Some(Err(error)) if !needs_restart() => {
                     plan.add_for_node(peer, Step::wait_only(&peer.key, error.to_string()));
                     continue;
                 }
@@ -49,21 +51,21 @@ impl Planner<'_> {
                     .split_once(':')
                     .map_or(package_id.as_str(), |(label, _hash)| label);
                 let step = Step::new(action, Effect::Add, format!("install `{label}`"), &peer.key);
-                plan.add_for_node(peer, step.with_wait(wait.clone()));
+                plan.add_for_node(peer, step.with_wait_if_unset(wait.clone()));
             }
         }
         plan
     }
 
     /// The package IDs of the chaincodes that this run may change.
-    fn selected_packages(&self) -> BTreeSet<&String> {
+    fn selected_package_ids(&self) -> BTreeSet<&String> {
         let mut package_ids = BTreeSet::new();
         for channel in &self.desired.channels {
             for chaincode in &channel.chaincodes {
                 if self.is_selected(chaincode) {
                     package_ids.extend(
                         self.facts
-                            .packages_of(&channel.name, &chaincode.name)
+                            .package_ids_of(&channel.name, &chaincode.name)
                             .values(),
                     );
                 }

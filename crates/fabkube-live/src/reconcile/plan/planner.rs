@@ -39,7 +39,7 @@ pub(super) struct KeyRotation<'a> {
     pub rotating_consenter: Option<&'a Key>,
     /// Whether that consenter's change of key has begun, or its pod is not ready, so that waiting
     /// helps nobody.
-    pub has_begun: bool,
+    pub is_consenter_disrupted: bool,
     /// The consenters that must keep their old keys for now, and the peers that stay stopped.
     pub held_back_nodes: Vec<&'a DesiredNode>,
 }
@@ -66,7 +66,7 @@ impl KeyRotation<'_> {
                 "StatefulSet" => object.key == node.key,
                 "Secret" => {
                     object.key.namespace == node.key.namespace
-                        && facts.secrets_of(node).contains_key(&object.key.name)
+                        && facts.secret_digests_of(node).contains_key(&object.key.name)
                 }
                 _ => false,
             })
@@ -156,7 +156,7 @@ impl<'a> Planner<'a> {
             pod.is_outdated
                 || (has_other_key && !self.unapplied_workloads.contains(&node.key))
                 || self.changing_workloads.contains(&node.key)
-                || self.observed.workloads[&node.key].is_changing
+                || self.observed.workloads[&node.key].is_rolling_out
         })
     }
 
@@ -181,7 +181,7 @@ impl<'a> Planner<'a> {
                 .observed
                 .forbidden_namespaces
                 .contains_key(&node.key.namespace)
-            && !claims.contains_key(&node.key.claim_for_template("data"))
+            && !claims.contains_key(&node.key.data_claim())
     }
 
     /// Whether a node has a channel, as far as this run can tell.
@@ -231,10 +231,10 @@ impl<'a> Planner<'a> {
         // The operator becomes ready only after this run, so a running pod is enough.
         if workload.is_operator() {
             let is_running =
-                deployed.pods.iter().any(|pod| pod.is_running) && !deployed.is_changing;
+                deployed.pods.iter().any(|pod| pod.is_running) && !deployed.is_rolling_out;
             return (!is_running).then_some("the pod does not run");
         }
-        let is_ready = deployed.is_ready() && !deployed.is_changing;
+        let is_ready = deployed.is_ready() && !deployed.is_rolling_out;
         (!is_ready).then_some("the pod is not ready")
     }
 }
@@ -256,7 +256,7 @@ fn workloads_with_changed_pods<'a>(scope: RunScope<'a>, observed: &Observed) -> 
 }
 
 fn unapplied_workloads<'a>(input: &'a PlanInput, observed: &Observed) -> BTreeSet<&'a Key> {
-    let has_other_settings = |key: &Key| {
+    let has_outdated_settings = |key: &Key| {
         observed
             .workloads
             .get(key)
@@ -267,6 +267,6 @@ fn unapplied_workloads<'a>(input: &'a PlanInput, observed: &Observed) -> BTreeSe
         .workloads
         .iter()
         .map(|workload| &workload.key)
-        .filter(|key| has_other_settings(key))
+        .filter(|key| has_outdated_settings(key))
         .collect()
 }

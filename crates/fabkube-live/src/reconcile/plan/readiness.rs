@@ -21,7 +21,7 @@ impl Planner<'_> {
 
             let action = Action::Start {
                 workload: key.clone(),
-                pods: stateful_set.stateful_pods,
+                pods: stateful_set.stateful_replicas,
             };
             let is_held_back_peer = self
                 .key_rotation
@@ -94,12 +94,12 @@ impl Planner<'_> {
         };
 
         // A step that waits for a channel has the channel's name as its subject.
-        let concerns_joined_channel =
-            |step: &Step| self.observed.ledger(peer, &step.subject).is_some();
+        let has_joined = |channel: &str| self.observed.ledger(peer, channel).is_some();
         earlier_plan
             .network_waits()
-            .find(|(step, _)| concerns_joined_channel(step))
-            .map(|(step, _)| step.awaited_orgs.clone())
+            .map(|(step, _reason)| step)
+            .find(|step| has_joined(&step.subject))
+            .map(|step| step.awaited_orgs.clone())
             .unwrap_or_default()
     }
 }

@@ -40,7 +40,7 @@ impl<'a> Planner<'a> {
             let is_first_mention = migrating_nodes.insert(&node.key);
             if is_first_mention {
                 let mut step = self.restart_step(node, reasons);
-                step.interrupts = true;
+                step.interrupts_clients = true;
                 plan.add_for_node(node, step.with_reason("it gets the new consensus type"));
             }
         }
@@ -79,18 +79,28 @@ impl<'a> Planner<'a> {
             || earlier_plan
                 .ready_steps()
                 .any(|step| step.action.kind().changes_membership());
-        let orderers_wait = must_orderers_wait.then_some(Wait::EarlierSteps);
+        let orderer_wait_reason = must_orderers_wait.then_some(Wait::EarlierSteps);
 
         // If a restarted node fails, the new settings may be the cause, so no more peers get them.
         let fails_with_new_settings =
-            |node| self.has_up_to_date_pod(node) && self.refuses_to_deliver(node);
+            |node| self.has_up_to_date_pod(node) && self.refuses_to_deliver_blocks(node);
         let must_peers_wait = !orderers_to_restart.is_empty()
             || !roles_with_rejected_key.is_empty()
             || self.managed_nodes().any(fails_with_new_settings);
-        let peers_wait = must_peers_wait.then_some(Wait::EarlierSteps);
+        let peer_wait_reason = must_peers_wait.then_some(Wait::EarlierSteps);
 
-        plan.append(self.plan_orderer_restarts(orderers_to_restart, orderers_wait, views, reasons));
-        plan.append(self.plan_peer_restarts(peers_to_restart, peers_wait.as_ref(), views, reasons));
+        plan.append(self.plan_orderer_restarts(
+            orderers_to_restart,
+            orderer_wait_reason,
+            views,
+            reasons,
+        ));
+        plan.append(self.plan_peer_restarts(
+            peers_to_restart,
+            peer_wait_reason.as_ref(),
+            views,
+            reasons,
+        ));
         plan
     }
 
@@ -99,7 +109,7 @@ impl<'a> Planner<'a> {
     fn plan_orderer_restarts(
         &self,
         mut orderers: Vec<&'a DesiredNode>,
-        mut wait: Option<Wait>,
+        mut next_restart_wait: Option<Wait>,
         views: &[ChannelView<'a>],
         reasons: &RestartReasons<'a>,
     ) -> Plan {
@@ -108,7 +118,7 @@ impl<'a> Planner<'a> {
             let is_ordering = views.iter().all(|view| {
                 !view.has_consenter(node) || self.ordering_ledger(node, view).is_some()
             });
-            let delivers_blocks = !self.refuses_to_deliver(node);
+            let delivers_blocks = !self.refuses_to_deliver_blocks(node);
             (
                 self.is_ready(node),
                 is_ordering,
@@ -122,16 +132,17 @@ impl<'a> Planner<'a> {
             let mut step = self.restart_step(node, reasons);
             // An orderer that is down anyway restarts at once.
             if self.is_ready(node) {
-                step = step.with_wait(wait);
+                step = step.with_wait_if_unset(next_restart_wait);
                 let is_leader = self.leads_any_channel(node);
                 for view in views.iter().filter(|view| view.has_member(node)) {
                     let has_no_spare_vote = view.quorum.size <= view.quorum.needed_votes;
-                    step.interrupts |= is_leader || (view.has_consenter(node) && has_no_spare_vote);
-                    step = step.with_wait(self.other_orderers_wait(node, view));
+                    step.interrupts_clients |=
+                        is_leader || (view.has_consenter(node) && has_no_spare_vote);
+                    step = step.with_wait_if_unset(self.other_orderers_wait(node, view));
                 }
             }
             // Working orderers restart one at a time.
-            wait = Some(Wait::EarlierSteps);
+            next_restart_wait = Some(Wait::EarlierSteps);
             plan.add_for_node(node, step);
         }
         plan
@@ -142,7 +153,7 @@ impl<'a> Planner<'a> {
     fn plan_peer_restarts(
         &self,
         mut peers: Vec<&'a DesiredNode>,
-        wait: Option<&Wait>,
+        earlier_steps_wait: Option<&Wait>,
         views: &[ChannelView<'a>],
         reasons: &RestartReasons<'a>,
     ) -> Plan {
@@ -167,27 +178,26 @@ impl<'a> Planner<'a> {
         for node in peers {
             let org_peers = &peers_by_org[&node.org];
             let mut step = self.restart_step(node, reasons);
-            let has_non_gateway_reason =
+            let restarts_anyway =
                 self.is_outdated(node) || reasons.channels_to_leave.contains_key(&node.key);
-            if !has_non_gateway_reason
-                && let Some(can_restart) = reasons.gateway_restarts.get(&node.key)
-            {
+            if !restarts_anyway && let Some(can_restart) = reasons.gateway_restarts.get(&node.key) {
                 step = step
                     .with_reason("its gateway would keep using removed orderers")
                     .deferred_if(!can_restart);
             }
+            // Ready peers restart one at a time. An unready one serves nobody, so it need not wait.
             if self.is_ready(node) {
                 let is_only_peer = org_peers.len() == 1;
-                step.interrupts =
+                step.interrupts_clients =
                     is_only_peer || org_peers.iter().all(|sibling| uses_revoked_key(sibling));
                 step = step
-                    .with_wait(wait.cloned())
+                    .with_wait_if_unset(earlier_steps_wait.cloned())
                     .deferred_if(has_chosen_next_peer)
-                    .with_wait(unready_peer_wait.clone());
+                    .with_wait_if_unset(unready_peer_wait.clone());
                 if step.wait.is_none() {
-                    step.wait = org_peers
-                        .iter()
-                        .find_map(|sibling| self.sibling_peer_wait(node, sibling, views));
+                    step.wait = org_peers.iter().find_map(|sibling| {
+                        self.wait_unless_sibling_can_serve(node, sibling, views)
+                    });
                     has_chosen_next_peer = true;
                 }
             }
@@ -233,19 +243,19 @@ impl<'a> Planner<'a> {
             };
             Step::new(action, Effect::Remove, title, &node.key)
                 .with_reason("not in your files; the peer restarts for this")
-                .with_hazard(harm.into_hazard(&[&node.key.qualified(), &channel_list]))
+                .with_hazard(harm.identified_by(&[&node.key.qualified(), &channel_list]))
         };
 
         let running_version = self.observed.version(node);
-        let leaves_fabric_1 = running_version.is_some_and(|version| version.major == 1)
+        let upgrades_from_fabric_1 = running_version.is_some_and(|version| version.major == 1)
             && self.desired.version.major > 1;
-        if leaves_fabric_1 {
+        if upgrades_from_fabric_1 {
             step = step.with_hazard(
-                Harm::UpgradesFromFabric1.into_hazard(&[&self.desired.version.to_string()]),
+                Harm::UpgradesFromFabric1.identified_by(&[&self.desired.version.to_string()]),
             );
         }
 
-        step.with_wait(self.restart_wait(node, reasons))
+        step.with_wait_if_unset(self.restart_wait(node, reasons))
     }
 
     fn restart_wait(&self, node: &DesiredNode, reasons: &RestartReasons<'_>) -> Option<Wait> {
@@ -263,15 +273,16 @@ impl<'a> Planner<'a> {
             )));
         }
 
-        let is_changing = self
+        let is_rolling_out = self
             .observed
             .workloads
             .get(&node.key)
-            .is_some_and(|workload| workload.is_changing);
-        let is_stopping = self.pod(node).is_none_or(|pod| {
+            .is_some_and(|workload| workload.is_rolling_out);
+        let is_pod_gone_or_stopping = self.pod(node).is_none_or(|pod| {
             matches!(pod.state, PodState::Stopping | PodState::MachineDown { .. })
         });
-        (is_changing || is_stopping).then(|| Wait::Network(format!("{}: restarting", node.key)))
+        (is_rolling_out || is_pod_gone_or_stopping)
+            .then(|| Wait::Network(format!("{}: restarting", node.key)))
     }
 
     /// Whether an orderer leads any channel.
@@ -288,16 +299,16 @@ impl<'a> Planner<'a> {
     fn other_orderers_wait(&self, node: &DesiredNode, view: &ChannelView<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let has_no_vote = match self.ledger_presence(node, view.name()) {
-            LedgerPresence::Present(ledger) => ledger.is_passive,
+            LedgerPresence::Present(ledger) => ledger.is_passive_orderer,
             LedgerPresence::Absent => true,
             LedgerPresence::NewNode | LedgerPresence::Unknown => false,
         };
-        if view.is_new || !quorum.has_consenter(node) || has_no_vote {
+        if view.is_new || !quorum.has_own_consenter(node) || has_no_vote {
             return None;
         }
 
         for consenter in self.managed_among(&quorum.own_consenters) {
-            if consenter.key != node.key && self.is_worth_waiting_for(consenter, view) {
+            if consenter.key != node.key && self.may_recover_without_restart(consenter, view) {
                 let reason = format!(
                     "{}: has to order `{}` before {} restarts",
                     consenter.key,
@@ -310,7 +321,8 @@ impl<'a> Planner<'a> {
 
         let has_unmanaged_consenters =
             self.managed_among(&quorum.own_consenters).count() < quorum.size;
-        let remaining_votes = if self.ordering_ledger(node, view).is_some() {
+        let is_node_voting = self.ordering_ledger(node, view).is_some();
+        let remaining_votes = if is_node_voting {
             quorum.available_votes.saturating_sub(1)
         } else {
             quorum.available_votes
@@ -318,21 +330,22 @@ impl<'a> Planner<'a> {
         // If the quorum needs every consenter, it is enough that all others work.
         let other_consenter_count = quorum.size - 1;
         let is_vote_needed = remaining_votes < quorum.needed_votes.min(other_consenter_count);
-        (has_unmanaged_consenters && quorum.may_have_leader && is_vote_needed)
-            .then(|| view.quorum_wait())
+        // A channel without a leader orders nothing, so the restart cannot interrupt it.
+        let must_wait = has_unmanaged_consenters && quorum.may_have_leader && is_vote_needed;
+        must_wait.then(|| view.quorum_wait())
     }
 
     /// Whether a consenter does not work now, but may do so without a restart.
-    fn is_worth_waiting_for(&self, node: &DesiredNode, view: &ChannelView<'a>) -> bool {
+    fn may_recover_without_restart(&self, node: &DesiredNode, view: &ChannelView<'a>) -> bool {
         let quorum = &view.quorum;
         // Don't wait for an outdated pod that refuses to deliver blocks: only its own restart fixes
         // an old setting, certificate or administrator, and it may still vote until then.
-        if self.refuses_to_deliver(node) && self.is_ready(node) {
+        if self.refuses_to_deliver_blocks(node) && self.is_ready(node) {
             return !self.is_outdated(node);
         }
         if let Some(ledger) = self.ordering_ledger(node, view) {
             // Wait until a restarted consenter has found the leader, if there is one.
-            let has_not_found_leader = ledger.has_leader == Some(false) && quorum.may_have_leader;
+            let has_not_found_leader = ledger.is_leaderless() && quorum.may_have_leader;
             return has_not_found_leader && !self.is_outdated(node);
         }
 
@@ -355,7 +368,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node answers, but gives this run no blocks.
-    fn refuses_to_deliver(&self, node: &DesiredNode) -> bool {
+    fn refuses_to_deliver_blocks(&self, node: &DesiredNode) -> bool {
         match self.observed.nodes.get(&node.key).map(|node| &node.ledgers) {
             None => false,
             Some(Err(error)) => !error.is_transient(),
@@ -367,7 +380,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Why another peer of its org cannot serve the clients of a peer now.
-    fn sibling_peer_wait(
+    fn wait_unless_sibling_can_serve(
         &self,
         node: &DesiredNode,
         sibling: &DesiredNode,
@@ -377,7 +390,11 @@ impl<'a> Planner<'a> {
             return None;
         }
 
-        let has_caught_up = || !views.iter().any(|view| self.is_behind(sibling, node, view));
+        let has_caught_up = || {
+            !views
+                .iter()
+                .any(|view| self.would_serve_worse(sibling, node, view))
+        };
         // An outdated peer joins no channels, so it would never catch up.
         let can_serve = self.is_ready(sibling) && (self.is_outdated(sibling) || has_caught_up());
         if can_serve {
@@ -389,9 +406,14 @@ impl<'a> Planner<'a> {
         )))
     }
 
-    /// Whether `sibling` would serve the clients of a channel worse than `node` does.
-    fn is_behind(&self, sibling: &DesiredNode, node: &DesiredNode, view: &ChannelView<'a>) -> bool {
-        let Some(node_ledger) = self.observed.ledger(node, view.name()) else {
+    /// Whether `sibling` would serve the clients of a channel worse than `node_to_restart` does.
+    fn would_serve_worse(
+        &self,
+        sibling: &DesiredNode,
+        node_to_restart: &DesiredNode,
+        view: &ChannelView<'a>,
+    ) -> bool {
+        let Some(node_ledger) = self.observed.ledger(node_to_restart, view.name()) else {
             return false;
         };
         if !view.has_member(sibling) {
@@ -404,7 +426,7 @@ impl<'a> Planner<'a> {
         let lacks_blocks = sibling_ledger.height < node_ledger.height.min(view.height);
         let knows_fewer_endorsers =
             lacks_endorsers(sibling_ledger) && !lacks_endorsers(node_ledger);
-        let is_restart_urgent = || self.may_use_revoked_key(node, view);
+        let is_restart_urgent = || self.may_use_revoked_key(node_to_restart, view);
         lacks_blocks || (knows_fewer_endorsers && !is_restart_urgent())
     }
 

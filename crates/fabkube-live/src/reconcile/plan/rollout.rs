@@ -15,7 +15,7 @@ pub(super) struct Rollout<'v, 'a> {
     pub chaincode: &'a DesiredChaincode,
     pub observed: &'v observed::ObservedChaincode,
     /// The project's peers in the channel, by MSP ID.
-    pub peers_by_org: &'v BTreeMap<&'a str, Vec<&'a DesiredNode>>,
+    pub peers_by_msp_id: &'v BTreeMap<&'a str, Vec<&'a DesiredNode>>,
     /// Whether a config update of the channel has to come before new chaincode definitions.
     pub awaits_config_update: bool,
 }
@@ -83,7 +83,7 @@ impl<'a> Planner<'a> {
 
     pub(super) fn acts_for(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
         rollout
-            .peers_by_org
+            .peers_by_msp_id
             .get(org)
             .is_some_and(|peers| self.manages_any(peers))
     }
@@ -91,7 +91,7 @@ impl<'a> Planner<'a> {
     /// The MSP IDs of the channel's orgs whose peers this run manages.
     pub(super) fn managed_msp_ids(&self, rollout: &Rollout<'_, 'a>) -> Vec<&'a str> {
         rollout
-            .peers_by_org
+            .peers_by_msp_id
             .keys()
             .copied()
             .filter(|org| self.acts_for(rollout, org))
@@ -103,12 +103,14 @@ impl<'a> Planner<'a> {
     pub(super) fn definition_to_approve(
         &self,
         rollout: &Rollout<'_, 'a>,
-        org: &str,
+        msp_id: &str,
         sequence: i64,
     ) -> Definition {
         let chaincode = rollout.chaincode;
-        let packages = self.facts.packages_of(rollout.view.name(), &chaincode.name);
-        let source = match packages.get(org).cloned() {
+        let package_ids_by_msp_id = self
+            .facts
+            .package_ids_of(rollout.view.name(), &chaincode.name);
+        let source = match package_ids_by_msp_id.get(msp_id).cloned() {
             Some(package_id) => ChaincodeSource {
                 unavailable: None,
                 local_package: Some(LocalPackage { package_id }),
@@ -129,9 +131,9 @@ impl<'a> Planner<'a> {
     pub(super) fn ready_endorsers(
         &self,
         rollout: &Rollout<'_, 'a>,
-        org: &str,
+        msp_id: &str,
     ) -> Vec<&'a DesiredNode> {
-        let Some(org_peers) = rollout.peers_by_org.get(org) else {
+        let Some(org_peers) = rollout.peers_by_msp_id.get(msp_id) else {
             return Vec::new();
         };
         let awaits_restart =
@@ -148,11 +150,13 @@ impl<'a> Planner<'a> {
     /// the approval or the commit, peers no longer call the old package.
     pub(super) fn awaits_package_or_server(&self, rollout: &Rollout<'_, 'a>, msp_id: &str) -> bool {
         let chaincode = rollout.chaincode;
-        let packages = self.facts.packages_of(rollout.view.name(), &chaincode.name);
+        let packages = self
+            .facts
+            .package_ids_of(rollout.view.name(), &chaincode.name);
         let Some(package) = packages.get(msp_id) else {
             return false;
         };
-        let peers = &rollout.peers_by_org[msp_id];
+        let peers = &rollout.peers_by_msp_id[msp_id];
         let org_name = peers[0].org.as_str();
         let awaits_server = self
             .starting_workloads
@@ -165,7 +169,7 @@ impl<'a> Planner<'a> {
         awaits_server || peers.iter().any(|peer| !self.has_package(peer, package))
     }
 
-    pub(super) fn runnable(
+    pub(super) fn runnability(
         &self,
         rollout: &Rollout<'_, 'a>,
         peer: &DesiredNode,

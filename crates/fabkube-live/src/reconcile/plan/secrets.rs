@@ -28,8 +28,8 @@ impl Planner<'_> {
         let (postponed_secrets, due_secrets): (BTreeMap<_, _>, BTreeMap<_, _>) = self
             .observed
             .stale_secrets()
-            .map(|(secret, stale)| (secret, &stale.controller))
-            .partition(|(secret, _)| self.must_keep_old_key(secret));
+            .map(|(secret, stale_secret)| (secret, &stale_secret.controller))
+            .partition(|(secret, _controller)| self.must_keep_old_key(secret));
         if due_secrets.is_empty() {
             return plan;
         }
@@ -66,7 +66,10 @@ impl Planner<'_> {
             node.role == Role::Orderer
                 && self.key_rotation.awaits_turn(node)
                 && node.key.namespace == secret.namespace
-                && self.facts.secrets_of(node).contains_key(&secret.name)
+                && self
+                    .facts
+                    .secret_digests_of(node)
+                    .contains_key(&secret.name)
         })
     }
 }
@@ -75,12 +78,14 @@ impl Planner<'_> {
 /// them, or is empty if it may print all.
 fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, show_only_args: &str) -> Advice {
     let render_command =
-        |secrets_mode| command::fabkube(format!("render --secrets {secrets_mode}{show_only_args}"));
-    let mut external_secrets = BTreeMap::<_, Vec<_>>::new();
+        |secrets_option| command::fabkube(format!("render {secrets_option}{show_only_args}"));
+    let mut external_secrets_by_namespace = BTreeMap::<_, Vec<_>>::new();
     let mut other_controller_kind = None;
     for (secret, controller) in secrets {
         if controller.kind == "ExternalSecret" {
-            let names = external_secrets.entry(&secret.namespace).or_default();
+            let names = external_secrets_by_namespace
+                .entry(&secret.namespace)
+                .or_default();
             names.push(command::shell_quoted(&controller.name));
         } else {
             other_controller_kind = Some(&controller.kind);
@@ -89,16 +94,16 @@ fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, show_only_args: &s
 
     let mut help = advice!(
         "write the output of {} to your store",
-        render_command("store")
+        render_command("--secrets store")
     );
     if let Some(kind) = other_controller_kind {
         help += advice!(
             ", or build each {kind} from that of {}",
-            render_command("only")
+            render_command("--secrets only")
         );
     }
     // External Secrets reads the store once an hour, or when an annotation changes.
-    for (namespace, names) in external_secrets {
+    for (namespace, names) in external_secrets_by_namespace {
         let names = names.join(" ");
         let force_sync =
             format!("annotate --overwrite externalsecrets {names} force-sync=$(date +%s)");

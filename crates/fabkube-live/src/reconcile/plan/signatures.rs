@@ -15,13 +15,13 @@ use std::collections::BTreeSet;
 impl<'a> Planner<'a> {
     /// Whether the administrators of this run can satisfy a policy without help from others.
     pub(super) fn can_sign(&self, rule: &Rule) -> bool {
-        Rule::missing_admins([rule], &self.admins_with([])).is_none()
+        Rule::missing_admins([rule], &self.own_admins_plus([])).is_none()
     }
 
     /// An MSP ID for each administrator who signs here, and for one of each of `others`. Further
     /// administrators come first.
-    fn admins_with(&self, others: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
-        let own_signers = self.scope.limits.signers.iter().map(String::as_str);
+    fn own_admins_plus(&self, others: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
+        let own_signers = self.scope.limits.signer_msp_ids.iter().map(String::as_str);
         let orgs: BTreeSet<_> = own_signers.chain(others).collect();
         self.scope
             .limits
@@ -34,7 +34,7 @@ impl<'a> Planner<'a> {
 
     /// Whether this run signs as an administrator of the org with this MSP ID.
     pub(super) fn signs_for(&self, msp_id: &str) -> bool {
-        self.scope.limits.signers.contains(msp_id)
+        self.scope.limits.signer_msp_ids.contains(msp_id)
     }
 
     /// The step for a config update, signed by this run's administrators whom the
@@ -43,29 +43,29 @@ impl<'a> Planner<'a> {
         &self,
         view: &ChannelView<'a>,
         edit: Edit,
-        policies: impl Iterator<Item = &'a Rule>,
+        policies: impl IntoIterator<Item = &'a Rule>,
     ) -> Step {
-        let policies: Vec<_> = policies.collect();
+        let policies: Vec<_> = policies.into_iter().collect();
         let published_signers: BTreeSet<_> = self
             .published_signatures(view)
             .filter(|signature| signature.edit == edit)
             .map(|signature| signature.msp_id.as_str())
             .collect();
-        let find_missing_admins =
+        let find_missing_signers =
             |admins: &[&str]| Rule::missing_admins(policies.iter().copied(), admins);
-        let satisfy_policies = |admins: &[&str]| find_missing_admins(admins).is_none();
-        let admins = self.admins_with(published_signers.iter().copied());
-        let mut missing_signers = find_missing_admins(&admins);
+        let are_enough_admins = |admins: &[&str]| find_missing_signers(admins).is_none();
+        let admins = self.own_admins_plus(published_signers.iter().copied());
+        let mut missing_signers = find_missing_signers(&admins);
 
-        let members = view.member_msp_ids().unwrap_or_default();
-        let policy_orgs: BTreeSet<_> = policies
+        let member_msp_ids = view.member_msp_ids().unwrap_or_default();
+        let policy_msp_ids: BTreeSet<_> = policies
             .iter()
             .flat_map(|policy| policy.msp_ids())
             .collect();
-        let mut signers: Vec<_> = policy_orgs
+        let mut signers: Vec<_> = policy_msp_ids
             .iter()
             .copied()
-            .filter(|msp_id| self.signs_for(msp_id) && members.contains(msp_id))
+            .filter(|msp_id| self.signs_for(msp_id) && member_msp_ids.contains(msp_id))
             .map(str::to_owned)
             .collect();
         signers.extend(self.needed_additional_admins(&policies, admins));
@@ -74,12 +74,12 @@ impl<'a> Planner<'a> {
         // An agent has no second administrator, so it asks for one only if no other org can help.
         if let Some(missing_signers) = &mut missing_signers
             && self.scope.is_agent()
-            && satisfy_policies(&self.admins_with(policy_orgs))
+            && are_enough_admins(&self.own_admins_plus(policy_msp_ids))
         {
             missing_signers.retain(|msp_id| !self.signs_for(msp_id));
         }
 
-        let signers_with_partners = self
+        let potential_signers = self
             .scope
             .partners()
             .map(|partner| partner.msp_id.as_str())
@@ -89,7 +89,7 @@ impl<'a> Planner<'a> {
             .any(|msp_id| !published_signers.contains(msp_id.as_str()));
         let lacks_signatures = missing_signers.is_some();
         let should_ask_partners = lacks_signatures
-            && satisfy_policies(&self.admins_with(signers_with_partners))
+            && are_enough_admins(&self.own_admins_plus(potential_signers))
             && has_unpublished_signer;
 
         let action = Action::UpdateConfig {
@@ -129,12 +129,14 @@ impl<'a> Planner<'a> {
             |admins: &[&str]| Rule::missing_admins(policies.iter().copied(), admins);
         let missing_if_all_sign = find_missing_admins(&admins);
 
-        // `admins` begins with the additional administrators. Try without each of them.
+        // `admins` begins with the additional administrators. Try without each of them, from the
+        // last to the first, so that the indexes of the untried ones stay valid.
         let additional_admin_count = self.scope.limits.additional_admins.len();
         let mut needed_admins = Vec::new();
         for index in (0..additional_admin_count).rev() {
             let msp_id = admins.remove(index);
-            if find_missing_admins(&admins) != missing_if_all_sign {
+            let is_needed = find_missing_admins(&admins) != missing_if_all_sign;
+            if is_needed {
                 admins.push(msp_id);
                 needed_admins.push(msp_id.to_owned());
             }
@@ -187,8 +189,7 @@ impl<'a> Planner<'a> {
                 continue;
             };
 
-            let mut step =
-                self.signed_update_step(view, request.edit.clone(), policies.into_iter());
+            let mut step = self.signed_update_step(view, request.edit.clone(), policies);
             // Only add our signature; the partner submits its own update.
             if let Action::UpdateConfig { delivery, .. } = &mut step.action {
                 *delivery = UpdateDelivery::Publish;
@@ -213,7 +214,7 @@ impl<'a> Planner<'a> {
     ) -> Option<Vec<&'a Rule>> {
         match &request.edit {
             Edit::Settings(keys) => {
-                let mut policies = Vec::new();
+                let mut required_signers = Vec::new();
                 for key in keys {
                     // Sign only changes that our own files ask for too.
                     let difference = differences
@@ -224,9 +225,9 @@ impl<'a> Planner<'a> {
                     if undoes_external_change || self.awaits_restarts(view, difference) {
                         return None;
                     }
-                    policies.push(difference.required_signers);
+                    required_signers.push(difference.required_signers);
                 }
-                Some(policies)
+                Some(required_signers)
             }
             Edit::RemoveConsenter(tls_key) => {
                 let key = SettingKey::new(&["Orderer"], SettingPart::Consenter(tls_key.clone()));

@@ -9,7 +9,7 @@ impl ChannelView<'_> {
     /// Whether only the project's orderers order the channel. Otherwise, it may have run for years,
     /// although the project's nodes are empty.
     pub(super) fn is_ordered_by_project(&self) -> bool {
-        !self.orderers.is_empty() && !self.desired.has_other_consenters
+        !self.orderers.is_empty() && !self.desired.has_external_consenters
     }
 
     /// Whether it is certain that the channel has no transactions, and so no chaincodes.
@@ -34,10 +34,10 @@ impl<'a> Planner<'a> {
 
         let has_synced_peer = self.has_synced_peer(view);
         view.desired.chaincodes.iter().any(|chaincode| {
-            let answer = view
+            let observed_definition = view
                 .observed
                 .and_then(|channel| channel.chaincodes.get(&chaincode.name));
-            let is_definition_read = has_synced_peer && matches!(answer, Some(Ok(_)));
+            let is_definition_read = has_synced_peer && matches!(observed_definition, Some(Ok(_)));
             !is_definition_read
         })
     }
@@ -82,12 +82,12 @@ impl<'a> Planner<'a> {
     /// Whether orderers outside the project may be far ahead of all its nodes. A new peer becomes
     /// ready only when it has their newest block.
     pub(super) fn may_show_old_blocks(&self, view: &ChannelView<'_>) -> bool {
-        view.desired.has_other_consenters
+        view.desired.has_external_consenters
             && !view.peers.iter().chain(&view.orderers).any(|node| {
                 self.is_ready(node)
                     && self
                         .synced_ledger(node, view)
-                        .is_some_and(|ledger| !ledger.is_passive)
+                        .is_some_and(|ledger| !ledger.is_passive_orderer)
             })
     }
 }

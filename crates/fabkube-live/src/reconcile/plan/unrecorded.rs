@@ -1,7 +1,7 @@
 //! Decides who has changed a value that fabkube has no record of. The files of a network that has
 //! run for years are rarely up to date, so in doubt the running channel is right.
 
-use super::definitions::record_key;
+use super::definitions::key_in_record;
 use super::view::ChannelView;
 use crate::reconcile::record::{DifferenceOrigin, Record};
 use fabkube_generate::channel::SettingKey;
@@ -10,23 +10,23 @@ use fabkube_model::network::CreatedBy;
 
 impl<'a> ChannelView<'a> {
     /// The record in the cluster, unless it is [provisional](Record::is_provisional).
-    pub(super) fn settled_record(&self) -> Option<&'a Record> {
+    pub(super) fn non_provisional_record(&self) -> Option<&'a Record> {
         self.stored_record.filter(|record| !record.is_provisional)
     }
 
     /// Whether fabkube or its Job has managed the running channel before.
     pub(super) fn has_record_or_digests(&self) -> bool {
-        self.settled_record().is_some() || !self.digests.is_empty()
+        self.non_provisional_record().is_some() || !self.deployed_digests.is_empty()
     }
 
     /// Whether earlier files had a chaincode. A move adds it after the channel has got its record.
     pub(super) fn was_in_earlier_files(&self, chaincode: &DesiredChaincode) -> bool {
         let is_in_record = self.stored_record.is_some_and(|record| {
-            record.values.contains_key(&record_key(chaincode))
+            record.value_digests.contains_key(&key_in_record(chaincode))
                 || record.approvals.contains_key(&chaincode.name)
         });
         is_in_record
-            || self.digests.iter().any(|digests| {
+            || self.deployed_digests.iter().any(|digests| {
                 digests
                     .deployed_chaincodes()
                     .any(|name| name == chaincode.name)
@@ -44,7 +44,7 @@ impl<'a> ChannelView<'a> {
 
     /// Why a setting without a record differs from the files, judged by the Job's digests and the
     /// genesis block. A digest is `None` if the setting does not exist on that side.
-    pub(super) fn unrecorded_origin(
+    pub(super) fn infer_origin_without_record(
         &self,
         key: &SettingKey,
         running_digest: Option<&str>,
@@ -62,7 +62,7 @@ impl<'a> ChannelView<'a> {
 
         let setting_name = key.to_string();
         let was_deployed_with = |digest: Option<&str>| {
-            self.digests
+            self.deployed_digests
                 .iter()
                 .any(|digests| digests.has_settings() && digests.has_value(&setting_name, digest))
         };
@@ -78,15 +78,15 @@ impl<'a> ChannelView<'a> {
             self.genesis_settings.is_some() && genesis_digest == wanted_digest;
         // The Job skips some updates, such as a renewed certificate, so its digests prove that a
         // value was in the channel only if the Job can apply that kind of change.
-        let would_job_have_applied_it = if is_addition {
+        let can_job_apply_change = if is_addition {
             key.is_member_or_consenter()
         } else {
-            self.digests
+            self.deployed_digests
                 .iter()
-                .any(|digests| digests.is_editable(&setting_name))
+                .any(|digests| digests.is_editable_by_job(&setting_name))
         };
         let are_files_unchanged = files_equal_genesis
-            || (would_job_have_applied_it && was_deployed_with(wanted_digest))
+            || (can_job_apply_change && was_deployed_with(wanted_digest))
             || (!is_addition && self.wants_default_anchor_peers(key));
         if are_files_unchanged {
             return DifferenceOrigin::ChannelChanged;

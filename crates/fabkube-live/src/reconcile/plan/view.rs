@@ -34,7 +34,7 @@ pub(super) struct ChannelView<'a> {
     pub stored_record: Option<&'a Record>,
     /// The digests of the files that were last deployed to the channel, from each namespace.
     /// Scripts write these too, but no record.
-    pub digests: Vec<&'a Digests>,
+    pub deployed_digests: Vec<&'a Digests>,
     /// Whether every run that changes the channel first marks one of the `digests` as unfinished.
     sees_all_digests: bool,
     pub quorum: Quorum<'a>,
@@ -90,22 +90,24 @@ impl<'a> ChannelView<'a> {
 
     /// Corrects the origin of a difference by the digests, which are newer than the record if
     /// scripts have changed the channel.
-    pub(super) fn origin_corrected_by_digests(
+    pub(super) fn origin_corrected_by_job_digests(
         &self,
         origin: DifferenceOrigin,
         subject: &str,
         running_digest: Option<&str>,
         wanted_digest: Option<&str>,
     ) -> DifferenceOrigin {
+        // If an earlier deployment had the running value, the files have probably changed since.
         let matching_deployments: Vec<_> = self
-            .digests
+            .deployed_digests
             .iter()
-            .filter(|digests| digests.has_value(subject, running_digest))
+            .filter(|deployment| deployment.has_value(subject, running_digest))
             .collect();
         if !matching_deployments.is_empty() {
+            // An unfinished deployment may not have reached the channel, so it proves less.
             let has_finished_deployment = matching_deployments
                 .iter()
-                .any(|digests| !digests.is_unfinished());
+                .any(|deployment| !deployment.is_unfinished());
             let is_from_earlier_files =
                 origin != DifferenceOrigin::ChannelChanged && running_digest.is_some();
             return if has_finished_deployment || is_from_earlier_files {
@@ -119,7 +121,7 @@ impl<'a> ChannelView<'a> {
         // record, somebody has undone the scripts' change.
         let matches_record = self
             .stored_record
-            .and_then(|record| record.values.get(subject))
+            .and_then(|record| record.value_digests.get(subject))
             .is_some_and(|recorded_digests| match running_digest {
                 Some(digest) => *recorded_digests == [digest],
                 None => recorded_digests.is_empty(),
@@ -127,15 +129,15 @@ impl<'a> ChannelView<'a> {
         let is_script_change_undone = self.sees_all_digests
             && matches_record
             && self
-                .digests
+                .deployed_digests
                 .iter()
-                .all(|digests| digests.is_editable(subject));
+                .all(|deployment| deployment.is_editable_by_job(subject));
         if !is_script_change_undone {
             return origin;
         }
 
-        match self.digests.first() {
-            Some(deployed) if deployed.has_value(subject, wanted_digest) => {
+        match self.deployed_digests.first() {
+            Some(deployment) if deployment.has_value(subject, wanted_digest) => {
                 DifferenceOrigin::ChannelChanged
             }
             Some(_) => DifferenceOrigin::BothChanged,
@@ -212,7 +214,7 @@ impl<'a> Planner<'a> {
             .nodes_of(desired_channel)
             .partition(|node| node.role == Role::Orderer);
         let observed_channel = self.observed.channels.get(name);
-        let record = self.observed.inventory.records.get(name);
+        let stored_record = self.observed.inventory.records.get(name);
         let is_new = observed_channel.is_none() && self.is_absent_from_all_nodes(desired_channel);
         let has_external_members = !desired_channel.external_msp_ids.is_empty();
 
@@ -221,6 +223,7 @@ impl<'a> Planner<'a> {
             Some(channel) => channel
                 .compared_config()
                 .map(|compared| &compared.comparison),
+            // External members may already have changed a channel that is new to our nodes.
             None if is_new && !has_external_members => genesis_comparison(genesis, &orderers),
             None => None,
         };
@@ -236,8 +239,8 @@ impl<'a> Planner<'a> {
             is_new,
             comparison,
             genesis_settings: genesis.map(|genesis| &genesis.settings),
-            stored_record: record,
-            digests: self.stored_digests(name),
+            stored_record,
+            deployed_digests: self.stored_digests(name),
             sees_all_digests: !self.scope.is_agent() && !has_external_members,
             quorum: Quorum::new(self.scope, self.observed, desired_channel, membership),
             is_damaged: self.damage.iter().any(|damage| damage.stops_ordering(name)),
@@ -255,7 +258,7 @@ impl<'a> Planner<'a> {
         nodes
             .filter_map(|node| Some((node, self.observed.ledger(node, channel)?)))
             // Passive orderers (followers) do not deliver blocks.
-            .filter(|(_, ledger)| !ledger.is_passive && ledger.deliver_error.is_none())
+            .filter(|(_, ledger)| !ledger.is_passive_orderer && ledger.deliver_error.is_none())
             .filter(|(node, _)| !self.is_damaged(node))
             .max_by_key(|(_, ledger)| ledger.height)
             .map(|(node, _)| node)
@@ -312,7 +315,7 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'_>,
     ) -> Option<&'a ObservedLedger> {
         self.synced_ledger(node, view)
-            .filter(|ledger| !ledger.is_passive && self.is_ready(node))
+            .filter(|ledger| !ledger.is_passive_orderer && self.is_ready(node))
     }
 
     /// The MSP IDs of the channel's organizations that this run does not act for.

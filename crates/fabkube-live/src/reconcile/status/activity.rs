@@ -22,7 +22,7 @@ pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
         let config_map_name = names::digests_config_map(&desired.name, &channel.name);
         observed
             .inventory
-            .digests
+            .channel_digests
             .iter()
             .any(|(key, digests)| key.name == config_map_name && digests.is_unfinished())
     });
@@ -122,12 +122,12 @@ impl<'a> Diagnosis<'a> {
     fn check_job(&mut self, namespace: &str, job: &ObservedJob) {
         let finding = match &job.state {
             JobState::Complete => return,
-            JobState::Running(log_line) => Cause::JobUnfinished
+            JobState::Running(last_log_line) => Cause::JobUnfinished
                 .finding(
                     "the Job has not finished",
                     advice!("wait, or see {}", command::logs("job")),
                 )
-                .with_details(log_line.as_slice()),
+                .with_details(last_log_line.as_slice()),
             JobState::Stuck(reason) => Cause::JobUnfinished.finding(
                 format!("the Job's pod cannot start: {reason:.MAX_REASON_CHARS$}"),
                 "create what is missing; or correct your files, and apply the manifests again",
@@ -137,7 +137,8 @@ impl<'a> Diagnosis<'a> {
                 "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
                  values.yaml, and apply the manifests again",
             ),
-            // Checked first, because a ledger is better evidence than a volume claim's annotation.
+            // This arm must precede the next one, because a ledger is better evidence than the
+            // annotation of a volume claim.
             JobState::Failed(reason) if advises_fetching_genesis_block(reason) => {
                 let message = "a ledger has another genesis block than the Job's manifests";
                 let help = advice!(
@@ -176,10 +177,10 @@ impl<'a> Diagnosis<'a> {
         has_rejected_volumes && self.observed.volume_owner(self.desired) == VolumeOwner::ThisNetwork
     }
 
-    fn failed_job_help(&self, namespace: &str, job_name: &str, reason: &str) -> Advice {
-        if advises_new_genesis_blocks(reason) {
-            let advises_new_volumes = reason.contains("--delete-volumes");
-            let recreate_help = if advises_new_volumes {
+    fn failed_job_help(&self, namespace: &str, job_name: &str, job_message: &str) -> Advice {
+        if advises_new_genesis_blocks(job_message) {
+            let advises_deleting_volumes = job_message.contains("--delete-volumes");
+            let recreate_help = if advises_deleting_volumes {
                 recreate_network_help()
             } else {
                 command::piped_to_kubectl("render --new-network").into()
@@ -191,7 +192,7 @@ impl<'a> Diagnosis<'a> {
             );
         }
 
-        let advises_apply = reason.contains(": run `fabkube apply`");
+        let advises_apply = job_message.contains(": run `fabkube apply`");
         if advises_apply || awaits_apply(self.desired, self.observed) {
             // Rerunning the Job would not help: it would only ask for `fabkube apply`.
             return advice!("run {}", command::apply());

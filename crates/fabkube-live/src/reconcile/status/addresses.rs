@@ -10,7 +10,7 @@ use std::slice;
 impl Diagnosis<'_> {
     /// Gives a finding its cause and its remedy if one of these nodes cannot reach the external
     /// host of an orderer. Otherwise returns it unchanged.
-    pub(super) fn blame_unreachable_host<'k>(
+    pub(super) fn blame_unreachable_host_if_any<'k>(
         &self,
         nodes: impl IntoIterator<Item = &'k Key>,
         finding: Finding,
@@ -18,7 +18,7 @@ impl Diagnosis<'_> {
         // An unresolved host is preferred, since its remedy is the more precise one.
         let failed_dial = nodes
             .into_iter()
-            .filter_map(|key| self.observed.nodes.get(key)?.failed_dial.as_ref())
+            .filter_map(|node| self.observed.nodes.get(node)?.failed_dial.as_ref())
             .filter(|dial| self.is_caused_by_address(dial))
             .max_by_key(|dial| dial.is_unresolved);
         let Some(dial) = failed_dial else {

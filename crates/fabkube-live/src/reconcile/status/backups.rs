@@ -35,10 +35,10 @@ impl Diagnosis<'_> {
                     cron_job,
                 };
                 cron_job
-                    .jobs
+                    .unresolved_jobs
                     .iter()
-                    .find_map(|job| runs.check_job(job))
-                    .or_else(|| runs.check_schedule(now))
+                    .find_map(|job| runs.job_finding(job))
+                    .or_else(|| runs.schedule_finding(now))
             }
         };
         if let Some(finding) = finding {
@@ -54,7 +54,7 @@ struct BackupRuns<'a> {
 }
 
 impl BackupRuns<'_> {
-    fn check_job(&self, job: &ObservedJob) -> Option<Finding> {
+    fn job_finding(&self, job: &ObservedJob) -> Option<Finding> {
         let finding = match &job.state {
             JobState::Failed(reason) => {
                 let help = advice!(
@@ -86,7 +86,7 @@ impl BackupRuns<'_> {
         Some(finding)
     }
 
-    fn check_schedule(&self, now: OffsetDateTime) -> Option<Finding> {
+    fn schedule_finding(&self, now: OffsetDateTime) -> Option<Finding> {
         if self.cron_job.is_suspended {
             let patch = format!("patch cronjob {} -p 'spec: {{suspend: false}}'", self.key);
             let help = advice!("resume them with {}", self.kubectl(&patch));
@@ -117,7 +117,7 @@ impl BackupRuns<'_> {
     fn next_backup_help(&self) -> Advice {
         let running_job = self
             .cron_job
-            .jobs
+            .unresolved_jobs
             .iter()
             .find(|job| matches!(job.state, JobState::Running(_)));
         let Some(job) = running_job else {

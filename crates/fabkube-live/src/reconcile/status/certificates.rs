@@ -84,8 +84,8 @@ impl Diagnosis<'_> {
         };
 
         for org in orgs {
-            let has_older_secret = observed.has_outdated_secret(self.desired, org);
-            if has_older_secret {
+            let has_outdated_secret = observed.has_outdated_secret(self.desired, org);
+            if has_outdated_secret {
                 let message = "the Secrets are from older manifests, with keys that were revoked or \
                                replaced since; nodes read them when they restart";
                 self.report(&org.msp_id, Cause::OlderSecrets.finding(message, &help));
@@ -96,7 +96,7 @@ impl Diagnosis<'_> {
                 let mut finding = Cause::OlderFiles.finding(message, &help);
                 // An old checkout does no harm until it is deployed.
                 let are_old_files_deployed =
-                    has_older_secret || observed.secret_has_only_unknown_cas(org);
+                    has_outdated_secret || observed.secret_has_only_unknown_cas(org);
                 if !are_old_files_deployed {
                     finding = finding.into_warning();
                 }

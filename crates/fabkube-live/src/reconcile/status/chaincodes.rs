@@ -25,7 +25,7 @@ pub struct ChaincodeStatus {
 }
 
 /// The help for a shared channel that has committed another definition than the files have.
-fn differing_definition_help() -> Advice {
+fn shared_channel_definition_help() -> Advice {
     advice!(
         "run {}: it shows what to write in network.yaml to accept the committed definition, or how \
          to replace it",
@@ -122,19 +122,21 @@ impl Diagnosis<'_> {
         &mut self,
         channel: &DesiredChannel,
         chaincode: &DesiredChaincode,
-        definitions: &observed::ObservedChaincode,
+        observed_chaincode: &observed::ObservedChaincode,
     ) {
-        let matching_definition = definitions
+        const MAX_LISTED_ORGS: usize = 5;
+
+        let matching_definition = observed_chaincode
             .committed
             .as_ref()
             .filter(|definition| definition.matches(chaincode));
-        if let Some(committed) = &definitions.committed
+        if let Some(committed) = &observed_chaincode.committed
             && !committed.matches(chaincode)
         {
             self.check_committed_packages(channel, chaincode, committed);
         }
 
-        let unapproving_orgs: Vec<_> = match (matching_definition, &definitions.pending) {
+        let unapproving_orgs: Vec<_> = match (matching_definition, &observed_chaincode.pending) {
             // Once the definition is committed, only the orgs that run the chaincode must approve.
             (Some(committed), _) => orgs_without_approval(committed)
                 .filter(|org| chaincode.orgs.contains(org))
@@ -146,6 +148,7 @@ impl Diagnosis<'_> {
             "version {} in `{}`",
             chaincode.definition.version, channel.name
         );
+        // A failed server is already reported, so the missing commit needs no finding of its own.
         let has_failed_server = chaincode
             .servers
             .iter()
@@ -154,7 +157,7 @@ impl Diagnosis<'_> {
         if !unapproving_orgs.is_empty() {
             let message = format!(
                 "{version_label} lacks the approval of {}",
-                list_at_most(5, unapproving_orgs.iter())
+                list_at_most(MAX_LISTED_ORGS, unapproving_orgs.iter())
             );
             let lacks_own_approval = self
                 .desired
@@ -171,7 +174,7 @@ impl Diagnosis<'_> {
             self.check_chaincode_peers(channel, chaincode);
         } else if !has_failed_server {
             let finding = self
-                .differing_definition_finding(channel, chaincode, definitions)
+                .differing_definition_finding(channel, chaincode, observed_chaincode)
                 .unwrap_or_else(|| {
                     let message = format!("{version_label} is not committed");
                     Cause::NotCommitted.finding(message, self.apply_help())
@@ -184,9 +187,9 @@ impl Diagnosis<'_> {
         &self,
         channel: &DesiredChannel,
         chaincode: &DesiredChaincode,
-        definitions: &observed::ObservedChaincode,
+        observed_chaincode: &observed::ObservedChaincode,
     ) -> Option<Finding> {
-        let committed = definitions.committed.as_ref()?;
+        let committed = observed_chaincode.committed.as_ref()?;
         let field = committed.first_differing_field(chaincode)?;
 
         let message = format!(
@@ -197,7 +200,7 @@ impl Diagnosis<'_> {
         let help = if owns_all_orgs {
             advice!("if your files are the newer ones, {}", self.apply_help())
         } else {
-            differing_definition_help()
+            shared_channel_definition_help()
         };
         Some(Cause::NotCommitted.finding(message, help))
     }
@@ -226,12 +229,12 @@ impl Diagnosis<'_> {
                     .iter()
                     .any(|usage| usage.channel == channel.name && usage.chaincode == chaincode.name)
             });
-            let chaincode_label = format!(
+            let chaincode_description = format!(
                 "`{}` {}, which `{}` runs,",
                 chaincode.name, committed.version, channel.name
             );
             let Some((package_id, _)) = installed_package else {
-                let message = format!("the package of {chaincode_label} is not installed");
+                let message = format!("the package of {chaincode_description} is not installed");
                 let finding = Cause::NoPackage.finding(message, self.apply_help());
                 self.report(&node.key, finding);
                 continue;
@@ -244,7 +247,7 @@ impl Diagnosis<'_> {
                 .any(|workload| workload.package_id.as_ref() == Some(package_id));
             let needs_server = !chaincode.servers.is_empty();
             if needs_server && !has_server {
-                let message = format!("{chaincode_label} has no server in the cluster");
+                let message = format!("{chaincode_description} has no server in the cluster");
                 let owns_all_orgs = channel.external_msp_ids.is_empty();
                 let help = if owns_all_orgs {
                     advice!(
@@ -253,7 +256,7 @@ impl Diagnosis<'_> {
                         command::apply()
                     )
                 } else {
-                    differing_definition_help()
+                    shared_channel_definition_help()
                 };
                 self.report(&node.key, Cause::NoServer.finding(message, help));
             }
@@ -262,6 +265,8 @@ impl Diagnosis<'_> {
 
     /// Checks that each peer can serve the clients of a committed chaincode.
     fn check_chaincode_peers(&mut self, channel: &DesiredChannel, chaincode: &DesiredChaincode) {
+        const MAX_LISTED_PEERS: usize = 3;
+
         let mut peers_lacking_endorsers = Vec::new();
         for node in self.desired.nodes_of(channel) {
             if self.findings.has_error(&node.key.name) {
@@ -290,7 +295,10 @@ impl Diagnosis<'_> {
             let message = format!(
                 "too few endorsers in `{}` are known to {}, so transactions fail there",
                 channel.name,
-                list_at_most(3, peers_lacking_endorsers.iter().map(|node| &node.key.name))
+                list_at_most(
+                    MAX_LISTED_PEERS,
+                    peers_lacking_endorsers.iter().map(|node| &node.key.name)
+                )
             );
             let help = "peers need half a minute to find each other; after that, check that the \
                         anchor peers run, that pods can reach the hosts of exposed peers (`fabkube \

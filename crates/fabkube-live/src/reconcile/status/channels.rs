@@ -84,7 +84,7 @@ impl Diagnosis<'_> {
             consensus: membership.map(|membership| membership.consensus.to_string()),
             leader: leader.map(|node| node.key.name.clone()),
             quorum,
-            height: observed_channel.map(|channel| channel.height),
+            height: observed_channel.map(|observed_channel| observed_channel.height),
             nodes: desired
                 .nodes_of(channel)
                 .map(|node| self.check_ledger(node, &channel.name))
@@ -118,9 +118,9 @@ impl Diagnosis<'_> {
             && !self.observed.is_passive(node, channel_name)
         {
             let logs_command = Self::kubectl_for_pod("logs", node);
-            let blocks = count(usize::try_from(lag).unwrap_or(usize::MAX), "block");
+            let lag_in_blocks = count(usize::try_from(lag).unwrap_or(usize::MAX), "block");
             let finding = Cause::Lagging.finding(
-                format!("lags {blocks} behind in `{channel_name}`"),
+                format!("lags {lag_in_blocks} behind in `{channel_name}`"),
                 advice!(
                     "wait if the lag shrinks; otherwise the node cannot fetch or store blocks: \
                      see {}",
@@ -128,7 +128,8 @@ impl Diagnosis<'_> {
                 ),
             );
             let details = &self.observed.nodes[&node.key].details;
-            let finding = self.blame_unreachable_host([&node.key], finding.with_details(details));
+            let finding =
+                self.blame_unreachable_host_if_any([&node.key], finding.with_details(details));
             self.report(&node.key, finding);
         }
 
@@ -143,7 +144,7 @@ impl Diagnosis<'_> {
     fn check_consenters(&mut self, channel: &DesiredChannel, quorum: &quorum::Quorum<'_>) {
         for node in self.desired.nodes_of(channel) {
             let is_missing_from_config =
-                channel.consenters.contains(&node.key) && !quorum.has_consenter(node);
+                channel.consenters.contains(&node.key) && !quorum.has_own_consenter(node);
             if is_missing_from_config && !self.findings.has_error(&node.key.name) {
                 let message = format!(
                     "a consenter in your files, but `{}` does not have its TLS key",
@@ -172,6 +173,7 @@ impl Diagnosis<'_> {
         channel: &DesiredChannel,
         membership: &Membership,
     ) -> Option<QuorumStatus> {
+        const MAX_LISTED_CONSENTERS: usize = 5;
         let needed_votes = membership.quorum()?;
         let quorum = quorum::Quorum::new(self.scope, self.observed, channel, Some(membership));
         self.check_consenters(channel, &quorum);
@@ -190,12 +192,12 @@ impl Diagnosis<'_> {
             consenter_count.saturating_sub(active_ledgers.len() + down_consenters.len());
 
         let is_leader_possible = active_ledgers.iter().any(|ledger| {
-            let may_have_leader = ledger.has_leader.unwrap_or(true);
+            let may_know_leader = ledger.has_leader.unwrap_or(true);
             match ledger.is_leader {
                 Some(true) => true,
                 // A follower's leader could be one of the unknown consenters.
-                Some(false) => may_have_leader && unknown_count > 0,
-                None => may_have_leader,
+                Some(false) => may_know_leader && unknown_count > 0,
+                None => may_know_leader,
             }
         });
         let is_leaderless = !active_ledgers.is_empty() && !is_leader_possible;
@@ -208,7 +210,7 @@ impl Diagnosis<'_> {
             );
             let help = format!(
                 "correct the problems of {}",
-                list_at_most(5, down_consenters.iter())
+                list_at_most(MAX_LISTED_CONSENTERS, down_consenters.iter())
             );
             self.report(&channel.name, Cause::NoQuorum.finding(message, help));
         } else if membership.is_raft() && is_leaderless {
@@ -217,8 +219,8 @@ impl Diagnosis<'_> {
                         say which consenters they cannot reach; exposed orderers must reach each \
                         other's external hosts (`fabkube explain exposure`)";
             let node_keys = self.desired.nodes_of(channel).map(|node| &node.key);
-            let finding =
-                self.blame_unreachable_host(node_keys, Cause::NoLeader.finding(message, help));
+            let finding = self
+                .blame_unreachable_host_if_any(node_keys, Cause::NoLeader.finding(message, help));
             self.report(&channel.name, finding);
         }
 
@@ -259,10 +261,10 @@ impl Diagnosis<'_> {
         let anchor_counts = &membership.anchor_peer_counts;
         let mut orgs_without_anchors: Vec<_> = anchor_counts
             .iter()
-            .filter(|(_, anchors)| **anchors == 0)
-            .map(|(org, _)| org)
+            .filter(|(_, count)| **count == 0)
+            .map(|(msp_id, _)| msp_id)
             .collect();
-        let has_any_anchor = anchor_counts.values().any(|&anchors| anchors > 0);
+        let has_any_anchor = anchor_counts.values().any(|&count| count > 0);
         // Report only our orgs, because other companies set their own anchor peers.
         if has_any_anchor && !channel.external_msp_ids.is_empty() {
             orgs_without_anchors
@@ -275,9 +277,10 @@ impl Diagnosis<'_> {
 
         let help = advice!("run {}, which adds them", command::apply());
         let finding = if has_any_anchor {
+            let max_listed = 3;
             let message = format!(
                 "no anchor peers for {}, so gossip depends on those of other organizations",
-                list_at_most(3, orgs_without_anchors.iter())
+                list_at_most(max_listed, orgs_without_anchors.iter())
             );
             Cause::NoAnchorPeers.finding(message, help).into_warning()
         } else {

@@ -29,6 +29,7 @@ impl Diagnosis<'_> {
                 .iter()
                 .any(|damage| damage.stops_ordering(&channel.name));
             if is_ordering_stopped {
+                // The damage also explains the errors of the channel's other orderers.
                 let running_orderers = desired
                     .orderers_of(channel)
                     .filter(|node| observed.nodes.contains_key(&node.key));
@@ -58,6 +59,7 @@ impl Diagnosis<'_> {
              (`fabkube explain damage`)",
             command::on_cluster("repair PEER")
         );
+        // CouchDB can cause this without any damage, so it does not count as an error.
         let finding = Finding {
             severity: FindingSeverity::Unknown,
             ..Cause::Damaged.finding(message, help)

@@ -116,19 +116,20 @@ pub enum Cause {
 impl Cause {
     /// A finding with this cause's usual severity.
     pub(super) fn finding(self, message: impl Into<String>, help: impl Into<Advice>) -> Finding {
+        let severity = match self {
+            Self::Unreadable | Self::NoAccess | Self::NoCredentials => FindingSeverity::Unknown,
+            Self::BackupFailed
+            | Self::BackupOverdue
+            | Self::CertificateExpiring
+            | Self::OldKeys
+            | Self::Outdated
+            | Self::NotInFiles
+            | Self::Changing => FindingSeverity::Warning,
+            Self::UnlistedChaincode => FindingSeverity::Note,
+            _ => FindingSeverity::Error,
+        };
         Finding {
-            severity: match self {
-                Self::Unreadable | Self::NoAccess | Self::NoCredentials => FindingSeverity::Unknown,
-                Self::BackupFailed
-                | Self::BackupOverdue
-                | Self::CertificateExpiring
-                | Self::OldKeys
-                | Self::Outdated
-                | Self::NotInFiles
-                | Self::Changing => FindingSeverity::Warning,
-                Self::UnlistedChaincode => FindingSeverity::Note,
-                _ => FindingSeverity::Error,
-            },
+            severity,
             cause: self,
             subjects: Vec::new(),
             message: message.into(),

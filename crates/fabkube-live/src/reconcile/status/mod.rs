@@ -215,7 +215,10 @@ fn drop_misleading_help(problems: &mut Vec<Finding>) {
     // only symptoms.
     if problems.iter().any(Finding::blames_genesis_block) {
         problems.retain(|problem| {
-            let advises_apply = problem.help.without_options().contains("fabkube apply");
+            let advises_apply = problem
+                .help
+                .text_without_options()
+                .contains("fabkube apply");
             problem.blames_genesis_block() || !advises_apply
         });
     }

@@ -68,7 +68,10 @@ impl Diagnosis<'_> {
         }
         let ledgers = match &observed_node.ledgers {
             Ok(ledgers) => ledgers,
-            Err(error) => return self.report_node_error(node, error),
+            Err(error) => {
+                self.report_node_error(node, error);
+                return;
+            }
         };
 
         let mut missing_channels = Vec::new();

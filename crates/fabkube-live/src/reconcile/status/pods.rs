@@ -66,6 +66,7 @@ impl Diagnosis<'_> {
             |verb: &str| command::kubectl_in(&key.namespace, &format!("{verb} {}", pod.name));
         let apply_command = command::apply();
 
+        // An arm returns early if its help also applies to a pod with outdated settings.
         let finding = match &pod.state {
             PodState::NotReady if self.is_chaincode_server(key) => {
                 Self::not_listening_finding(&kubectl_for_pod("logs"))
@@ -99,16 +100,16 @@ impl Diagnosis<'_> {
                 ));
             }
             PodState::Unschedulable => Self::unschedulable_finding(pod),
-            // Returns early, because new settings do not change the claims' storage class.
+            // New settings do not change the claims' storage class.
             PodState::UnboundClaims { .. } => {
                 return Some(self.unbound_claims_finding().with_details(&pod.details));
             }
             PodState::NoImage { .. } | PodState::Crashing { .. }
-                if pod.mentions(WRONG_PLATFORM_PHRASES) =>
+                if pod.details_mention_any(WRONG_PLATFORM_PHRASES) =>
             {
                 Self::wrong_platform_finding()
             }
-            PodState::Crashing { container, .. } if pod.mentions(FULL_DISK_PHRASES) => {
+            PodState::Crashing { container, .. } if pod.details_mention_any(FULL_DISK_PHRASES) => {
                 return Some(Self::full_volume_finding(container).with_details(&pod.details));
             }
             PodState::Crashing { .. } if pod.has_misplaced_ledgers() => {
@@ -131,7 +132,7 @@ impl Diagnosis<'_> {
             ),
         };
 
-        // Unlike the problems returned above, these may end once the pod has its new settings.
+        // These problems may end once the pod has its new settings.
         let mut finding = finding.with_details(&pod.details);
         if pod.is_outdated {
             finding.help = Self::help_for_outdated_pod();
@@ -141,17 +142,17 @@ impl Diagnosis<'_> {
 
     fn crash_finding(
         &self,
-        key: &Key,
+        workload: &Key,
         pod: &ObservedPod,
         container: &str,
         exit_code: i32,
     ) -> Finding {
-        if !self.is_chaincode_server(key) && lacks_volume_permission(pod) {
+        if !self.is_chaincode_server(workload) && lacks_volume_permission(pod) {
             return Self::volume_owner_finding(pod, container);
         }
 
         // Old chaincode libraries for Node.js exit with code 0 instead of starting a server.
-        let starts_no_server = exit_code == 0 || pod.mentions(NO_SERVER_PHRASES);
+        let starts_no_server = exit_code == 0 || pod.details_mention_any(NO_SERVER_PHRASES);
         if container == "chaincode" && starts_no_server {
             let help = advice!(
                 "change it as {} shows, and run {}",
@@ -162,9 +163,11 @@ impl Diagnosis<'_> {
         }
 
         let message = format!("the container `{container}` crashes with exit code {exit_code}");
-        let logs_command =
-            command::kubectl_in(&key.namespace, &format!("logs -c {container} {}", pod.name));
-        Cause::Crashing.finding(message, self.help_for_crash(key, &logs_command))
+        let logs_command = command::kubectl_in(
+            &workload.namespace,
+            &format!("logs -c {container} {}", pod.name),
+        );
+        Cause::Crashing.finding(message, self.help_for_crash(workload, &logs_command))
     }
 
     /// The advice for a failing pod that still has old settings. The files may already have the
@@ -229,7 +232,7 @@ impl Diagnosis<'_> {
     }
 
     fn volume_owner_finding(pod: &ObservedPod, container: &str) -> Finding {
-        let user = match pod.crashing_run_as_user {
+        let user = match pod.crashing_container_user_id {
             Some(id) => format!("the user {id}"),
             None => "the container's user".to_owned(),
         };
@@ -242,7 +245,7 @@ impl Diagnosis<'_> {
     }
 
     fn unschedulable_finding(pod: &ObservedPod) -> Finding {
-        if pod.mentions(LOCAL_VOLUME_PHRASES) {
+        if pod.details_mention_any(LOCAL_VOLUME_PHRASES) {
             return Cause::Unschedulable.finding(
                 "the pod's volume is on a machine that cannot run it",
                 "start or uncordon that machine, or make room on it; if it is lost, follow \
@@ -275,17 +278,17 @@ impl Diagnosis<'_> {
         let mut objects_by_namespace = BTreeMap::<_, Vec<_>>::new();
         for desired_workload in &self.desired.workloads {
             let key = &desired_workload.key;
-            let Some(workload) = self.observed.workloads.get(key) else {
+            let Some(observed_workload) = self.observed.workloads.get(key) else {
                 continue;
             };
-            for pod in &workload.pods {
+            for pod in &observed_workload.pods {
                 let PodState::UnboundClaims { claims } = &pod.state else {
                     continue;
                 };
                 let objects = objects_by_namespace.entry(&key.namespace).or_default();
+                // A StatefulSet would recreate its claims from its immutable templates.
                 let stateful_set = format!("sts/{}", key.name);
-                let is_stateful = desired_workload.stateful_pods > 0;
-                if is_stateful && !objects.contains(&stateful_set) {
+                if desired_workload.is_stateful_set() && !objects.contains(&stateful_set) {
                     objects.push(stateful_set);
                 }
                 objects.extend(claims.iter().map(|claim| format!("pvc/{claim}")));
@@ -329,7 +332,7 @@ impl Diagnosis<'_> {
              and run {}",
             command::apply()
         );
-        if pod.mentions(REFUSED_PULL_PHRASES) {
+        if pod.details_mention_any(REFUSED_PULL_PHRASES) {
             return Cause::NoImage.finding(format!("cannot pull the image `{image}`"), help);
         }
         Cause::SlowPull.finding(

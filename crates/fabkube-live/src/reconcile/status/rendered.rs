@@ -44,11 +44,10 @@ impl Status {
             );
         }
 
-        let mut errors = findings.into_worst_first();
+        let errors = findings.into_worst_first();
         if !errors.is_empty() {
             // Prepend the errors, because problems are listed worst first.
-            errors.append(&mut self.problems);
-            self.problems = errors;
+            self.problems.splice(..0, errors);
             self.health = Health::Unhealthy;
         }
     }
@@ -150,10 +149,10 @@ fn was_deployed_from_other_files(
     let config_map_name = names::digests_config_map(&rendered.desired.name, &channel.name);
     rendered.desired.nodes_of(channel).any(|node| {
         let key = Key::new(&node.key.namespace, &config_map_name);
-        let Some(stored_digests) = observed.inventory.digests.get(&key) else {
+        let Some(stored_digests) = observed.inventory.channel_digests.get(&key) else {
             return false;
         };
-        let expected_digests = rendered_digests.with_versions_from(Some(stored_digests));
+        let expected_digests = rendered_digests.with_chaincode_versions_from(Some(stored_digests));
         // A restore can mark the digests as unfinished, although the files are the same. Marking
         // both sides hides that difference.
         expected_digests.with_unfinished_mark() != stored_digests.with_unfinished_mark()
@@ -190,7 +189,7 @@ fn is_from_replaced_manifests(
 fn has_lost_records(rendered: &RenderedFiles, observed: &Observed) -> bool {
     let activity = &observed.activity;
     let has_no_records =
-        observed.inventory.digests.is_empty() && observed.inventory.records.is_empty();
+        observed.inventory.channel_digests.is_empty() && observed.inventory.records.is_empty();
     let sees_all_namespaces =
         observed.forbidden_namespaces.is_empty() && activity.unreadable_namespaces.is_empty();
     let is_idle = activity.lease_holders.is_empty()

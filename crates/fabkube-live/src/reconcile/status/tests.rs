@@ -79,7 +79,7 @@ fn desired() -> Desired {
             chaincodes: vec![chaincode],
             created_by: CreatedBy::Block,
             is_bft: false,
-            has_other_consenters: false,
+            has_external_consenters: false,
             external_msp_ids: BTreeSet::new(),
             orgs_without_anchors: Vec::new(),
             place: Place::default(),
@@ -352,12 +352,12 @@ fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
     case.input.desired.orgs[0].msp_id = "a".into();
     let revoked = BTreeSet::from(["01 of ca".to_owned()]);
     let record = crate::reconcile::record::Record {
-        authorities: ["ours".into()].into(),
+        ca_fingerprints: ["ours".into()].into(),
         revoked: [("a".into(), revoked.clone())].into(),
         ..Default::default()
     };
     case.observed.inventory.records = [("trade".into(), record)].into();
-    case.observed.ca_fingerprints = [(key("msp"), ["ours".into()].into())].into();
+    case.observed.ca_fingerprints_by_secret = [(key("msp"), ["ours".into()].into())].into();
     case.observed.revocations_by_secret = [(key("msp"), revoked.clone())].into();
     case.expect("Healthy; OlderFiles a");
     case.observed.revocations_by_secret = [(key("msp"), BTreeSet::new())].into();
@@ -406,7 +406,7 @@ fn deploying_is_not_suggested_for_another_network() {
     case.expect("Unhealthy; OtherNetwork fabric");
     case.observed.nodes.clear();
     case.observed
-        .ca_fingerprints
+        .ca_fingerprints_by_secret
         .insert(key("msp"), ["theirs".into()].into());
     case.expect("Unhealthy; OtherNetwork fabric");
 }
@@ -497,7 +497,7 @@ fn the_remedy_for_unbound_claims_names_all_of_them() {
     }
     let help = case.expect("Unhealthy; UnboundClaim a b").problems[0]
         .help
-        .without_options();
+        .text_without_options();
     assert!(
         help.contains("pvc/data-a-0") && help.contains("pvc/data-b-0"),
         "{help}"
@@ -534,7 +534,7 @@ fn a_job_that_refuses_the_genesis_block_leads_to_a_new_network() {
     case.observed.activity.jobs.insert("fabric".into(), job);
     case.node("a").ledgers = Ok([].into());
     let status = case.expect("Unhealthy; JobFailed job");
-    let help = status.problems[0].help.without_options();
+    let help = status.problems[0].help.text_without_options();
     assert!(help.contains("render --new-network"), "{help}");
 }
 
@@ -555,7 +555,7 @@ fn an_unlisted_chaincode_with_our_approval_is_named_until_its_removal_is_confirm
         .records
         .entry("trade".into())
         .or_default();
-    record.authorities.insert("ours".into());
+    record.ca_fingerprints.insert("ours".into());
     record.removed_chaincodes.insert("ours".into());
     case.expect("Healthy");
 }

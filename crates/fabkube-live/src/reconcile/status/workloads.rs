@@ -88,6 +88,7 @@ impl Diagnosis<'_> {
         };
         self.report(namespace, finding);
 
+        // A pod that is not running keeps its ledgers from being compared with the files.
         for node in &desired.nodes {
             if let Some(pod) = observed.pod(node)
                 && !pod.is_running
@@ -103,7 +104,7 @@ impl Diagnosis<'_> {
     fn namespace_with_other_network_keys(&self) -> Option<String> {
         let observed = self.observed;
         // Prefer the Secrets to a node's TLS error: the node may only have missed a change of CAs.
-        let has_ca_secrets = !observed.ca_fingerprints.is_empty();
+        let has_ca_secrets = !observed.ca_fingerprints_by_secret.is_empty();
         if has_ca_secrets {
             self.desired
                 .orgs
@@ -204,13 +205,12 @@ impl Diagnosis<'_> {
             }
         }
 
-        let apply_command = command::apply();
         for (kind, key) in &self.observed.activity.missing_mounts {
             let message = format!("missing {kind}: the pods that mount it cannot start");
             let help = advice!(
                 "run {}, or apply your manifests again, including their Secrets; if you have \
                  created it yourself, create it again",
-                apply_command
+                command::apply()
             );
             self.report(key, Cause::MissingMount.finding(message, help));
         }
@@ -220,7 +220,7 @@ impl Diagnosis<'_> {
             let help = advice!(
                 "restore its `storage` in values.yaml, or enlarge it with {}; for other changes, \
                  see `fabkube explain FK0921`",
-                apply_command
+                command::apply()
             );
             self.report(&volume.workload, Cause::Outdated.finding(message, help));
         }
@@ -229,7 +229,7 @@ impl Diagnosis<'_> {
             let message = "in the cluster, but not in your files";
             let help = advice!(
                 "update your files, or remove the node with {}",
-                apply_command
+                command::apply()
             );
             self.report(key, Cause::NotInFiles.finding(message, help));
         }
@@ -330,7 +330,7 @@ impl Diagnosis<'_> {
                     advice!("wait, or see {}", logs_command),
                 )
                 .with_details(details);
-            self.report(key, self.blame_unreachable_host([key], finding));
+            self.report(key, self.blame_unreachable_host_if_any([key], finding));
         }
     }
 }

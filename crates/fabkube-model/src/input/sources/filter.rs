@@ -31,14 +31,14 @@ impl Filter {
     /// they cannot be read, or if the `.dockerignore` has an unsupported pattern.
     pub fn new(dir: &Dir, source: &SourceFolder) -> Result<Self, fs::Error> {
         let ignore_file = Path::new(DOCKERIGNORE);
-        let bytes = dir.read(ignore_file)?.unwrap_or_default();
+        let dockerignore = dir.read(ignore_file)?.unwrap_or_default();
         let unsupported_pattern_error = |line| PathRefusal {
             path: dir.display_path(ignore_file),
             reason: RefusalReason::UnsupportedPattern { line },
         };
         Ok(Self {
             dir: dir.clone(),
-            docker_rules: DockerRules::parse(&String::from_utf8_lossy(&bytes))
+            docker_rules: DockerRules::parse(&String::from_utf8_lossy(&dockerignore))
                 .map_err(unsupported_pattern_error)?,
             git_rules: GitRules::from_gitignore_files(dir, &source.open_project_dir()?)?,
             gitignored_paths: BTreeSet::new(),
@@ -72,7 +72,9 @@ impl Filter {
         }
 
         // A rule that ignores the whole source folder does not apply: the user chose that folder.
-        let is_ignored = self.git_rules.ignores(&real_path, self.dir.real_path())?;
+        let is_ignored = self
+            .git_rules
+            .ignores_below(&real_path, self.dir.real_path())?;
         if is_ignored {
             self.gitignored_paths.insert(path.to_owned());
         }
@@ -80,13 +82,13 @@ impl Filter {
     }
 
     /// Fails if links lead from a path to a file that is left out. A package would get its content.
-    pub fn check_link_target(&mut self, path: &Path) -> Result<(), Stop> {
-        let display_path = self.dir.display_path(path);
+    pub fn check_link_target(&mut self, relative_path: &Path) -> Result<(), Stop> {
+        let display_path = self.dir.display_path(relative_path);
         let target = Dir::at_any_path(&display_path)?;
         let leads_to_ignored_file = match target.real_path().strip_prefix(self.dir.real_path()) {
-            Ok(target_path) => {
-                let is_link = target_path != path;
-                is_link && self.skips(target_path)?
+            Ok(relative_target) => {
+                let is_link = relative_target != relative_path;
+                is_link && self.skips(relative_target)?
             }
             // A target outside the source folder counts as ignored.
             Err(_) => true,
@@ -175,8 +177,11 @@ impl Filter {
     fn has_no_private_key(&self, path: &Path) -> bool {
         // Assume that an unreadable file or folder contains a key.
         let files = match self.dir.is_dir(path) {
-            Ok(true) => self.dir.walk(path),
-            Ok(false) => Ok(vec![path.to_owned()]),
+            Ok(true) => match self.dir.walk(path) {
+                Ok(files) => files,
+                Err(_) => return false,
+            },
+            Ok(false) => vec![path.to_owned()],
             Err(_) => return false,
         };
 
@@ -190,6 +195,6 @@ impl Filter {
             };
             !is_key_store && !guard::contains_private_key(&content.unwrap_or_default())
         };
-        files.is_ok_and(|files| files.iter().all(is_free_of_keys))
+        files.iter().all(is_free_of_keys)
     }
 }

@@ -80,7 +80,7 @@ impl SourceFolder {
 
         let message = format!(
             "`{}` is among the keys or Secrets of this network",
-            target.display_path(Dir::itself()).display()
+            target.display()
         );
         let help = "give the chaincode a folder of its own: other organizations get its files";
         Err(Problem::new(Code::KeysInChaincode, message)
@@ -91,7 +91,7 @@ impl SourceFolder {
 
     /// Reads a file that goes into a package or an image. `dir` is this folder, or its Go module.
     /// Fails with FK0822 if the file contains a private key, unless that is one of the test keys.
-    pub fn read(&self, dir: &Dir, file: &Path) -> Result<Vec<u8>, Stop> {
+    pub fn read_refusing_private_keys(&self, dir: &Dir, file: &Path) -> Result<Vec<u8>, Stop> {
         let path = dir.display_path(file);
         // `at_any_path` allows hidden folders, which a build can need (such as `.mvn`). Links into
         // them are still refused, by `dir.read` below.
@@ -103,8 +103,7 @@ impl SourceFolder {
             return Ok(bytes);
         }
 
-        let is_test_key = DockerRules::parse(&self.test_key_patterns.join("\n"))
-            .is_ok_and(|rules| rules.excludes(file));
+        let is_test_key = self.matches_test_key_pattern(file);
         let is_network_key = self.contains_network_key(&bytes)?;
         if is_test_key && !is_network_key {
             return Ok(bytes);
@@ -133,9 +132,16 @@ impl SourceFolder {
             .into())
     }
 
-    /// Whether `bytes` has a private key that belongs to one of the network's certificates, and so
-    /// was copied by mistake.
-    fn contains_network_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
+    /// Whether one of `test_key_patterns` matches the file.
+    fn matches_test_key_pattern(&self, file: &Path) -> bool {
+        // The patterns have the syntax of `.dockerignore`, so a file matches if they exclude it.
+        DockerRules::parse(&self.test_key_patterns.join("\n"))
+            .is_ok_and(|rules| rules.excludes(file))
+    }
+
+    /// Whether `source_bytes` has a private key that belongs to one of the network's certificates,
+    /// and so was copied by mistake.
+    fn contains_network_key(&self, source_bytes: &[u8]) -> Result<bool, fs::Error> {
         let crypto_dir = Dir::from_user_path(&self.crypto_dir)?;
         for file in crypto_dir.walk(Dir::itself())? {
             let certificate = match crypto_dir.read(&file) {
@@ -145,7 +151,7 @@ impl SourceFolder {
                 Ok(None) | Err(fs::Error::Refused(_)) => continue,
                 Err(error) => return Err(error),
             };
-            if guard::contains_key_for_certificate(bytes, &certificate) {
+            if guard::contains_key_for_certificate(source_bytes, &certificate) {
                 return Ok(true);
             }
         }

@@ -130,10 +130,10 @@ pub(super) fn missing_server_warnings(context: &BuildContext) -> Result<Vec<Prob
 /// A warning if the chaincode's own Dockerfile exposes only ports that peers do not dial.
 fn wrong_port_warning(context: &BuildContext) -> Result<Option<Problem>, Error> {
     let dockerfile = context.read_text(DOCKERFILE)?;
-    let expose_line = (1..)
+    let expose_instruction = (1..)
         .zip(dockerfile.lines())
         .find_map(|(line_number, line)| Some((line_number, line.strip_prefix("EXPOSE ")?)));
-    let Some((line_number, ports)) = expose_line else {
+    let Some((line_number, ports)) = expose_instruction else {
         return Ok(None);
     };
     let uses_variable = ports.contains('$');
@@ -168,7 +168,7 @@ impl Library {
             .iter()
             .filter(|file| has_source_extension(file) && is_application_code(file));
 
-        let mut client_call_place = None;
+        let mut first_client_call = None;
         for file in source_files {
             for (line_number, line) in (1..).zip(context.read_text(file)?.lines()) {
                 let code = line.split_once(" //").map_or(line, |(code, _comment)| code);
@@ -180,13 +180,13 @@ impl Library {
                     return Ok(StartMode::Server);
                 }
                 if self.client_calls.iter().any(|call| code.contains(call)) {
-                    client_call_place.get_or_insert_with(|| {
+                    first_client_call.get_or_insert_with(|| {
                         Place::new(&context.dir.display_path(file), line_number)
                     });
                 }
             }
         }
-        Ok(client_call_place.map_or(StartMode::Unknown, StartMode::Client))
+        Ok(first_client_call.map_or(StartMode::Unknown, StartMode::Client))
     }
 
     /// The line in which the chaincode requires a version of the library that is too old to start a
@@ -203,6 +203,7 @@ impl Library {
                 continue;
             };
 
+            // A partial version, such as `2.5`, allows any release that begins with it.
             let newest_allowed_version = newest_version_with_prefix(version.as_str());
             if newest_allowed_version < self.min_version {
                 let lines_up_to_version = text[..version.end()].lines().count();

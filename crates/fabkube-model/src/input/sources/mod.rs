@@ -48,9 +48,9 @@ pub enum Error {
     #[error("does not exist")]
     Missing,
     #[error("has no Dockerfile, go.mod, package.json, build.gradle or pom.xml")]
-    NoRecipe,
+    NoBuildFile,
     #[error("is the project's own folder")]
-    IsProject,
+    IsProjectFolder,
     #[error("cannot be read: {0}")]
     Unreadable(String),
     /// The files have changed since the image's tag was computed.
@@ -104,7 +104,7 @@ pub struct BuildSources {
     /// The standard Dockerfile for the chaincode's language; `None` if its folder has its own.
     pub dockerfile: Option<Dockerfile>,
     /// The hash of the files' names, contents and executable bits.
-    digest: Sha256,
+    archive_hasher: Sha256,
     /// Whether the folder has `META-INF`, with CouchDB indexes.
     pub has_indexes: bool,
     /// The warnings about tracked files that are left out, and about a chaincode that seems to
@@ -114,7 +114,7 @@ pub struct BuildSources {
 
 impl BuildContext {
     /// The file that says how to build the folder, such as its `go.mod`.
-    pub fn marker_file(&self) -> PathBuf {
+    pub fn manifest_file(&self) -> PathBuf {
         self.dir.display_path(self.recipe.manifest_file.as_ref())
     }
 
@@ -133,10 +133,10 @@ impl BuildContext {
             return Err(Error::Missing);
         }
         if source_dir.real_path() == project_dir.real_path() {
-            return Err(Error::IsProject);
+            return Err(Error::IsProjectFolder);
         }
 
-        let recipe = Recipe::for_dir(&source_dir).ok_or(Error::NoRecipe)?;
+        let recipe = Recipe::for_dir(&source_dir).ok_or(Error::NoBuildFile)?;
         let builtin_patterns = format!("{ALWAYS_IGNORED}\n{}", recipe.ignore_patterns);
         let builtin_rules = DockerRules::parse(&builtin_patterns)
             .map_err(|line| Stop::Internal(format!("the built-in pattern {line} is invalid")))?;
@@ -195,7 +195,9 @@ impl BuildContext {
         if !self.has_file(&file) || !self.dir.display_path(file.as_ref()).is_file() {
             return Ok(String::new());
         }
-        let bytes = self.folder.read(&self.dir, file.as_ref())?;
+        let bytes = self
+            .folder
+            .read_refusing_private_keys(&self.dir, file.as_ref())?;
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
@@ -213,7 +215,7 @@ impl BuildContext {
                 } else {
                     0o644
                 };
-                let bytes = self.folder.read(&self.dir, file)?;
+                let bytes = self.folder.read_refusing_private_keys(&self.dir, file)?;
                 archive.append_data(&mut tar_header(mode, bytes.len()), name, &*bytes)?;
             }
         }
@@ -264,7 +266,7 @@ impl BuildSources {
     /// that function, and if a file has a private key or is an unsafe link.
     pub fn read(folder: &SourceFolder) -> Result<Self, Error> {
         let (context, filter) = BuildContext::list_with_filter(folder)?;
-        let digest = context.write_archive(Sha256::new())?;
+        let archive_hasher = context.write_archive(Sha256::new())?;
         let mut warnings = listener::missing_server_warnings(&context)?;
         if let Some(warning) = filter.tracked_files_warning() {
             warnings.push(warning);
@@ -272,7 +274,7 @@ impl BuildSources {
 
         Ok(Self {
             dockerfile: context.recipe.dockerfile(&context)?,
-            digest,
+            archive_hasher,
             has_indexes: folder.has_indexes()?,
             warnings,
             context,
@@ -283,14 +285,18 @@ impl BuildSources {
     pub fn image_tag(&self, arguments: &BTreeMap<String, String>) -> String {
         let dockerfile = self.dockerfile.as_ref().map(Dockerfile::as_str);
         let instructions = serde_json::json!([dockerfile, arguments]).to_string();
-        let digest = self.digest.clone().chain_update(instructions).finalize();
+        let digest = self
+            .archive_hasher
+            .clone()
+            .chain_update(instructions)
+            .finalize();
         hex::encode(&digest[..TAG_DIGITS / 2])
     }
 
     /// Copies the files into an empty folder. Fails if they have changed since they were read.
     pub fn copy_to(&self, dir: &Path) -> Result<(), Error> {
         let bytes = self.context.write_archive(Vec::new())?;
-        if Sha256::digest(&bytes) != self.digest.clone().finalize() {
+        if Sha256::digest(&bytes) != self.archive_hasher.clone().finalize() {
             return Err(Error::Changed);
         }
         let mut archive = tar::Archive::new(&*bytes);

@@ -126,9 +126,9 @@ pub(super) fn ignored_lock_file(
     context: &BuildContext,
     filter: &mut Filter,
 ) -> Result<Option<&'static str>, Error> {
-    for (manifest, lock_files) in LOCK_FILES {
+    for (package_manifest, lock_files) in LOCK_FILES {
         let includes_lock_file = lock_files.iter().any(|name| context.has_file(name));
-        if includes_lock_file || !context.has_file(manifest) {
+        if includes_lock_file || !context.has_file(package_manifest) {
             continue;
         }
         for name in lock_files {

@@ -1,6 +1,6 @@
 //! Lists the values in which the user's settings differ from the defaults.
 
-use super::{DEFAULTS_NAME, defaults};
+use super::{DEFAULTS_SOURCE_NAME, defaults};
 use crate::diag::{Place, Problems};
 use crate::yaml::{YamlContent, YamlNode};
 
@@ -14,7 +14,7 @@ pub struct ChangedSetting<'a> {
     /// Its section, such as `peer` or `couchdb`. For a node's other settings, it is `nodes`.
     pub section: &'a str,
     /// Its path within the section, such as `["expose", "host"]`.
-    pub keys: Vec<&'a str>,
+    pub path_in_section: Vec<&'a str>,
     pub place: &'a Place,
 }
 
@@ -34,20 +34,21 @@ impl<'a> ChangedSetting<'a> {
             domain,
             hostname,
             section,
-            keys: keys.to_vec(),
+            path_in_section: keys.to_vec(),
             place,
         })
     }
 
     /// Whether the setting is at or below a path within its section, such as `expose.gateway`.
     pub fn is_under(&self, path: &str) -> bool {
-        self.keys.starts_with(&path.split('.').collect::<Vec<_>>())
+        self.path_in_section
+            .starts_with(&path.split('.').collect::<Vec<_>>())
     }
 
     /// The text of the setting's default. Only `peer` lists all that the components share.
     fn default_text<'d>(&self, defaults: &'d YamlNode) -> Option<&'d str> {
         [self.section, "peer"].into_iter().find_map(|section| {
-            self.keys
+            self.path_in_section
                 .iter()
                 .try_fold(defaults.get(section)?, |node, key| node.get(key))?
                 .text()
@@ -82,7 +83,7 @@ fn collect_changed_settings<'a>(
         // A map is not a setting itself.
         YamlContent::Mapping(_) => return,
     };
-    let is_set_by_user = node.place.source_name() != DEFAULTS_NAME;
+    let is_set_by_user = node.place.source_name() != DEFAULTS_SOURCE_NAME;
     if is_empty || !is_set_by_user {
         return;
     }

@@ -213,7 +213,7 @@ impl Values {
     /// such setting, or if the user has chosen machines for that `component`.
     pub fn find_ignored_scheduling_constraint(
         &self,
-        domains: &[&str],
+        org_domains: &[&str],
         component: &str,
     ) -> Option<Place> {
         let component_has_constraint = self
@@ -221,11 +221,12 @@ impl Values {
             .get(component)
             .and_then(find_scheduling_constraint)
             .is_some();
-        if component_has_constraint || self.orgs_have_equal_defaults(domains) {
+        // The pod inherits the `defaults` of the orgs in its namespace only if they are equal.
+        if component_has_constraint || self.orgs_have_equal_defaults(org_domains) {
             return None;
         }
 
-        domains
+        org_domains
             .iter()
             .filter_map(|domain| self.org_section(domain, "defaults"))
             .find_map(find_scheduling_constraint)

@@ -47,10 +47,10 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 /// The text of fabkube's embedded values.yaml, which has the default of every setting.
-pub const DEFAULTS: &str = include_str!("../../../../../values.yaml");
+pub const DEFAULT_VALUES_YAML: &str = include_str!("../../../../../values.yaml");
 
 /// The file name that problems show for a default value.
-pub const DEFAULTS_NAME: &str = "values.yaml (fabkube's defaults)";
+pub const DEFAULTS_SOURCE_NAME: &str = "values.yaml (fabkube's defaults)";
 
 /// The embedded defaults as a tree, parsed once per process. `None` if they are invalid YAML, which
 /// is reported.
@@ -62,18 +62,18 @@ pub fn defaults(problems: &mut Problems) -> Option<YamlNode> {
 
     // Most lines are comments. Blanking them speeds up parsing and preserves line numbers.
     let is_comment = |line: &str| line.trim_start().starts_with('#');
-    let text = DEFAULTS
+    let text = DEFAULT_VALUES_YAML
         .lines()
         .map(|line| if is_comment(line) { "" } else { line })
         .collect::<Vec<_>>()
         .join("\n");
-    let tree = yaml::parse(Path::new(DEFAULTS_NAME), &text, problems)?;
+    let tree = yaml::parse(Path::new(DEFAULTS_SOURCE_NAME), &text, problems)?;
     Some(TREE.get_or_init(|| tree).clone())
 }
 
 /// Whether a setting has its default because the user did not set it.
 pub fn is_default<T>(setting: &Spanned<T>) -> bool {
-    setting.place.source_name() == DEFAULTS_NAME
+    setting.place.source_name() == DEFAULTS_SOURCE_NAME
 }
 
 /// The content of values.yaml. fabkube's embedded values.yaml explains each setting.

@@ -34,6 +34,7 @@ pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
 /// Removes the nulls from a section whose levels are merged. Those in security contexts stay,
 /// because they still have to remove the defaults of templates.
 pub(super) fn without_nulls_outside_security_contexts(section: YamlNode) -> YamlNode {
+    // Nulls in security contexts are put back, because they remove the defaults of templates.
     let contexts_with_nulls =
         ["podSecurityContext", "securityContext"].map(|key| (key, section.get(key).cloned()));
 
@@ -42,6 +43,7 @@ pub(super) fn without_nulls_outside_security_contexts(section: YamlNode) -> Yaml
         if let Some(YamlContent::Mapping(mut fields)) = context_with_nulls.map(|node| node.content)
             && let Some(context) = section.get_mut(key)
         {
+            // Only an explicit `null` removes a default; a key with nothing after it does not.
             fields.retain(|(_, value)| !value.is_blank());
             context.content = YamlContent::Mapping(fields);
         }

@@ -37,6 +37,13 @@ pub struct AgentConfig {
     pub backups: BackupConfig,
 }
 
+impl AgentConfig {
+    /// Whether there are Jobs, and they run the image of fabkube.
+    pub fn jobs_run_fabkube(&self) -> bool {
+        self.has_jobs && self.image.is_some()
+    }
+}
+
 /// The operators of all namespaces.
 #[derive(Clone, Debug)]
 pub struct Operator {
@@ -200,6 +207,7 @@ impl Network {
                 Some(fabkube_image) => (AgentKind::Job, fabkube_image),
                 None => (scripts_kind.clone(), &self.job_pods[namespace].image),
             };
+            // These Jobs have the same component label as flows.
             let mut workload = self.job_workload(&account, namespace, names::FLOW, image);
             let template = &mut workload.template;
             for labels in [&mut template.labels, &mut template.pod.labels] {
@@ -260,19 +268,19 @@ impl Network {
     /// The agent of the backup CronJob; `None` if backups have no schedule, or fabkube has no
     /// image.
     pub fn scheduled_backup_agent(&self) -> Option<Agent> {
-        let BackupConfig { store, schedule } = &self.agents.backups;
+        let BackupConfig { location, schedule } = &self.agents.backups;
         let schedule = schedule.as_ref()?;
         let image = self.agents.image.as_ref()?;
 
         // The pod mounts a claim, and so sees it as a folder.
-        let (claim_name, store_in_pod) = match store {
+        let (claim_name, location_in_pod) = match location {
             BackupLocation::Claim { name } => (
                 Some(name.clone()),
                 BackupLocation::Folder {
                     path: BACKUP_MOUNT_PATH.into(),
                 },
             ),
-            store => (None, store.clone()),
+            _ => (None, location.clone()),
         };
 
         let name = names::scheduled_backup(&self.name);
@@ -297,7 +305,7 @@ impl Network {
             arguments: vec![
                 names::BACKUP.to_owned(),
                 format!("--keep={}", schedule.keep),
-                format!("--store={}", serde_json::json!(store_in_pod)),
+                format!("--store={}", serde_json::json!(location_in_pod)),
             ],
             admin_orgs,
             grants: rights::backup_grants(self, &name),

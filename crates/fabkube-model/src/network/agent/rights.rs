@@ -63,7 +63,7 @@ impl RoleRule {
     }
 
     /// The rule's `resourceNames` if they follow from the list of nodes; otherwise empty.
-    pub fn names_for_nodes(&self) -> &[String] {
+    pub fn node_resource_names(&self) -> &[String] {
         match &self.resource_names {
             Some(names) if self.is_for_nodes => names,
             _ => &[],
@@ -78,8 +78,10 @@ impl Grant {
         mut rules: Vec<RoleRule>,
         subject_namespaces: &[&str],
     ) -> Self {
-        // Drop rules restricted to no objects: to Kubernetes, empty `resourceNames` allow all.
-        rules.retain(|rule| !rule.resource_names.as_ref().is_some_and(Vec::is_empty));
+        // To Kubernetes, an empty `resourceNames` allows all objects instead of none.
+        let names_no_objects =
+            |rule: &RoleRule| rule.resource_names.as_ref().is_some_and(Vec::is_empty);
+        rules.retain(|rule| !names_no_objects(rule));
 
         Self {
             name: name.to_owned(),
@@ -151,8 +153,9 @@ fn grant_for_other_namespaces(network: &Network, agent: &Agent) -> Option<Grant>
         AgentKind::Scripts { .. } => node_listing_rules(),
         _ => vec![read_config_maps_rule()],
     };
-    let hosts_lease = org_namespaces.first() == Some(&namespace);
-    if hosts_lease {
+    // All agents share the Lease in the namespace of the first org.
+    let is_lease_namespace = org_namespaces.first() == Some(&namespace);
+    if is_lease_namespace {
         rules.extend(lease_rules());
     }
 
@@ -188,6 +191,7 @@ fn kind_specific_rules(network: &Network, kind: &AgentKind) -> Vec<RoleRule> {
         )],
         // A Job removes an operator that is no longer enabled.
         AgentKind::Job | AgentKind::Scripts { .. } => {
+            // Without its first part, the operator's bundle counts as absent.
             let first_bundle_part = names::bundle_part(&operator_name, 0);
             vec![
                 RoleRule::core("configmaps", "delete").restricted_to([first_bundle_part]),
@@ -217,8 +221,10 @@ fn names_per_channel(
 }
 
 fn script_rules(network: &Network) -> Vec<RoleRule> {
-    let job_config_map = names::job_account(&network.name);
-    let read_only_config_maps = [job_config_map, names::restore_marker(&network.name)];
+    let read_only_config_maps = [
+        names::current_job_config_map(&network.name),
+        names::restore_marker(&network.name),
+    ];
     let mut rules = node_listing_rules();
     rules.extend(lease_rules());
     rules.extend([
@@ -226,7 +232,7 @@ fn script_rules(network: &Network) -> Vec<RoleRule> {
         RoleRule::core("configmaps", "get").restricted_to(read_only_config_maps),
         // No `create`: the scripts only patch the genesis entry of records that `apply` wrote.
         RoleRule::core("configmaps", "get patch")
-            .restricted_to(names_per_channel(network, names::channel_record)),
+            .restricted_to(names_per_channel(network, names::record_config_map)),
         RoleRule::core("configmaps", "get create patch")
             .restricted_to(names_per_channel(network, names::digests_config_map)),
     ]);
@@ -240,7 +246,7 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
     let node_secrets =
         nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
     let secret_names = org_msp_secrets(network.orgs_in(namespace)).chain(node_secrets);
-    let writable_config_maps = names_per_channel(network, names::channel_record)
+    let writable_config_maps = names_per_channel(network, names::record_config_map)
         .chain(names_per_channel(network, names::signatures_config_map))
         .chain(names_per_channel(network, names::digests_config_map))
         .chain([names::history_config_map(&network.name)]);
@@ -269,7 +275,7 @@ pub(super) fn backup_grants(network: &Network, agent_name: &str) -> Vec<Grant> {
     {
         namespaces.push(&kafka.pods.namespace);
     }
-    let credentials_secret = match &network.agents.backups.store {
+    let credentials_secret = match &network.agents.backups.location {
         BackupLocation::S3 { secret, .. } | BackupLocation::Azure { secret, .. } => secret.clone(),
         BackupLocation::Folder { .. } | BackupLocation::Claim { .. } => None,
     };
@@ -281,8 +287,8 @@ pub(super) fn backup_grants(network: &Network, agent_name: &str) -> Vec<Grant> {
             if let Some(secret) = &credentials_secret {
                 secret_names.push(secret.clone());
             }
-            let agent_secret = agent_name.to_owned();
-            secret_names.push(agent_secret);
+            // The agent's own Secret has the same name as the agent.
+            secret_names.push(agent_name.to_owned());
         }
 
         let mut rules = observer_rules();

@@ -67,14 +67,14 @@ impl ConfigKeys {
     /// Whether a path names a key, a section or nothing known. As in Fabric, case is ignored.
     pub(crate) fn look_up(&self, path: &[&str]) -> KeyMatch {
         let Self(key_paths) = self;
-        let matching_keys: Vec<&Vec<&str>> = key_paths
+        let keys_along_path: Vec<&Vec<&str>> = key_paths
             .iter()
             .filter(|key| one_is_prefix_of_other(key, path))
             .collect();
-        let is_at_or_below_key = matching_keys.iter().any(|key| key.len() <= path.len());
+        let is_at_or_below_key = keys_along_path.iter().any(|key| key.len() <= path.len());
         if is_at_or_below_key {
             KeyMatch::Key
-        } else if matching_keys.is_empty() {
+        } else if keys_along_path.is_empty() {
             KeyMatch::Unknown
         } else {
             KeyMatch::Section

@@ -27,7 +27,8 @@ pub struct Features {
     /// Orderers that reach each other at their gRPC port present that port's certificate by
     /// default (2.2.2 and 2.3; `initializeClusterClientConfig` in
     /// `orderer/common/server/main.go`).
-    pub cluster_shows_server_certificate: bool,
+    #[serde(rename = "cluster_shows_server_certificate")]
+    pub cluster_client_defaults_to_server_cert: bool,
     /// Orderers identify Raft consenters by their public key; earlier releases compare every byte
     /// of the TLS certificate (1.4.9 and 2.2.1; `detectSelfID` in
     /// `orderer/consensus/etcdraft/consenter.go`).
@@ -46,7 +47,8 @@ pub struct Features {
     pub has_v2_lifecycle: bool,
     /// Peers can list the chaincodes that Fabric 1.4 has instantiated (`lscc`, removed in Fabric
     /// 3.0).
-    pub lists_instantiated: bool,
+    #[serde(rename = "lists_instantiated")]
+    pub can_list_instantiated_chaincodes: bool,
     /// The peer's image has the builder of chaincode as a service (`images/peer/Dockerfile`,
     /// 2.4.1).
     #[serde(rename = "ccaas_builder")]
@@ -102,14 +104,15 @@ impl FabricVersion {
             has_channel_participation: since(2, 3),
             has_message_size_settings: since(2, 4),
             has_backoff_settings: since(3, 0),
-            cluster_shows_server_certificate: self >= FabricVersion::new(2, 2, 2),
+            cluster_client_defaults_to_server_cert: self >= FabricVersion::new(2, 2, 2),
             raft_matches_by_public_key: self >= FabricVersion::new(2, 2, 1)
                 || (before(2, 0) && self >= FabricVersion::new(1, 4, 9)),
             bft_matches_by_public_key: self >= FabricVersion::new(3, 1, 2),
+            // Since 2.5.16 and 3.1.5, etcd wraps the error that used to trigger the repair.
             repairs_raft_log: self < FabricVersion::new(2, 5, 16)
                 || (since(3, 0) && self < FabricVersion::new(3, 1, 5)),
             has_v2_lifecycle: since(2, 0),
-            lists_instantiated: before(3, 0),
+            can_list_instantiated_chaincodes: before(3, 0),
             has_ccaas_builder: self >= FabricVersion::new(2, 4, 1),
             every_peer_pulls_blocks: since(2, 2),
             has_concurrency_limits: since(2, 1),
@@ -179,8 +182,8 @@ mod tests {
                 && of("2.3.3").has_channel_participation
         );
         assert!(
-            !of("2.2.1").cluster_shows_server_certificate
-                && of("2.2").cluster_shows_server_certificate
+            !of("2.2.1").cluster_client_defaults_to_server_cert
+                && of("2.2").cluster_client_defaults_to_server_cert
         );
         assert!(
             ["1.4.9", "1.4.12", "2.2.1", "3.0.0"]

@@ -63,6 +63,7 @@ pub(crate) fn prints_debug(spec: &str, logger: &str) -> bool {
     }
 
     let level = logger_level.unwrap_or(default_level).to_ascii_lowercase();
+    // Fabric's `payload` level is even more verbose than `debug`.
     level == "debug" || level == "payload"
 }
 

@@ -11,7 +11,8 @@ pub enum NodeOus {
     Off,
     /// For channels before `V1_4_3`, as in cryptogen up to Fabric 1.4.2: clients and peers have
     /// roles, administrators are clients that are listed, and ordering orgs have no roles.
-    Early,
+    #[serde(rename = "early")]
+    ClientsAndPeersOnly,
     /// Clients, peers, administrators and orderers have roles.
     On,
 }
@@ -21,7 +22,7 @@ impl NodeOus {
     pub fn has_roles(self, kind: OrgKind) -> bool {
         match self {
             NodeOus::Off => false,
-            NodeOus::Early => kind == OrgKind::Peer,
+            NodeOus::ClientsAndPeersOnly => kind == OrgKind::Peer,
             NodeOus::On => true,
         }
     }

@@ -24,14 +24,11 @@ pub(crate) fn parse_size(text: &str) -> Result<u32, String> {
         let digits = lowercase.strip_suffix(unit)?.trim_end();
         Some((digits, *unit_bytes))
     });
-    let (digits, unit_bytes) = match number_with_unit {
-        // `parse_integer` also accepts `0x10` and `1_000`, which are invalid before a unit.
-        Some((digits, _)) if !digits.bytes().all(|byte| byte.is_ascii_digit()) => {
-            return Err(invalid_size());
-        }
-        Some((digits, unit_bytes)) => (digits, unit_bytes),
-        None => (lowercase.as_str(), 1),
-    };
+    let (digits, unit_bytes) = number_with_unit.unwrap_or((lowercase.as_str(), 1));
+    // `parse_integer` also accepts `0x10` and `1_000`, which are invalid before a unit.
+    if number_with_unit.is_some() && !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        return Err(invalid_size());
+    }
 
     parse_integer(digits)
         .ok_or_else(invalid_size)?
@@ -72,6 +69,7 @@ const NANOSECONDS_PER_UNIT: &[(&str, f64)] = &[
 pub fn parse_go_duration(text: &str) -> Result<i64, String> {
     let invalid_duration =
         || format!("invalid duration `{text}`: write, for example, `2s` or `500ms`");
+    // Fabric reads a bare number as nanoseconds.
     if let Some(nanoseconds) = parse_integer(text) {
         return i64::try_from(nanoseconds).map_err(|_| invalid_duration());
     }
@@ -106,13 +104,13 @@ pub fn parse_go_duration(text: &str) -> Result<i64, String> {
 fn split_duration_term(text: &str) -> Option<(f64, &str)> {
     let is_number_char = |c: char| c.is_ascii_digit() || c == '.';
     let number_length = text.find(|c: char| !is_number_char(c))?;
-    let (digits, after_number) = text.split_at(number_length);
+    let (number_text, after_number) = text.split_at(number_length);
     let unit_length = after_number
         .find(is_number_char)
         .unwrap_or(after_number.len());
     let (unit, after_unit) = after_number.split_at(unit_length);
 
-    let number: f64 = digits.parse().ok()?;
+    let number: f64 = number_text.parse().ok()?;
     let (_, unit_nanoseconds) = NANOSECONDS_PER_UNIT
         .iter()
         .find(|(name, _)| *name == unit)?;

@@ -357,7 +357,7 @@ pub(crate) fn recommended_release(required_ranges: &[ReleaseRange]) -> Option<Fa
 }
 
 /// The release for files that need Fabric 3.
-pub(crate) const WITH_BFT: FabricVersion = FabricVersion::new(3, 1, 5);
+pub(crate) const DEFAULT_FABRIC_3_VERSION: FabricVersion = FabricVersion::new(3, 1, 5);
 
 /// The release for files that have a system channel and need nothing newer than Fabric 1.4.
 pub(crate) const NEWEST_1_4_RELEASE: FabricVersion = FabricVersion::new(1, 4, 12);
@@ -403,7 +403,7 @@ mod tests {
                 .unwrap()
                 .fallback_for_unknown_patch()
         };
-        assert_eq!(known("3.1.99"), Some(WITH_BFT));
+        assert_eq!(known("3.1.99"), Some(DEFAULT_FABRIC_3_VERSION));
         assert_eq!([known("3.1"), known("2.5.16"), known("1.3.0")], [None; 3]);
     }
 
@@ -421,7 +421,7 @@ mod tests {
             (vec![], Some(DEFAULT_VERSION)),
             (vec![v2_0], Some(DEFAULT_VERSION)),
             (vec![v2_0, v2_5, kafka], Some(DEFAULT_VERSION)),
-            (vec![bft, v2_0], Some(WITH_BFT)),
+            (vec![bft, v2_0], Some(DEFAULT_FABRIC_3_VERSION)),
             (vec![resources, kafka], Some(FabricVersion::new(1, 4, 12))),
             (vec![resources, v2_0], None),
             (vec![kafka, bft], None),

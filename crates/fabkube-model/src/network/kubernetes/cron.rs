@@ -34,11 +34,11 @@ pub(crate) fn longest_pause(text: &str) -> Option<Duration> {
 struct Calendar {
     minutes: BTreeSet<u8>,
     hours: BTreeSet<u8>,
-    days: BTreeSet<u8>,
+    days_of_month: BTreeSet<u8>,
     months: BTreeSet<u8>,
     weekdays: BTreeSet<u8>,
     /// Whether both days and weekdays are restricted. A date then has to match only one of them.
-    is_day_or_weekday_enough: bool,
+    either_day_field_suffices: bool,
 }
 
 impl Calendar {
@@ -64,10 +64,10 @@ impl Calendar {
         Some(Self {
             minutes: MINUTE.parse_list(minutes)?,
             hours: HOUR.parse_list(hours)?,
-            days: DAY.parse_list(days)?,
+            days_of_month: DAY.parse_list(days)?,
             months: MONTH.parse_list(months)?,
             weekdays: WEEKDAY.parse_list(weekdays)?,
-            is_day_or_weekday_enough: !has_wildcard(days) && !has_wildcard(weekdays),
+            either_day_field_suffices: !has_wildcard(days) && !has_wildcard(weekdays),
         })
     }
 
@@ -76,11 +76,11 @@ impl Calendar {
             return false;
         }
 
-        let matches_day_of_month = self.days.contains(&date.day());
+        let matches_day_of_month = self.days_of_month.contains(&date.day());
         let matches_weekday = self
             .weekdays
             .contains(&date.weekday().number_days_from_sunday());
-        if self.is_day_or_weekday_enough {
+        if self.either_day_field_suffices {
             matches_day_of_month || matches_weekday
         } else {
             matches_day_of_month && matches_weekday
@@ -103,8 +103,8 @@ impl Calendar {
 
         let longest_date_gap: Duration =
             run_dates.windows(2).map(|pair| pair[1] - pair[0]).max()?;
-        let first_to_last_run = *times_of_day.last()? - *times_of_day.first()?;
-        let longest_overnight_pause = longest_date_gap - first_to_last_run;
+        let daily_run_span = *times_of_day.last()? - *times_of_day.first()?;
+        let longest_overnight_pause = longest_date_gap - daily_run_span;
         let pauses_within_day = times_of_day.windows(2).map(|pair| pair[1] - pair[0]);
         Some(pauses_within_day.fold(longest_overnight_pause, Duration::max))
     }
@@ -133,7 +133,10 @@ impl Field {
                 Some((first, last)) => (self.parse_value(first)?, self.parse_value(last)?),
                 None if matches!(range, "*" | "?") => (self.min, self.max),
                 None if has_step => (self.parse_value(range)?, self.max),
-                None => (self.parse_value(range)?, self.parse_value(range)?),
+                None => {
+                    let value = self.parse_value(range)?;
+                    (value, value)
+                }
             };
 
             let is_valid_range = self.min <= first && first <= last && last <= self.max;

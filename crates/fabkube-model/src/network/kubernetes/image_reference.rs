@@ -28,9 +28,8 @@ impl<'t> ImageReference<'t> {
             Some((first_part, _)) if is_host(first_part) => first_part.len(),
             _ => 0,
         };
-        let includes_whole_host = |name: &str| name.len() >= host_length;
         let (name, tag) = match tagged_name.rsplit_once(':') {
-            Some((name, tag)) if includes_whole_host(name) => (name, Some(tag)),
+            Some((name, tag)) if name.len() >= host_length => (name, Some(tag)),
             _ => (tagged_name, None),
         };
         Self { name, tag, digest }
@@ -142,10 +141,9 @@ pub(crate) fn fabric_release_in_tag<'t>(repository: &str, tag: &'t str) -> Optio
         .unwrap_or(tag_without_arch);
     let release = version.split('-').next()?;
 
-    let is_number =
-        |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    let parts: Vec<&str> = release.split('.').collect();
-    let is_release = matches!(parts.len(), 2 | 3) && parts.iter().all(is_number);
+    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+    let part_count = release.split('.').count();
+    let is_release = matches!(part_count, 2 | 3) && release.split('.').all(is_number);
     (FABRIC_IMAGES.contains(&image_name) && is_release).then_some(release)
 }
 

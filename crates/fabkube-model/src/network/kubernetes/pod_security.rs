@@ -6,7 +6,7 @@ use crate::network::PodSecurity;
 use crate::yaml::{FreeForm, FreeMap};
 
 /// Volumes that `restricted` allows.
-const RESTRICTED_VOLUMES: &[&str] = &[
+const VOLUMES_ALLOWED_BY_RESTRICTED: &[&str] = &[
     "configMap",
     "csi",
     "downwardAPI",
@@ -58,7 +58,7 @@ const UNSET: &FreeForm = &FreeForm::Null;
 pub(crate) fn allowed_volumes_help() -> String {
     format!(
         "use a volume type that the level `restricted` allows: `{}`",
-        RESTRICTED_VOLUMES.join("`, `")
+        VOLUMES_ALLOWED_BY_RESTRICTED.join("`, `")
     )
 }
 
@@ -115,20 +115,20 @@ const BASELINE_SYSCTLS: &[&str] = &[
 pub(crate) fn pod_violations(template: &FreeForm) -> PodSecurityViolations {
     let spec = template.get("spec");
     let pod_context = spec.get("securityContext");
-    let maps_in_list = |field| {
+    let spec_items = |field| {
         spec.get(field)
             .items()
             .iter()
             .filter_map(|item| item.entries())
     };
-    let containers = || maps_in_list("initContainers").chain(maps_in_list("containers"));
+    let containers = || spec_items("initContainers").chain(spec_items("containers"));
     let container_contexts: Vec<_> = containers().map(security_context_of).collect();
 
     let mut violations = PodSecurityViolations::default();
     for container in containers() {
         violations.append(container_violations(container));
     }
-    for volume in maps_in_list("volumes") {
+    for volume in spec_items("volumes") {
         violations.append(volume_violations(volume));
     }
     if let Some(context_fields) = pod_context.entries() {
@@ -137,7 +137,7 @@ pub(crate) fn pod_violations(template: &FreeForm) -> PodSecurityViolations {
     for profile in annotated_apparmor_profiles(template) {
         violations.append(apparmor_violations(profile));
     }
-    for (field, _) in REQUIRED_FIELDS {
+    for (field, _reason) in REQUIRED_FIELDS {
         if pod_context.get(field) == UNSET {
             violations.append(missing_field_violations(field, &container_contexts));
         }
@@ -169,12 +169,12 @@ fn annotated_apparmor_profiles(template: &FreeForm) -> Vec<&str> {
 /// none if each container has that field.
 pub(crate) fn missing_field_violations(
     field: &str,
-    container_contexts: &[&FreeForm],
+    security_contexts: &[&FreeForm],
 ) -> PodSecurityViolations {
-    let is_missing = container_contexts
+    let any_container_lacks_field = security_contexts
         .iter()
         .any(|context| context.get(field) == UNSET);
-    if !is_missing {
+    if !any_container_lacks_field {
         return PodSecurityViolations::default();
     }
 
@@ -368,7 +368,7 @@ pub(crate) fn volume_violations(volume: &FreeMap) -> PodSecurityViolations {
         if key == "hostPath" {
             violations.beyond_baseline.push("a `hostPath`");
         }
-        if !RESTRICTED_VOLUMES.contains(&key) {
+        if !VOLUMES_ALLOWED_BY_RESTRICTED.contains(&key) {
             violations
                 .beyond_restricted
                 .push("a type that `restricted` does not allow");

@@ -3,13 +3,19 @@
 /// A Kubernetes quantity as a number (apimachinery `pkg/api/resource/quantity.go`); `None` if it is
 /// invalid.
 pub fn parse_quantity(text: &str) -> Option<f64> {
+    const KI: f64 = 1024.0;
+    const MI: f64 = 1024.0 * KI;
+    const GI: f64 = 1024.0 * MI;
+    const TI: f64 = 1024.0 * GI;
+    const PI: f64 = 1024.0 * TI;
+    const EI: f64 = 1024.0 * PI;
     const SUFFIXES: &[(&str, f64)] = &[
-        ("Ki", 1024.0),
-        ("Mi", 1_048_576.0),
-        ("Gi", 1_073_741_824.0),
-        ("Ti", 1_099_511_627_776.0),
-        ("Pi", 1_125_899_906_842_624.0),
-        ("Ei", 1_152_921_504_606_846_976.0),
+        ("Ki", KI),
+        ("Mi", MI),
+        ("Gi", GI),
+        ("Ti", TI),
+        ("Pi", PI),
+        ("Ei", EI),
         ("n", 1e-9),
         ("u", 1e-6),
         ("m", 1e-3),

@@ -152,8 +152,8 @@ fn report_wrong_type(
         ),
         _ if field_type.starts_with('[') => ("a list", format!("write `{key}: […]`")),
         _ if field_type.starts_with('{') => ("a map", format!("write `{key}: {{KEY: VALUE}}`")),
-        _ => {
-            let names: Vec<&str> = fields_of_structure(field_type)
+        structure_name => {
+            let names: Vec<&str> = fields_of_structure(structure_name)
                 .iter()
                 .map(|field| field.name)
                 .collect();

@@ -28,7 +28,8 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
         patchable_paths.push(path);
     }
     let kind = before["kind"].as_str().unwrap_or_default();
-    if matches!(kind, "Service" | "Ingress") || kind.ends_with("Route") {
+    let is_gateway_route = kind.ends_with("Route");
+    if matches!(kind, "Service" | "Ingress") || is_gateway_route {
         patchable_paths.push(&["spec"]);
     }
 
@@ -134,9 +135,9 @@ fn is_reserved_annotation(key: &str) -> bool {
 }
 
 /// Whether each container that mounts a claim still does, with nothing else at or below that path.
-fn keeps_mounts(claim: &str, old_pod: &Value, new_pod: &Value) -> bool {
+fn keeps_mounts(claim_name: &str, old_pod: &Value, new_pod: &Value) -> bool {
     let is_shadowed_by_volume =
-        list_items(&new_pod["volumes"]).any(|volume| volume["name"] == claim);
+        list_items(&new_pod["volumes"]).any(|volume| volume["name"] == claim_name);
     if is_shadowed_by_volume {
         return false;
     }
@@ -147,7 +148,7 @@ fn keeps_mounts(claim: &str, old_pod: &Value, new_pod: &Value) -> bool {
             .get(container)
             .copied()
             .unwrap_or(&Value::Null);
-        for claim_mount in list_items(old_mounts).filter(|mount| mount["name"] == claim) {
+        for claim_mount in list_items(old_mounts).filter(|mount| mount["name"] == claim_name) {
             let is_under_claim_mount =
                 |mount: &&Value| mount_path(mount).starts_with(mount_path(claim_mount));
             let old_nested_mounts = list_items(old_mounts).filter(is_under_claim_mount);

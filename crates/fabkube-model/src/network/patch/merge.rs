@@ -95,13 +95,13 @@ impl Merger {
         patch: &[Value],
         field: &str,
     ) -> Result<Value, String> {
-        let is_list_directive = |item: &&Value| {
+        let is_list_directive = |item: &Value| {
             item.as_mapping()
                 .is_some_and(|fields| fields.len() == 1 && fields.contains_key(PATCH_DIRECTIVE_KEY))
         };
         let list_directive = patch
             .iter()
-            .find(is_list_directive)
+            .find(|item| is_list_directive(item))
             .and_then(|item| item[PATCH_DIRECTIVE_KEY].as_str());
         match list_directive {
             Some("delete") => return Ok(Value::Null),

@@ -58,7 +58,7 @@ impl Patch {
 
         let mut document = match &settings.patch.value {
             FreeForm::Text(text) => yaml::parse_handwritten_document(text)
-                .map_err(|(_, reason)| invalid_patch(&reason, syntax_help))?,
+                .map_err(|(_line, reason)| invalid_patch(&reason, syntax_help))?,
             inline_patch => inline_patch.to_value_with_nulls(),
         };
 
@@ -175,13 +175,13 @@ impl Patch {
             return None;
         }
 
-        let before = std::mem::replace(object, patched);
+        let unpatched = std::mem::replace(object, patched);
         if object["kind"] == "Service"
             && let Some(spec) = FreeForm::from_value(&object["spec"], &self.place).entries()
         {
             structures::check_structure(problems, "ServiceSpec", spec);
         }
-        self.check_patched_pod(&before, object, &object_description, problems)
+        self.check_patched_pod(&unpatched, object, &object_description, problems)
     }
 
     fn patched_copy(&self, object: &Value) -> Result<Value, String> {

@@ -98,10 +98,11 @@ fn check_container(container: &Value, volume_names: &[&Value]) -> Result<(), Str
     }
 
     for probe in ["livenessProbe", "readinessProbe", "startupProbe"] {
-        let mut handlers = ["exec", "grpc", "httpGet", "tcpSocket"]
+        let handlers: Vec<_> = ["exec", "grpc", "httpGet", "tcpSocket"]
             .into_iter()
-            .filter(|handler| !container[probe][handler].is_null());
-        if let (Some(first), Some(second)) = (handlers.next(), handlers.next()) {
+            .filter(|handler| !container[probe][handler].is_null())
+            .collect();
+        if let [first, second, ..] = handlers.as_slice() {
             return Err(format!(
                 "the `{probe}` of `{name}` would have both `{first}` and `{second}`, so set one of \
                  them to `null`"

@@ -15,11 +15,11 @@ pub(super) struct RefusedChange {
 /// The first refused change in the containers of a peer, an orderer or a chaincode. `managed_names`
 /// has the names of the variables that fabkube sets, and that users cannot replace.
 pub(super) fn refused_change(
-    before: &Value,
-    after: &Value,
+    old_object: &Value,
+    new_object: &Value,
     managed_names: &BTreeSet<String>,
 ) -> Option<RefusedChange> {
-    let component = before["metadata"]["labels"][names::COMPONENT_LABEL].as_str()?;
+    let component = old_object["metadata"]["labels"][names::COMPONENT_LABEL].as_str()?;
     let checked_components = [
         Role::Peer.as_str(),
         Role::Orderer.as_str(),
@@ -29,23 +29,20 @@ pub(super) fn refused_change(
         return None;
     }
 
-    let new_pod = pod_template(after)?;
-    let old_pod = pod_template(before)?;
-    let checked_containers = pod_containers(old_pod).filter(|container| {
-        let is_main_container = container["name"] == component;
-        is_main_container || container["name"] == "couchdb"
-    });
-    for old_container in checked_containers {
-        let refusal = pod_containers(new_pod)
-            .filter(|new_container| new_container["name"] == old_container["name"])
-            .find_map(|new_container| {
-                refused_container_change(old_container, new_container, managed_names)
-            });
-        if refusal.is_some() {
-            return refusal;
-        }
-    }
-    None
+    let new_pod = pod_template(new_object)?;
+    let old_pod = pod_template(old_object)?;
+    pod_containers(old_pod)
+        .filter(|container| {
+            let is_main_container = container["name"] == component;
+            is_main_container || container["name"] == "couchdb"
+        })
+        .find_map(|old_container| {
+            pod_containers(new_pod)
+                .filter(|new_container| new_container["name"] == old_container["name"])
+                .find_map(|new_container| {
+                    refused_container_change(old_container, new_container, managed_names)
+                })
+        })
 }
 
 fn pod_containers(template: &Value) -> impl Iterator<Item = &Value> {
@@ -73,7 +70,9 @@ fn refused_container_change(
         .map(|name| EnvVar::plain(name, ""))
         .collect();
     let has_changed = |name: &str| {
-        !env_entries_named(old_container, name).eq(env_entries_named(new_container, name))
+        let old_entries = env_entries_named(old_container, name);
+        let new_entries = env_entries_named(new_container, name);
+        !old_entries.eq(new_entries)
     };
 
     variable_names(old_container)

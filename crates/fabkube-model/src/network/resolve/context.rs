@@ -244,7 +244,7 @@ fn resolve_addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> 
         .and_then(|file| file.content.use_actual_domains.as_ref());
     let defaults_to_domain = match use_actual_domains {
         Some(flag) => flag.value,
-        None => lock.addressing == "domain",
+        None => lock.addressing == Addressing::Domain.as_str(),
     };
     if is_default(setting) && defaults_to_domain {
         Addressing::Domain

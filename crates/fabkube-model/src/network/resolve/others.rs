@@ -70,6 +70,7 @@ impl PartnerNodes {
                 node.role == role && addresses::normalize_host(&node.address.host) == host
             })
             .collect();
+        // With another port, the address could belong to an undeclared node at the same host.
         let has_default_port = address.port == port::grpc(role);
         match nodes_at_host[..] {
             [only_node] if has_default_port => Some(&only_node.address),
@@ -79,7 +80,7 @@ impl PartnerNodes {
 
     /// The domain of the organization that a host belongs to by name, if the organization has not
     /// declared this node.
-    pub(crate) fn org_of_undeclared_host(&self, host: &str, role: Role) -> Option<&str> {
+    pub(crate) fn org_domain_of_undeclared_host(&self, host: &str, role: Role) -> Option<&str> {
         let host = addresses::normalize_host(host);
         let is_declared = self.nodes.iter().any(|node| {
             node.common_name == host || addresses::normalize_host(&node.address.host) == host
@@ -155,7 +156,11 @@ mod tests {
             ("peer0.far.test", Role::Peer, None),
             ("peer0.nofar.test", Role::Peer, None),
         ] {
-            assert_eq!(others.org_of_undeclared_host(host, role), org, "{host}");
+            assert_eq!(
+                others.org_domain_of_undeclared_host(host, role),
+                org,
+                "{host}"
+            );
         }
     }
 }

@@ -177,7 +177,7 @@ fn host_matches_a_node_by_any_of_its_names() {
         let deployed = address
             .node
             .map_or(host, |node| network.node(node).host.as_str());
-        assert_eq!(address.deployed().host, deployed);
+        assert_eq!(address.deployed_host_port().host, deployed);
     }
 }
 
@@ -276,7 +276,7 @@ fn domain_addressing_keeps_hosts_that_dns_can_resolve() {
     let deployed: Vec<_> = ordering(&network)
         .orderer_endpoints
         .iter()
-        .map(|address| address.deployed().host.as_str())
+        .map(|address| address.deployed_host_port().host.as_str())
         .collect();
     assert_eq!(
         deployed,
@@ -314,7 +314,9 @@ fn bare_service_name_only_resolves_in_its_own_namespace() {
     let values = "{addressing: domain, namespaces: {mode: per-org}}";
     let (network, _) = resolved(&configtx(&["ord-one:7050"], CONSENTERS, &[]), values);
     assert_eq!(
-        ordering(&network).orderer_endpoints[0].deployed().host,
+        ordering(&network).orderer_endpoints[0]
+            .deployed_host_port()
+            .host,
         "one.ord.test"
     );
 }

@@ -97,6 +97,7 @@ pub fn read<T: DeserializeOwned>(
     match result {
         Ok(value) => Some(value),
         Err(failure) if failure.is_reported && has_errors => None,
+        // Even a reported failure needs an error of its own if only warnings were reported.
         Err(Failure {
             message,
             path_and_place,

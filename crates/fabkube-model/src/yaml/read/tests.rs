@@ -62,7 +62,7 @@ fn get<T: DeserializeOwned>(text: &str, rules: Rules) -> (Option<T>, Vec<String>
             p.code,
             p.places[0],
             p.message,
-            p.help.clone().unwrap_or_default().without_options()
+            p.help.clone().unwrap_or_default().text_without_options()
         )
     };
     (value, problems.iter().map(line).collect())

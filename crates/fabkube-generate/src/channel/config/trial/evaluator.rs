@@ -88,7 +88,7 @@ pub(super) struct PolicyEvaluator<'a> {
     signers: Vec<ChannelSigner>,
     /// The rules of the policies that were evaluated, by policy name. They are cached because a
     /// policy can have a part for each organization.
-    rules: Memo<String, Rc<Rule<Rc<DecodedPrincipal>>>>,
+    rule_cache: Memo<String, Rc<Rule<Rc<DecodedPrincipal>>>>,
 }
 
 /// An organization in a configuration. It can be in several sections.
@@ -123,7 +123,7 @@ impl<'a> PolicyEvaluator<'a> {
             external_msp_ids: BTreeSet::new(),
             certificates,
             signers: Vec::new(),
-            rules: Memo::new(),
+            rule_cache: Memo::new(),
         };
         for (msp_id, member) in &members {
             evaluator.add_member(msp_id, member, identities);
@@ -192,6 +192,7 @@ impl<'a> PolicyEvaluator<'a> {
             for certificate in project_certificates {
                 signers.push(certified_signer(certificate, Assumption::ProjectOnly));
             }
+            // The project cannot sign for these, so they count only under the widest assumption.
             for certificate in admins_outside_project {
                 signers.push(certified_signer(certificate, Assumption::ManyOfEachKind));
             }
@@ -230,9 +231,9 @@ impl<'a> PolicyEvaluator<'a> {
                 Rule::unsatisfiable()
             }
         };
-        let rule = self.rules.get_or_compute(policy_path, || {
-            let root_path = &[];
-            resolve_policy(self.root, root_path, policy_path, &signature_policy_to_rule).into()
+        let rule = self.rule_cache.get_or_compute(policy_path, || {
+            let base_path = &[];
+            resolve_policy(self.root, base_path, policy_path, &signature_policy_to_rule).into()
         });
 
         let missing_principals = rule.missing_principals(signers, |signer, principal| {
@@ -257,15 +258,15 @@ fn certificates_with_other_keys(
         .collect()
 }
 
-/// The roles that an assumed identity of this kind has. `msp` is `None` for Idemix, whose
+/// The roles that an assumed identity of this kind has. `x509_msp` is `None` for Idemix, whose
 /// credentials state their roles.
 fn assumed_roles(
-    msp: Option<&ChannelMsp<'_>>,
+    x509_msp: Option<&ChannelMsp<'_>>,
     kind: IdentityKind,
     assumption: Assumption,
 ) -> BTreeSet<PrincipalRole> {
     use PrincipalRole::{Admin, Client, Member, Orderer, Peer};
-    let (main_role, extra_roles): (_, &[_]) = match kind {
+    let (usual_role, other_possible_roles): (_, &[_]) = match kind {
         IdentityKind::Client => (Client, &[]),
         IdentityKind::Admin => (Admin, &[Client]),
         IdentityKind::Peer => (Peer, &[]),
@@ -273,12 +274,14 @@ fn assumed_roles(
         IdentityKind::Orderer => (Orderer, &[Client, Peer]),
     };
 
-    let mut roles = BTreeSet::from([main_role]);
+    let mut roles = BTreeSet::from([usual_role]);
     if assumption == Assumption::ManyOfEachKind {
-        roles.extend(extra_roles);
+        roles.extend(other_possible_roles);
     }
     // An MSP without NodeOUs still has administrators: those in `admincerts`.
-    roles.retain(|role| *role == Admin || msp.is_none_or(|msp| msp.defines_role(*role)));
+    roles.retain(|role| {
+        *role == Admin || x509_msp.is_none_or(|x509_msp| x509_msp.defines_role(*role))
+    });
     roles.insert(Member);
     roles
 }
@@ -311,14 +314,14 @@ fn decode_signature_rule(policy: &SignaturePolicyEnvelope) -> Rule<Rc<DecodedPri
 impl ChannelSigner {
     /// The signer for a BFT consenter, from its signing certificate `pem` in the configuration.
     pub(super) fn for_consenter(evaluator: &PolicyEvaluator<'_>, msp_id: &str, pem: &[u8]) -> Self {
-        let root = evaluator.root;
-        let msp_config = orgs_in(root, "Orderer")
+        let channel_group = evaluator.root;
+        let msp_config = orgs_in(channel_group, "Orderer")
             .filter_map(msp_of)
             .find(|msp_config| msp_config.name == msp_id);
         let certificate = evaluator.certificates.get_or_parse(pem);
         let roles = match (&msp_config, &certificate) {
             (Some(msp_config), Some(certificate)) => {
-                ChannelMsp::new(msp_config, msp_version(root)).roles(certificate)
+                ChannelMsp::new(msp_config, msp_version(channel_group)).roles(certificate)
             }
             _ => BTreeSet::new(),
         };
@@ -344,7 +347,9 @@ impl ChannelSigner {
 
     fn matches_principal(&self, principal: &DecodedPrincipal) -> bool {
         let certificate = self.certificate.as_ref();
-        let may_be_anyone = certificate.is_none() && self.assumption == Assumption::ManyOfEachKind;
+        // Among many assumed identities, one can have whichever certificate the principal needs.
+        let may_have_any_certificate =
+            certificate.is_none() && self.assumption == Assumption::ManyOfEachKind;
         let is_match = match principal {
             DecodedPrincipal::Role(msp_role) => {
                 msp_role.msp_identifier == self.msp_id
@@ -356,7 +361,7 @@ impl ChannelSigner {
                         .organizational_units
                         .contains(&unit.organizational_unit_identifier)
                 });
-                unit.msp_identifier == self.msp_id && (may_be_anyone || is_in_unit)
+                unit.msp_identifier == self.msp_id && (may_have_any_certificate || is_in_unit)
             }
             DecodedPrincipal::Identity(identity) => {
                 let is_principal_cert = |certificate: &Certificate| {
@@ -364,9 +369,9 @@ impl ChannelSigner {
                         .is_ok_and(|principal_cert| principal_cert.is_same_as(certificate))
                 };
                 identity.mspid == self.msp_id
-                    && (may_be_anyone || certificate.is_some_and(is_principal_cert))
+                    && (may_have_any_certificate || certificate.is_some_and(is_principal_cert))
             }
-            DecodedPrincipal::Other => may_be_anyone,
+            DecodedPrincipal::Other => may_have_any_certificate,
             DecodedPrincipal::Invalid => false,
         };
         is_match && self.is_valid()

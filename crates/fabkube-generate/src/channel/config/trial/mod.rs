@@ -25,7 +25,7 @@ use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use requirements::Importance;
 use std::collections::BTreeMap;
-use undo::Undo;
+use undo::UpdateNeeds;
 
 /// The reasons not to use a channel configuration, as its trial has found them.
 #[derive(Clone, Debug, Default)]
@@ -64,12 +64,12 @@ pub(crate) fn find_objections(
     let old_evaluator =
         old_root.map(|root| PolicyEvaluator::new(root, &inputs.identities, certificates));
     let new_evaluator = PolicyEvaluator::new(new_root, &inputs.identities, certificates);
-    let undo_update = Undo::new(old_root, new_root);
+    // The old configuration must allow this update, and the new one must allow undoing it.
+    let undo_needs = UpdateNeeds::for_undo(old_root, new_root);
     let mut old_requirements = BTreeMap::new();
     if let Some(old_evaluator) = &old_evaluator {
-        // The old configuration must allow the update itself, so the two sides are swapped.
-        let forward_update = Undo::new(Some(new_root), old_evaluator.root);
-        for requirement in requirements::evaluate(old_evaluator, inputs, &forward_update) {
+        let update_needs = UpdateNeeds::for_change(old_evaluator.root, new_root);
+        for requirement in requirements::evaluate(old_evaluator, inputs, &update_needs) {
             old_requirements.insert(requirement.key.clone(), requirement);
         }
     }
@@ -84,7 +84,7 @@ pub(crate) fn find_objections(
     // In a new channel, assume that other companies have the identities that their policies need.
     let is_new_shared_channel = old_root.is_none() && !new_evaluator.external_msp_ids.is_empty();
 
-    for requirement in requirements::evaluate(&new_evaluator, inputs, &undo_update) {
+    for requirement in requirements::evaluate(&new_evaluator, inputs, &undo_needs) {
         let tolerated_assumption = match old_requirements.get(&requirement.key) {
             Some(old_requirement) => match old_requirement.needed_assumption {
                 Some(assumption) => assumption,
@@ -108,7 +108,8 @@ pub(crate) fn find_objections(
         let relies_on_admitted_orgs =
             admits_external_orgs && assumption == Assumption::OneOfEachKind;
         let is_expected = relies_on_admitted_orgs || is_new_shared_channel;
-        if assumption > tolerated_assumption && !is_expected {
+        let assumes_too_much = assumption > tolerated_assumption;
+        if assumes_too_much && !is_expected {
             let doubt =
                 format!("{failure}; this would need identities that are not in your project");
             objections.doubts.insert(requirement.key, doubt);

@@ -32,24 +32,24 @@ pub(super) fn acl_policy(root: &ConfigGroup, resource: &str, default: &str) -> S
 
 /// Messages about likely mistakes in ACLs and in the policies of orgs, by the key of each doubt.
 pub(super) fn likely_mistakes(root: &ConfigGroup) -> BTreeMap<String, String> {
-    let mut failures_by_key = acls_with_missing_policies(root);
-    failures_by_key.extend(policies_naming_only_other_msps(root));
-    failures_by_key
+    let mut messages_by_stable_key = acls_with_missing_policies(root);
+    messages_by_stable_key.extend(policies_naming_only_other_msps(root));
+    messages_by_stable_key
 }
 
 fn acls_with_missing_policies(root: &ConfigGroup) -> BTreeMap<String, String> {
-    let mut failures_by_key = BTreeMap::new();
+    let mut messages_by_stable_key = BTreeMap::new();
     for (resource, acl) in channel_acls(root).acls {
         let policy = absolute_policy_path(&["Application"], &acl.policy_ref);
         let root_path = &[];
         if find_policy(root, root_path, &policy).is_none() {
-            let failure = format!(
+            let message = format!(
                 "`{resource}` would be unusable: its ACL names `{policy}`, which does not exist"
             );
-            failures_by_key.insert(format!("ACL {resource} {policy}"), failure);
+            messages_by_stable_key.insert(format!("ACL {resource} {policy}"), message);
         }
     }
-    failures_by_key
+    messages_by_stable_key
 }
 
 fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, String> {
@@ -57,7 +57,7 @@ fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, Strin
         .filter_map(|org| Some((msp_id_of(org)?, org)))
         .collect();
 
-    let mut failures_by_key = BTreeMap::new();
+    let mut messages_by_stable_key = BTreeMap::new();
     for (msp_id, org) in &members {
         for (name, entry) in &org.policies {
             let Some(policy) = entry.policy.as_ref().and_then(decode_policy) else {
@@ -73,10 +73,10 @@ fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, Strin
                 .iter()
                 .any(|(member_id, _)| named_msps.contains(member_id.as_str()));
             if names_a_member {
-                let failure = format!("the policy `{name}` of `{msp_id}` names only other MSPs");
-                failures_by_key.insert(format!("policy {msp_id} {name}"), failure);
+                let message = format!("the policy `{name}` of `{msp_id}` names only other MSPs");
+                messages_by_stable_key.insert(format!("policy {msp_id} {name}"), message);
             }
         }
     }
-    failures_by_key
+    messages_by_stable_key
 }

@@ -5,7 +5,7 @@ use super::evaluator::{
     satisfies_signature_policy,
 };
 use super::references::{absolute_policy_path, acl_policy, likely_mistakes};
-use super::undo::Undo;
+use super::undo::UpdateNeeds;
 use crate::channel::config::consensus::{
     bft_options, consensus_type_of, consenters, is_bft, raft_metadata,
 };
@@ -19,8 +19,8 @@ use fabric_proto::orderer::{BatchSize, BatchTimeout};
 use fabric_proto::peer::ApplicationPolicy;
 use prost::Message;
 
-pub(super) const READERS: &str = "/Channel/Readers";
-pub(super) const WRITERS: &str = "/Channel/Writers";
+pub(super) const CHANNEL_READERS: &str = "/Channel/Readers";
+pub(super) const CHANNEL_WRITERS: &str = "/Channel/Writers";
 pub(super) const APPLICATION_READERS: &str = "/Channel/Application/Readers";
 pub(super) const APPLICATION_WRITERS: &str = "/Channel/Application/Writers";
 pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
@@ -71,7 +71,7 @@ pub(super) struct Requirement {
 pub(super) fn evaluate(
     evaluator: &PolicyEvaluator<'_>,
     inputs: &TrialInputs,
-    undo: &Undo,
+    undo: &UpdateNeeds,
 ) -> Vec<Requirement> {
     let groups = &evaluator.root.groups;
     let mut requirements = Requirements {
@@ -86,14 +86,14 @@ pub(super) fn evaluate(
     }
     requirements.require_undo_authorized(undo);
     requirements.require_undo_fits_in_batch(undo);
-    requirements.require_later_updates(undo);
+    requirements.require_other_groups_stay_updatable(undo);
 
     let is_system_channel = groups.contains_key("Consortiums");
     if groups.contains_key("Application") && !is_system_channel {
         requirements.require_each_identity_satisfies(
             IdentityKind::Peer,
             Importance::Vital,
-            READERS,
+            CHANNEL_READERS,
             "fetch blocks",
         );
         requirements.require_each_identity_satisfies(
@@ -107,9 +107,9 @@ pub(super) fn evaluate(
     }
 
     // A likely mistake is recorded as a requirement that fails.
-    for (key, failure) in likely_mistakes(evaluator.root) {
+    for (key, message) in likely_mistakes(evaluator.root) {
         let never_met = |_| false;
-        requirements.require(Importance::Useful, &key, &failure, never_met);
+        requirements.require(Importance::Useful, &key, &message, never_met);
     }
     requirements.list
 }
@@ -128,7 +128,7 @@ impl Requirements<'_> {
         failure: &str,
         is_met: impl Fn(Assumption) -> bool,
     ) {
-        let weakest_first = [
+        let assumptions_weakest_first = [
             Assumption::ProjectOnly,
             Assumption::OneOfEachKind,
             Assumption::ManyOfEachKind,
@@ -137,7 +137,7 @@ impl Requirements<'_> {
             key: key.to_owned(),
             failure: failure.to_owned(),
             importance,
-            needed_assumption: weakest_first
+            needed_assumption: assumptions_weakest_first
                 .into_iter()
                 .find(|assumption| is_met(*assumption)),
         });
@@ -159,10 +159,10 @@ impl Requirements<'_> {
             IdentityKind::Admin => "administrators",
             IdentityKind::Client => "clients",
         };
-        // Administrators need `READERS` only on orderers, and fabkube contacts each orderer as an
-        // administrator of the orderer's org. So only the orderer orgs' administrators count.
+        // Administrators need `Readers` only on orderers, and fabkube contacts each orderer as
+        // an administrator of the orderer's org. So only the orderer orgs' administrators count.
         let section = match (kind, policy) {
-            (IdentityKind::Orderer, _) | (IdentityKind::Admin, READERS) => "Orderer",
+            (IdentityKind::Orderer, _) | (IdentityKind::Admin, CHANNEL_READERS) => "Orderer",
             _ => "Application",
         };
 
@@ -187,11 +187,11 @@ impl Requirements<'_> {
             } else {
                 importance
             };
-            let key = format!("{role} {msp_id} {policy}");
+            let requirement_key = format!("{role} {msp_id} {policy}");
             let failure = format!(
                 "the {role} of `{msp_id}` could not {task}: they do not satisfy `{policy}`"
             );
-            self.require(org_importance, &key, &failure, |assumption| {
+            self.require(org_importance, &requirement_key, &failure, |assumption| {
                 let signers = signers_assuming(assumption);
                 !signers.is_empty()
                     && signers
@@ -228,13 +228,13 @@ impl Requirements<'_> {
         self.require_each_identity_satisfies(
             IdentityKind::Orderer,
             Importance::Useful,
-            READERS,
+            CHANNEL_READERS,
             "fetch blocks from each other",
         );
         self.require_each_identity_satisfies(
             IdentityKind::Admin,
             Importance::Useful,
-            READERS,
+            CHANNEL_READERS,
             "read the channel",
         );
     }
@@ -252,7 +252,8 @@ impl Requirements<'_> {
         let failure = format!(
             "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
         );
-        self.require(Importance::Vital, "consenters", &failure, |_| is_met);
+        let key = "consenters";
+        self.require(Importance::Vital, key, &failure, |_assumption| is_met);
     }
 
     /// Requires that nodes trust the TLS certificates of consenters, and know the address of one.
@@ -276,11 +277,13 @@ impl Requirements<'_> {
             let failure = format!(
                 "`{consenter_name}` would be unreachable: no ordering organization has its TLS CA"
             );
-            let is_met = orderer_msps
+            let is_tls_ca_trusted = orderer_msps
                 .iter()
                 .any(|msp| msp.has_issued(&certificate, Usage::Tls));
             let key = format!("TLS {consenter_name}");
-            self.require(Importance::Vital, &key, &failure, |_| is_met);
+            self.require(Importance::Vital, &key, &failure, |_assumption| {
+                is_tls_ca_trusted
+            });
         }
 
         let has_peers = root.groups.contains_key("Application");
@@ -308,6 +311,7 @@ impl Requirements<'_> {
         let is_solo_or_kafka = consenters.is_empty();
         let is_met = has_consenter_endpoint || (is_solo_or_kafka && !endpoints.is_empty());
         let failure = "peers may find no orderer: none of the orderers' endpoints is a consenter";
+        // The result does not depend on the assumption about other companies' identities.
         self.require(Importance::Useful, ENDPOINTS_DOUBT_KEY, failure, |_| is_met);
     }
 
@@ -321,8 +325,7 @@ impl Requirements<'_> {
         const MAX_USABLE_ELECTION_NANOS: i64 = 100 * CLIENT_TIMEOUT_NANOS;
         const MAX_QUICK_ELECTION_NANOS: i64 = 2 * CLIENT_TIMEOUT_NANOS;
 
-        let root = self.evaluator.root;
-        let raft_options = raft_metadata(root)
+        let raft_options = raft_metadata(self.evaluator.root)
             .and_then(|raft| raft.options)
             .unwrap_or_default();
         let election_nanos = parse_go_duration(&raft_options.tick_interval)
@@ -330,15 +333,13 @@ impl Requirements<'_> {
             .saturating_mul(raft_options.election_tick.into());
         let failure =
             "the orderers would have no leader for too long: `TickInterval` times `ElectionTick`";
-        let is_election_usable = election_nanos < MAX_USABLE_ELECTION_NANOS;
-        let is_election_quick = election_nanos < MAX_QUICK_ELECTION_NANOS;
 
         // Raft applies new options at its next start. Without a leader, no update can undo them.
-        self.require(Importance::Vital, "election", failure, |_| {
-            is_election_usable
+        self.require(Importance::Vital, "election", failure, |_assumption| {
+            election_nanos < MAX_USABLE_ELECTION_NANOS
         });
         self.require(Importance::Useful, SLOW_ELECTION_DOUBT_KEY, failure, |_| {
-            is_election_quick
+            election_nanos < MAX_QUICK_ELECTION_NANOS
         });
     }
 
@@ -355,7 +356,7 @@ impl Requirements<'_> {
     }
 
     /// Requires that administrators are able to sign and send the undo.
-    fn require_undo_authorized(&mut self, undo: &Undo) {
+    fn require_undo_authorized(&mut self, undo: &UpdateNeeds) {
         for (group_path, policy_name) in &undo.mod_policies {
             self.require_admins_satisfy(
                 Importance::Vital,
@@ -364,22 +365,24 @@ impl Requirements<'_> {
         }
 
         let evaluator = self.evaluator;
-        let policies = sender_policies(evaluator.root);
+        let sender_policy_paths = sender_policies(evaluator.root);
         let failure = format!(
             "no update could be sent: no administrator satisfies `{}`",
-            policies.join("` and `")
+            sender_policy_paths.join("` and `")
         );
-        self.require(Importance::Vital, "sender", &failure, |assumption| {
+        let requirement_key = "sender";
+        self.require(Importance::Vital, requirement_key, &failure, |assumption| {
             evaluator
                 .signers(&[IdentityKind::Admin], assumption)
                 .iter()
-                .any(|admin| evaluator.signer_satisfies_all(admin, policies))
+                .any(|admin| evaluator.signer_satisfies_all(admin, sender_policy_paths))
         });
     }
 
     /// Requires that orderers accept a message as large as the undo.
-    fn require_undo_fits_in_batch(&mut self, undo: &Undo) {
+    fn require_undo_fits_in_batch(&mut self, undo: &UpdateNeeds) {
         const NO_BFT_LIMIT: u64 = 0;
+        const UNSIGNED_SIZE_KEY: &str = "size";
 
         let Some(batch_size) = self
             .evaluator
@@ -389,45 +392,45 @@ impl Requirements<'_> {
         else {
             return;
         };
-        let max_bytes: u64 = match bft_options(self.evaluator.root).request_max_bytes {
-            NO_BFT_LIMIT => batch_size.absolute_max_bytes.into(),
-            bft_limit => bft_limit.min(batch_size.absolute_max_bytes.into()),
+        let absolute_max_bytes = u64::from(batch_size.absolute_max_bytes);
+        let max_bytes = match bft_options(self.evaluator.root).request_max_bytes {
+            NO_BFT_LIMIT => absolute_max_bytes,
+            bft_limit => bft_limit.min(absolute_max_bytes),
         };
 
         let admins = self
             .evaluator
             .signers(&[IdentityKind::Admin], Assumption::OneOfEachKind);
         let signed_size = undo.size_bytes + SIGNATURE_SIZE * (admins.len() + EXTRA_SIGNATURES);
-        let failure = format!(
+        let message = format!(
             "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed_size} bytes"
         );
         let fits = |size: usize| size as u64 <= max_bytes;
         // The signed size is only an estimate, so only the unsigned size is vital.
-        self.require(Importance::Vital, "size", &failure, |_| {
+        self.require(Importance::Vital, UNSIGNED_SIZE_KEY, &message, |_| {
             fits(undo.size_bytes)
         });
-        self.require(Importance::Useful, SIGNED_SIZE_DOUBT_KEY, &failure, |_| {
+        self.require(Importance::Useful, SIGNED_SIZE_DOUBT_KEY, &message, |_| {
             fits(signed_size)
         });
     }
 
     /// Requires, without making it vital, that administrators can also change the groups that the
     /// undo does not touch.
-    fn require_later_updates(&mut self, undo: &Undo) {
+    fn require_other_groups_stay_updatable(&mut self, undo_needs: &UpdateNeeds) {
         let root = self.evaluator.root;
         for section_path in org_section_paths(root) {
             // Only `Application` and `Orderer` count, not the sections below `Consortiums`.
             let [section] = section_path.as_slice() else {
                 continue;
             };
-            let group_paths = root
-                .groups_at(&section_path)
+            let org_paths = root
+                .subgroups_at(&section_path)
                 .keys()
-                .map(|org| vec![section.clone(), org.clone()])
-                .chain([section_path.clone()]);
-            for group_path in group_paths {
+                .map(|org| vec![section.clone(), org.clone()]);
+            for group_path in org_paths.chain([section_path.clone()]) {
                 let admins_policy = (group_path.clone(), "Admins".to_owned());
-                let is_required_by_undo = undo.mod_policies.contains(&admins_policy);
+                let is_required_by_undo = undo_needs.mod_policies.contains(&admins_policy);
                 if !is_required_by_undo {
                     self.require_admins_satisfy(
                         Importance::Useful,
@@ -458,15 +461,17 @@ impl Requirements<'_> {
         let root = self.evaluator.root;
         let propose_policy = acl_policy(root, "peer/Propose", APPLICATION_WRITERS);
         let status_policy = acl_policy(root, "gateway/CommitStatus", APPLICATION_READERS);
+        let requirement_key = "transactions";
         self.require_any_user_satisfies(
             Importance::Vital,
-            "transactions",
+            requirement_key,
             "send a transaction",
-            &[&propose_policy, WRITERS],
+            &[&propose_policy, CHANNEL_WRITERS],
         );
+        let requirement_key = "results";
         self.require_any_user_satisfies(
             Importance::Useful,
-            "results",
+            requirement_key,
             "wait for a transaction",
             &[&propose_policy, &status_policy],
         );
@@ -487,24 +492,25 @@ impl Requirements<'_> {
     fn require_any_user_satisfies(
         &mut self,
         importance: Importance,
-        key: &str,
+        requirement_key: &str,
         task: &str,
         policies: &[&str],
     ) {
         let evaluator = self.evaluator;
-        let members: Vec<_> = orgs_in(evaluator.root, "Application")
+        let application_msp_ids: Vec<_> = orgs_in(evaluator.root, "Application")
             .filter_map(msp_id_of)
             .collect();
         let failure = format!(
             "users could not {task}: none satisfies `{}`",
             policies.join("` and `")
         );
-        self.require(importance, key, &failure, |assumption| {
+        self.require(importance, requirement_key, &failure, |assumption| {
             evaluator
                 .signers(&[IdentityKind::Client, IdentityKind::Admin], assumption)
                 .iter()
                 .any(|user| {
-                    members.contains(&user.msp_id) && evaluator.signer_satisfies_all(user, policies)
+                    application_msp_ids.contains(&user.msp_id)
+                        && evaluator.signer_satisfies_all(user, policies)
                 })
         });
     }
@@ -513,7 +519,7 @@ impl Requirements<'_> {
     /// useful.
     fn require_endorsements(&mut self, inputs: &TrialInputs) {
         let evaluator = self.evaluator;
-        let peers_assuming = |assumption| evaluator.signers(&[IdentityKind::Peer], assumption);
+        let peer_signers = |assumption| evaluator.signers(&[IdentityKind::Peer], assumption);
         let root_path: &[&str] = &[];
         let mut unused_default_paths = vec![
             "/Channel/Application/Endorsement",
@@ -527,9 +533,7 @@ impl Requirements<'_> {
                 .channel_config_policy_reference
                 .map(|reference| absolute_policy_path(root_path, &reference));
             let policy_path = policy_path.as_deref();
-            if let Some(used_path) = policy_path {
-                unused_default_paths.retain(|path| *path != used_path);
-            }
+            unused_default_paths.retain(|&path| Some(path) != policy_path);
 
             let requirement_key = format!("chaincode {chaincode}");
             let policy_label =
@@ -542,7 +546,7 @@ impl Requirements<'_> {
                 &requirement_key,
                 &failure,
                 |assumption| {
-                    let peers = peers_assuming(assumption);
+                    let peers = peer_signers(assumption);
                     match &policy.signature_policy {
                         Some(signature_policy) => {
                             satisfies_signature_policy(&peers, signature_policy)
@@ -566,7 +570,7 @@ impl Requirements<'_> {
                 Importance::Useful,
                 &requirement_key,
                 &failure,
-                |assumption| evaluator.satisfies(&peers_assuming(assumption), policy_path),
+                |assumption| evaluator.satisfies(&peer_signers(assumption), policy_path),
             );
         }
     }
@@ -588,8 +592,8 @@ pub(crate) fn max_bytes_doubt(root: &ConfigGroup) -> Option<(String, String)> {
 fn sender_policies(root: &ConfigGroup) -> &'static [&'static str] {
     let is_in_maintenance = consensus_type_of(root).is_some_and(|consensus| consensus.state != 0);
     if is_in_maintenance {
-        &[WRITERS, "/Channel/Orderer/Writers"]
+        &[CHANNEL_WRITERS, "/Channel/Orderer/Writers"]
     } else {
-        &[WRITERS]
+        &[CHANNEL_WRITERS]
     }
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 /// The policies and the size of the update that would undo a change. A new channel has no such
 /// update, so all of it must be changeable.
-pub(super) struct Undo {
+pub(super) struct UpdateNeeds {
     /// The policies that the undo must satisfy: each as the path of a group below `/Channel`, and a
     /// name that is absolute or relative to that group.
     pub mod_policies: BTreeSet<(Vec<String>, String)>,
@@ -15,8 +15,13 @@ pub(super) struct Undo {
     pub size_bytes: usize,
 }
 
-impl Undo {
-    pub(super) fn new(before: Option<&ConfigGroup>, after: &ConfigGroup) -> Self {
+impl UpdateNeeds {
+    /// What the change itself needs, which is the same as undoing the opposite change.
+    pub(super) fn for_change(old_root: &ConfigGroup, new_root: &ConfigGroup) -> Self {
+        Self::for_undo(Some(new_root), old_root)
+    }
+
+    pub(super) fn for_undo(before: Option<&ConfigGroup>, after: &ConfigGroup) -> Self {
         let update = before.and_then(|before| delta::config_update("", after, before));
         let mut undo = Self {
             mod_policies: BTreeSet::new(),
@@ -35,8 +40,10 @@ impl Undo {
         before: Option<&ConfigGroup>,
         after: &ConfigGroup,
     ) {
-        let mut add_mod_policy =
-            |name: &String| self.mod_policies.insert((path.to_vec(), name.clone()));
+        let mut add_mod_policy = |policy_name: &String| {
+            self.mod_policies
+                .insert((path.to_vec(), policy_name.clone()))
+        };
         let is_root = path.is_empty();
         let must_be_changeable = match before {
             Some(before) => before.needs_new_version(after),

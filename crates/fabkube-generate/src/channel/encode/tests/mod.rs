@@ -107,7 +107,7 @@ fn a_consortium_and_max_channels_are_encoded_where_they_are_set() {
 fn genesis() -> Vec<u8> {
     let network = raft_two_orgs();
     let public = public(&network);
-    let encoding = Encoding::new(&network, &public, AddressForm::Deployed);
+    let encoding = EncodingInput::new(&network, &public, AddressForm::Deployed);
     genesis_block(&network.channels[0], encoding, &mut Problems::new()).unwrap()
 }
 

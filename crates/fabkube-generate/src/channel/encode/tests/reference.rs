@@ -59,7 +59,7 @@ impl Reference {
         let name = self.file.file_name().unwrap().to_str().unwrap();
         let profile = name.split('.').next().unwrap();
         let choice = ChannelChoice {
-            channel: theirs.channel.channel_id.clone(),
+            name: theirs.channel.channel_id.clone(),
             profile: Some(profile.to_owned()),
         };
         let project = Project {
@@ -96,7 +96,7 @@ impl Reference {
             creation_transaction(channel)
         } else {
             let public = public_in(&network, &self.dir);
-            let encoding = Encoding::new(&network, &public, AddressForm::AsWritten);
+            let encoding = EncodingInput::new(&network, &public, AddressForm::AsWritten);
             genesis_block(channel, encoding, &mut problems)
         };
         made.unwrap_or_else(|e| panic!("{}: {e:?} {problems:?}", self.file.display()))

@@ -83,7 +83,8 @@ fn needs_v3(value: &Value) -> bool {
             .as_object()
             .is_some_and(|map| map.keys().any(|key| key.starts_with(prefix)))
     };
-    let has_v3_feature = has_key_with_prefix("values", "Orderers")
+    let has_bft_consenters = has_key_with_prefix("values", "Orderers");
+    let has_v3_feature = has_bft_consenters
         || has_key_with_prefix("capabilities", "V3_")
         || (value["type"] == "BFT" && value["metadata"].is_object());
     if has_v3_feature {

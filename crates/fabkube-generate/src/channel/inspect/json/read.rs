@@ -122,14 +122,14 @@ impl Reader {
         }
         self.depth += 1;
 
-        let mut wire = WireFields::parse(bytes)?;
+        let mut wire_fields = WireFields::parse(bytes)?;
         let known_fields: Vec<&'static FieldSchema> = schema
             .fields
             .iter()
             .filter(|field| field.exists_in(self.fabric_major))
             .collect();
-        let chosen_oneof_number = resolve_oneof(&mut wire, &known_fields);
-        let mut json_fields = BTreeMap::new();
+        let chosen_oneof_number = resolve_oneof(&mut wire_fields, &known_fields);
+        let mut sorted_json_fields = BTreeMap::new();
         for field in &known_fields {
             let is_unset_oneof =
                 field.label == Label::Oneof && chosen_oneof_number != Some(field.number);
@@ -137,12 +137,12 @@ impl Reader {
                 continue;
             }
             let value = self.with_path_segment(field.name.to_owned(), |reader| {
-                reader.read_field(&wire, field)
+                reader.read_field(&wire_fields, field)
             })?;
-            json_fields.insert(field.name, value);
+            sorted_json_fields.insert(field.name, value);
         }
 
-        for (number, raw_value) in wire.iter() {
+        for (number, raw_value) in wire_fields.iter() {
             let is_known = known_fields
                 .iter()
                 .any(|field| field.number == number && field.accepts_wire_type(raw_value));
@@ -155,7 +155,7 @@ impl Reader {
         }
 
         self.depth -= 1;
-        Ok(json_fields.into_iter().collect())
+        Ok(sorted_json_fields.into_iter().collect())
     }
 
     fn read_field(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
@@ -237,6 +237,7 @@ impl Reader {
                 self.group_path = None;
                 tree
             }
+            // Neither occurs here: groups are always a map, and `ConfigValue` was resolved above.
             FieldKind::Groups | FieldKind::ConfigValue => Value::Null,
         })
     }
@@ -255,7 +256,7 @@ impl Reader {
 
         match value_schema(&group_path, value_key, self.fabric_major) {
             Some(schema) => FieldKind::EncodedMessage(schema),
-            None => FieldKind::DynamicBytes(|_, _| {
+            None => FieldKind::DynamicBytes(|_fields, _fabric_major| {
                 BytesContent::Refused("this group has no value of this name")
             }),
         }
@@ -295,14 +296,16 @@ impl Reader {
             FieldKind::Message(schema) | FieldKind::EncodedMessage(schema) => {
                 self.read_message(bytes, schema())
             }
-            FieldKind::DynamicBytes(content_of) => match content_of(parent, self.fabric_major) {
-                BytesContent::Message(schema) => self.read_message(bytes, schema()),
-                BytesContent::Bytes => Ok(base64_json(bytes)),
-                BytesContent::Refused(reason) => {
-                    self.add_remark(RemarkKind::Undecodable(reason));
-                    Ok(base64_json(bytes))
+            FieldKind::DynamicBytes(choose_content) => {
+                match choose_content(parent, self.fabric_major) {
+                    BytesContent::Message(schema) => self.read_message(bytes, schema()),
+                    BytesContent::Bytes => Ok(base64_json(bytes)),
+                    BytesContent::Refused(reason) => {
+                        self.add_remark(RemarkKind::Undecodable(reason));
+                        Ok(base64_json(bytes))
+                    }
                 }
-            },
+            }
             _ => Ok(base64_json(bytes)),
         }
     }
@@ -383,7 +386,7 @@ fn timestamp_json(bytes: &[u8]) -> Result<Value, String> {
     let fraction = format!(".{nanos:09}");
     let trimmed_fraction = fraction.trim_end_matches("000").trim_end_matches('.');
     let without_zone = rfc3339.trim_end_matches('Z');
-    Ok(json!(format!("{without_zone}{trimmed_fraction}Z")))
+    Ok(Value::String(format!("{without_zone}{trimmed_fraction}Z")))
 }
 
 /// The name of an enum's value, or its number if it has no name.

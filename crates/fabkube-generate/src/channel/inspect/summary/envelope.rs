@@ -16,29 +16,24 @@ pub(super) fn write_envelope(envelope: &Value, title: &str, page: &mut Page) {
     let header_type = header["type"]
         .as_i64()
         .and_then(|number| i32::try_from(number).ok());
+    let heading_for = |kind: &str| heading(title, kind, header);
 
     match header_type {
-        Some(HEADER_TYPE_CONFIG) => {
-            write_configuration(data, &heading(title, "configuration", header), page);
-        }
+        Some(HEADER_TYPE_CONFIG) => write_configuration(data, &heading_for("configuration"), page),
         Some(HEADER_TYPE_CONFIG_UPDATE) => {
-            update::write_update_envelope(data, &heading(title, "config update", header), page);
+            update::write_update_envelope(data, &heading_for("config update"), page);
         }
         Some(HEADER_TYPE_ENDORSER_TRANSACTION) => {
-            page.add_heading(&heading(title, "transaction", header));
+            page.add_heading(&heading_for("transaction"));
             let id = json_str(&header["tx_id"]);
             page.add_item(&format!("transaction ID {id}"));
         }
         Some(HEADER_TYPE_ORDERER_TRANSACTION) => {
-            page.add_heading(&heading(title, "orderer transaction", header));
+            page.add_heading(&heading_for("orderer transaction"));
             write_envelope(data, "new channel", page);
         }
-        Some(number) => page.add_heading(&heading(
-            title,
-            &format!("message of type {number}"),
-            header,
-        )),
-        None => page.add_heading(&heading(title, "message without a type", header)),
+        Some(number) => page.add_heading(&heading_for(&format!("message of type {number}"))),
+        None => page.add_heading(&heading_for("message without a type")),
     }
 }
 

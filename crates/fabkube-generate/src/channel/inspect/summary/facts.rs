@@ -65,15 +65,19 @@ pub(crate) fn content_facts(content: &SettingContent) -> Facts {
         }
         SettingContent::Acls(policies) => policies.clone(),
         SettingContent::Policy(None) => single_fact("nothing".to_owned()),
-        SettingContent::Policy(Some(bytes)) => single_fact(
-            match json::decode(bytes, Policy::schema(), MajorVersion::V3) {
-                Ok(decoded) => policy::format_policy(&decoded.value),
-                Err(_) => short_digest(bytes),
-            },
-        ),
+        SettingContent::Policy(Some(bytes)) => single_fact(describe_policy(bytes)),
         SettingContent::ConsenterQuorum => single_fact("a quorum of the consenters".to_owned()),
         SettingContent::Other { key, value } => other_value_facts(key, value),
         SettingContent::Unreadable(bytes) => single_fact(short_digest(bytes)),
+    }
+}
+
+/// The rule of an encoded policy, or its digest if it cannot be decoded.
+fn describe_policy(bytes: &[u8]) -> String {
+    // The version only selects the JSON dialect, so it need not be the channel's.
+    match json::decode(bytes, Policy::schema(), MajorVersion::V3) {
+        Ok(decoded) => policy::format_policy(&decoded.value),
+        Err(_) => short_digest(bytes),
     }
 }
 
@@ -98,23 +102,23 @@ fn other_value_facts(key: &str, value: &Value) -> Facts {
 
 /// The facts of `ConsensusType`: its type, state and options, and Raft's consenters. Those of BFT
 /// are a separate value.
-fn consensus_facts(value: &Value) -> Facts {
-    let metadata = &value["metadata"];
-    let consenters = json_array(&metadata["consenters"]).iter().map(|consenter| {
+fn consensus_facts(consensus_type: &Value) -> Facts {
+    let metadata = &consensus_type["metadata"];
+    let consenter_facts = json_array(&metadata["consenters"]).iter().map(|consenter| {
         let label = ConsensusFact::Consenter.label();
         (
             format!("{label} {}", host_and_port(consenter)),
             describe_tls_certificates(consenter),
         )
     });
-    let state = scalar_text(&value["state"]);
+    let state = scalar_text(&consensus_type["state"]);
 
-    let mut facts = consensus_option_facts(json_str(&value["type"]), metadata);
+    let mut facts = consensus_option_facts(json_str(&consensus_type["type"]), metadata);
     facts.insert(
         ConsensusFact::State.label().to_owned(),
         state.trim_start_matches("STATE_").to_owned(),
     );
-    facts.extend(with_numbered_duplicates(consenters));
+    facts.extend(with_numbered_duplicates(consenter_facts));
     facts
 }
 
@@ -224,7 +228,7 @@ fn msp_facts(msp: &MspContent) -> Facts {
 
 /// The units that define roles, and the CAs that must issue their certificates.
 fn describe_node_ous(node_ous: &[NodeOu]) -> String {
-    let role_name = |NodeOu { role, unit }: &NodeOu| {
+    let describe_role = |NodeOu { role, unit }: &NodeOu| {
         if unit.name == *role {
             unit.name.clone()
         } else {
@@ -235,18 +239,18 @@ fn describe_node_ous(node_ous: &[NodeOu]) -> String {
         return String::new();
     };
 
-    let first_suffix = issuer_suffix(&first.unit);
+    let first_issuer_suffix = issuer_suffix(&first.unit);
     let have_same_issuer = node_ous
         .iter()
-        .all(|node_ou| issuer_suffix(&node_ou.unit) == first_suffix);
+        .all(|node_ou| issuer_suffix(&node_ou.unit) == first_issuer_suffix);
     if have_same_issuer {
-        let role_names: Vec<_> = node_ous.iter().map(role_name).collect();
-        return role_names.join(", ") + &first_suffix;
+        let roles: Vec<_> = node_ous.iter().map(describe_role).collect();
+        return roles.join(", ") + &first_issuer_suffix;
     }
 
     let descriptions: Vec<_> = node_ous
         .iter()
-        .map(|node_ou| role_name(node_ou) + &issuer_suffix(&node_ou.unit))
+        .map(|node_ou| describe_role(node_ou) + &issuer_suffix(&node_ou.unit))
         .collect();
     descriptions.join("; ")
 }

@@ -27,10 +27,10 @@ pub(crate) fn undescribed_fields<T: PartialEq>(
 
     let description = describe(value);
     let mut facts = Facts::new();
-    for (pointer, field) in fields {
+    for (json_pointer, field) in fields {
         // The description shows a field if changing the field changes the description.
         let mut mutated_value = value.clone();
-        if let Some(target) = mutated_value.pointer_mut(&pointer) {
+        if let Some(target) = mutated_value.pointer_mut(&json_pointer) {
             *target = different_value(field);
         }
         let is_shown = describe(&mutated_value) != description;
@@ -38,7 +38,7 @@ pub(crate) fn undescribed_fields<T: PartialEq>(
         let content = json_bytes(field);
         let has_more_than_certificates = keep_public_pem_blocks(content.clone())
             .is_some_and(|certificates| certificates != content);
-        let fact_name = format!("field {pointer}");
+        let fact_name = format!("field {json_pointer}");
         if has_more_than_certificates {
             let text = format!("has more than certificates ({})", short_digest(&content));
             facts.insert(fact_name, text);

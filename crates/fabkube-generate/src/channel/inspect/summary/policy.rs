@@ -56,8 +56,8 @@ fn parse_implicit_rule(name: &str) -> Option<ImplicitRule> {
 
 /// Formats a signature rule. The recursion is bounded, because the decoder limits how deep JSON is
 /// nested.
-fn format_rule(value: &Value, identities: &[Value]) -> String {
-    let n_out_of = &value["n_out_of"];
+fn format_rule(rule: &Value, identities: &[Value]) -> String {
+    let n_out_of = &rule["n_out_of"];
     if n_out_of.is_object() {
         let rules: Vec<String> = json_array(&n_out_of["rules"])
             .iter()
@@ -70,10 +70,11 @@ fn format_rule(value: &Value, identities: &[Value]) -> String {
         return format_n_out_of(threshold, &rules);
     }
 
-    let index = value["signed_by"]
+    let signer = rule["signed_by"]
         .as_u64()
-        .and_then(|index| usize::try_from(index).ok());
-    match index.and_then(|index| identities.get(index)) {
+        .and_then(|index| usize::try_from(index).ok())
+        .and_then(|index| identities.get(index));
+    match signer {
         // Unescaped quotes in an MSP ID could make one principal look like two.
         Some(identity) => format!("'{}'", format_principal(identity).escape_debug()),
         None => "nobody".to_owned(),
@@ -81,9 +82,9 @@ fn format_rule(value: &Value, identities: &[Value]) -> String {
 }
 
 /// A role as configtx.yaml writes it, an organizational unit, or the name in a certificate.
-fn format_principal(identity: &Value) -> String {
-    let principal = &identity["principal"];
-    let kind = json_str(&identity["principal_classification"]);
+fn format_principal(msp_principal: &Value) -> String {
+    let principal = &msp_principal["principal"];
+    let kind = json_str(&msp_principal["principal_classification"]);
     if !["ROLE", "ORGANIZATION_UNIT", "IDENTITY"].contains(&kind) {
         return "unknown principal".to_owned();
     }

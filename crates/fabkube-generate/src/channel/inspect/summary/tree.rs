@@ -11,13 +11,13 @@ pub(crate) const ADMINS: &str = "Admins";
 /// each sorted by key.
 pub(super) fn write_group(path: &str, group: &Value, page: &mut Page) {
     page.add_blank_line();
-    page.add_heading(&format!("{path}{}", version_and_mod_policy(group)));
+    page.add_heading(&format!("{path}{}", version_and_mod_policy_suffix(group)));
     for (key, value) in json_entries(&group["values"]) {
         write_value(key, value, page);
     }
     for (key, policy) in json_entries(&group["policies"]) {
         let rule = policy::format_policy(&policy["policy"]);
-        let version_note = version_and_mod_policy(policy);
+        let version_note = version_and_mod_policy_suffix(policy);
         page.add_item(&format!("policy {key}: {rule}{version_note}"));
     }
 
@@ -28,7 +28,7 @@ pub(super) fn write_group(path: &str, group: &Value, page: &mut Page) {
 
 fn write_value(key: &str, value: &Value, page: &mut Page) {
     let facts = value_facts(key, &value["value"]);
-    let version_note = version_and_mod_policy(value);
+    let version_note = version_and_mod_policy_suffix(value);
     if fits_on_one_line(&facts) {
         page.add_item(format!("{key}: {}{version_note}", join_facts(&facts)).trim_end());
     } else {
@@ -86,7 +86,7 @@ pub(super) fn mod_policy_note(element: &Value) -> Option<String> {
 }
 
 /// The version and the `mod_policy` of an element, if they differ from the default.
-fn version_and_mod_policy(element: &Value) -> String {
+fn version_and_mod_policy_suffix(element: &Value) -> String {
     let mut notes = Vec::new();
     match json_str(&element["version"]) {
         "" | "0" => {}

@@ -89,7 +89,7 @@ fn describe_change(read_element: &Value, written_element: &Value) -> Option<Stri
         format!("changed to version {new_version}")
     };
     Some(match tree::mod_policy_note(written_element) {
-        Some(mod_policy) => format!("{change} ({mod_policy})"),
+        Some(mod_policy_note) => format!("{change} ({mod_policy_note})"),
         None => change,
     })
 }
@@ -109,18 +109,18 @@ fn note_ignored_content(path: &str, element: &Value, page: &mut Page) {
     }
 }
 
-fn write_group_changes(path: &str, read_set: &Value, write_set: &Value, page: &mut Page) {
-    if let Some(change) = describe_change(read_set, write_set) {
+fn write_group_changes(path: &str, read_group: &Value, written_group: &Value, page: &mut Page) {
+    if let Some(change) = describe_change(read_group, written_group) {
         page.add_item(&format!("{path} {change}"));
-        if !is_new_element(read_set, write_set) {
-            write_remaining_members(write_set, page);
+        if !is_new_element(read_group, written_group) {
+            write_remaining_members(written_group, page);
         }
     } else {
-        note_ignored_content(path, write_set, page);
+        note_ignored_content(path, written_group, page);
     }
 
-    for (key, written_value) in json_entries(&write_set["values"]) {
-        let read_value = &read_set["values"][key];
+    for (key, written_value) in json_entries(&written_group["values"]) {
+        let read_value = &read_group["values"][key];
         if let Some(change) = describe_change(read_value, written_value) {
             page.add_item(&format!("{path}/{key} {change}"));
             tree::write_value_content(key, written_value, page);
@@ -132,20 +132,20 @@ fn write_group_changes(path: &str, read_set: &Value, write_set: &Value, page: &m
         }
     }
 
-    for (key, policy) in json_entries(&write_set["policies"]) {
-        if let Some(change) = describe_change(&read_set["policies"][key], policy) {
-            let rule = policy::format_policy_in_full(&policy["policy"]);
+    for (key, written_policy) in json_entries(&written_group["policies"]) {
+        if let Some(change) = describe_change(&read_group["policies"][key], written_policy) {
+            let rule = policy::format_policy_in_full(&written_policy["policy"]);
             page.add_item(&format!("{path}/{key} (policy) {change}: {rule}"));
         } else {
-            note_ignored_content(&format!("{path}/{key} (policy)"), policy, page);
+            note_ignored_content(&format!("{path}/{key} (policy)"), written_policy, page);
         }
     }
 
-    for (key, subgroup) in json_entries(&write_set["groups"]) {
+    for (key, written_subgroup) in json_entries(&written_group["groups"]) {
         write_group_changes(
             &format!("{path}/{key}"),
-            &read_set["groups"][key],
-            subgroup,
+            &read_group["groups"][key],
+            written_subgroup,
             page,
         );
     }

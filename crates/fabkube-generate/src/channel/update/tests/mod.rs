@@ -59,7 +59,7 @@ pub(super) fn updates_of(
 ) -> (Result<Vec<ChannelUpdate>, Stop>, Problems) {
     let mut problems = Problems::new();
     let local = local_parts(network.channels.clone(), Some(current), &mut problems).unwrap();
-    let encoding = Encoding::new(&network, public, AddressForm::AsWritten);
+    let encoding = EncodingInput::new(&network, public, AddressForm::AsWritten);
     let updates = wanted_configs(encoding, local, &mut problems)
         .and_then(|mut wanted| wanted.remove(0).into_target(current, &mut problems))
         .and_then(|target| current.updates_to(target, UpdateFormat::Bare, &mut problems));

@@ -219,7 +219,7 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
     let network = &own.network;
     let material = own.generate();
     let current = running(group_of(network, material.public(), AddressForm::AsWritten));
-    let encoding = Encoding::new(network, material.public(), AddressForm::AsWritten);
+    let encoding = EncodingInput::new(network, material.public(), AddressForm::AsWritten);
     let problems = &mut Problems::new();
     let local = local_parts(network.channels.clone(), Some(&current), problems).unwrap();
     let wanted = &wanted_configs(encoding, local, problems).unwrap()[0];

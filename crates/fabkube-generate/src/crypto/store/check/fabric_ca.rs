@@ -32,11 +32,11 @@ impl OrgCheck<'_> {
         let PairState::CertificateOnly(certificate) = &stored_ca.state else {
             return None;
         };
-        if self.private_keys != KeyRequirement::Required {
+        if self.key_requirement != KeyRequirement::Required {
             return None;
         }
 
-        let message = |key_state: &str| {
+        let message_for = |key_state: &str| {
             format!(
                 "the Fabric CA of `{}` needs the private key of `{}`, which {key_state}",
                 self.org.domain, certificate.common_name
@@ -47,11 +47,11 @@ impl OrgCheck<'_> {
             .as_ref()
             .map(|path| self.store.path(path));
         let problem = match encrypted_key_path {
-            Some(key_path) => Problem::new(Code::FabricCaWithoutKeys, message("is encrypted"))
+            Some(key_path) => Problem::new(Code::FabricCaWithoutKeys, message_for("is encrypted"))
                 .at(&self.place(stored_ca))
                 .at(&Place::file(&key_path))
                 .help(reader::decryption_help(&key_path)),
-            None => Problem::new(Code::FabricCaWithoutKeys, message("was not found"))
+            None => Problem::new(Code::FabricCaWithoutKeys, message_for("was not found"))
                 .at(&self.place(stored_ca))
                 .help(
                     "put the key next to the CA's certificate; if another Fabric CA uses the key, \

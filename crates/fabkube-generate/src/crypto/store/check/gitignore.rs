@@ -35,8 +35,7 @@ pub(crate) fn warn_of_keys_among(
         return;
     };
 
-    let first_name = first_file.file_name().unwrap_or_default();
-    let example_name = fs::to_slash_path(Path::new(first_name));
+    let example_name = first_file.file_name().unwrap_or_default().to_string_lossy();
     let message = format!(
         "git tracks or does not ignore {}",
         count(key_files.len(), "private key")
@@ -68,6 +67,7 @@ fn could_overwrite_key(store: &Store, file: &Path) -> bool {
     let normalized_path =
         PathBuf::from(case_folded_path.replace("organizations/", "Organizations/"));
     let name = case_folded_path.rsplit('/').next().unwrap_or_default();
+    // A checkout would replace a whole folder of keys with a file of the same name.
     if layout::is_key_folder(name) {
         return true;
     }

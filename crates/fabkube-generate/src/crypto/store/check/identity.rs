@@ -1,7 +1,7 @@
 //! Checks what Fabric and Go require of members' certificates besides issuer and dates, including
 //! what Fabric checks only when an identity is used (`fabric/msp/mspimplvalidate.go`).
 
-use super::{OrgCheck, reissue_help, with_severity_for_member};
+use super::{OrgCheck, downgraded_if_user, reissue_help};
 use crate::crypto::msp::chains::ChainError;
 use crate::crypto::msp::ou_config::OuIdentifier;
 use crate::crypto::store::layout;
@@ -21,7 +21,7 @@ impl OrgCheck<'_> {
         code: Code,
         message: String,
     ) -> Problem {
-        with_severity_for_member(member, Problem::new(code, message).at(&self.place(pair)))
+        downgraded_if_user(member, Problem::new(code, message).at(&self.place(pair)))
     }
 
     /// The problem of an identity with a type of key that this Fabric version cannot sign with.
@@ -190,7 +190,7 @@ impl OrgCheck<'_> {
         &self,
         member: Member<'_>,
         pair: &StoredPair,
-        role: PrincipalRole,
+        actual_role: PrincipalRole,
     ) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let expected_role = match member {
@@ -203,7 +203,7 @@ impl OrgCheck<'_> {
         };
         let is_listed_admin =
             expected_role == PrincipalRole::Admin && self.stored_org.msp.lists_admin(certificate);
-        if role == expected_role || is_listed_admin {
+        if actual_role == expected_role || is_listed_admin {
             return None;
         }
         // `named_user_mismatch_problem` reports the roles of the users in values.yaml.
@@ -214,7 +214,7 @@ impl OrgCheck<'_> {
         let message = format!(
             "the OU of `{}` gives it the role `{}`, but your files define it as `{}`",
             certificate.common_name,
-            role.as_str(),
+            actual_role.as_str(),
             expected_role.as_str()
         );
         let expected_ou = expected_role.as_str();
@@ -261,8 +261,8 @@ impl OrgCheck<'_> {
         let will_get_ca = planned_files
             .iter()
             .any(|file| file.path.starts_with(&ca_path));
-        let are_cas_optional = usage == Usage::Tls || will_get_ca;
-        if member_cas.is_empty() && are_cas_optional {
+        // A `tls/ca.crt` without certificates was already reported when it was read.
+        if member_cas.is_empty() && (usage == Usage::Tls || will_get_ca) {
             return None;
         }
 

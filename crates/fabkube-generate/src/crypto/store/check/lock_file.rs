@@ -8,7 +8,7 @@ use crate::crypto::store::request::{ConsenterKeyKind, KeyRequest, OrgInBlock};
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
 use fabkube_model::lock::{self, OrgLock};
-use fabkube_model::network::{Org, OrgKind, Role};
+use fabkube_model::network::{Org, OrgId, OrgKind, Role};
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,64 +23,63 @@ enum CaStatus {
 }
 
 /// Reports keys that differ from those in the lock file or in stored blocks, or that two holders
-/// share. Returns the indexes of the orgs whose CA is missing or partly replaced, for which nothing
+/// share. Returns the IDs of the orgs whose CA is missing or partly replaced, for which nothing
 /// else is worth reporting.
 pub(crate) fn check_recorded_keys(
     request: &KeyRequest<'_>,
     stored_orgs: &[StoredOrg],
     problems: &mut Problems,
-) -> Result<BTreeSet<usize>, Stop> {
-    let mut unusable_org_indices = BTreeSet::new();
-    for (index, (org, stored_org)) in request.network.orgs.iter().zip(stored_orgs).enumerate() {
+) -> Result<BTreeSet<OrgId>, Stop> {
+    let mut unusable_orgs = BTreeSet::new();
+    for (org, stored_org) in request.network.orgs.iter().zip(stored_orgs) {
         if check_org(request, org, stored_org, problems) == CaStatus::Unusable {
-            unusable_org_indices.insert(index);
+            unusable_orgs.insert(org.id);
         }
     }
 
     // An unusable orderer org is already reported, so do not also report its consenters' keys.
-    let has_unusable_orderer_org = unusable_org_indices
+    let has_unusable_orderer_org = unusable_orgs
         .iter()
-        .any(|index| request.network.orgs[*index].kind == OrgKind::Orderer);
+        .any(|&id| request.network.org(id).kind == OrgKind::Orderer);
     if !has_unusable_orderer_org {
         check_consenters_in_blocks(request, stored_orgs, problems)?;
     }
 
     for org_in_block in request.orgs_in_blocks {
-        let index = org_in_block.org.index();
-        if unusable_org_indices.contains(&index) {
+        if unusable_orgs.contains(&org_in_block.org) {
             continue;
         }
-        let ca_status =
-            require_cas_of_org_in_block(request, org_in_block, &stored_orgs[index], problems);
+        let stored_org = &stored_orgs[org_in_block.org.index()];
+        let ca_status = require_cas_of_org_in_block(request, org_in_block, stored_org, problems);
         if ca_status == CaStatus::Unusable {
-            unusable_org_indices.insert(index);
+            unusable_orgs.insert(org_in_block.org);
         }
     }
     check_shared_keys(request, stored_orgs, problems);
-    Ok(unusable_org_indices)
+    Ok(unusable_orgs)
 }
 
 /// Reports members with the key of another member, or of a CA. Orgs can share their company's CA.
 fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], problems: &mut Problems) {
-    let mut paths_by_key = BTreeMap::new();
+    let mut paths_by_fingerprint = BTreeMap::new();
     let ca_pairs = stored_orgs
         .iter()
         .flat_map(|org| [&org.ca.pair, &org.tlsca.pair]);
     for pair in ca_pairs {
-        if let Some(key) = pair.key_fingerprint() {
-            paths_by_key.insert(key, &pair.path);
+        if let Some(fingerprint) = pair.key_fingerprint() {
+            paths_by_fingerprint.insert(fingerprint, &pair.certificate_path);
         }
     }
 
     for (org, stored_org) in request.network.orgs.iter().zip(stored_orgs) {
         for (member, stored_member) in stored_org.members_of(org) {
             // A member may use one key for signing and TLS, so its keys are deduplicated first.
-            let member_keys: BTreeMap<_, _> = [&stored_member.identity, &stored_member.tls]
+            let member_paths: BTreeMap<_, _> = [&stored_member.identity, &stored_member.tls]
                 .into_iter()
-                .filter_map(|pair| Some((pair.key_fingerprint()?, &pair.path)))
+                .filter_map(|pair| Some((pair.key_fingerprint()?, &pair.certificate_path)))
                 .collect();
-            for (key, path) in member_keys {
-                let Some(other_holder_path) = paths_by_key.insert(key, path) else {
+            for (fingerprint, path) in member_paths {
+                let Some(other_holder_path) = paths_by_fingerprint.insert(fingerprint, path) else {
                     continue;
                 };
                 let message = format!(
@@ -122,7 +121,7 @@ fn require_cas_of_org_in_block(
     problems.push(
         Problem::new(Code::BlockWithOtherCas, message)
             .at(&org_in_block.place)
-            .at(&request.store.place(&layout::authority_dir(org, usage)))
+            .at(&request.store.place(&layout::ca_dir(org, usage)))
             .help(help_with_new_network_hint(
                 "undo any change of the org's `Domain`, or else restore the CA from a backup; if \
                  the keys are in another folder, add `--crypto-dir DIR`",
@@ -202,7 +201,7 @@ fn check_ca_keys(
         }
 
         if stored_key.is_none() {
-            let dir = layout::authority_dir(org, usage);
+            let dir = layout::ca_dir(org, usage);
             let message = format!(
                 "the keys of this network are missing: `fabkube.lock` lists `{}`, but its \
                  {ca_kind} was not found",
@@ -231,7 +230,12 @@ fn check_ca_keys(
             "restore the org's folders `ca`, `tlsca` and `msp` from a backup; if a colleague has \
              replaced the CA, get their `fabkube.lock`",
         );
-        problems.report_at(Code::ChangedCa, &store.place(&pair.path), message, help);
+        problems.report_at(
+            Code::ChangedCa,
+            &store.place(&pair.certificate_path),
+            message,
+            help,
+        );
     }
     CaStatus::Usable
 }
@@ -256,8 +260,8 @@ fn changed_consenter_problems(
             .get(name)
             .or(holder_signing_key);
 
-        let changed_key_problem = |key_kind: ConsenterKeyKind, usage: Usage, recorded_key: &str| {
-            let pair = stored_member.pair(usage);
+        let changed_key_problem = |key_kind: ConsenterKeyKind, recorded_key: &str| {
+            let pair = stored_member.pair(key_kind.usage());
             let detail = match pair.key_fingerprint() {
                 Some(stored_key) if stored_key == recorded_key => return None,
                 // `old_keys::reused_key_problems` reports a replaced key.
@@ -270,16 +274,17 @@ fn changed_consenter_problems(
                 "the {} of the consenter `{name}` {detail}",
                 key_kind.as_str()
             );
-            Some(Problem::new(Code::ChangedConsenterKey, message).at(&store.place(&pair.path)))
+            Some(
+                Problem::new(Code::ChangedConsenterKey, message)
+                    .at(&store.place(&pair.certificate_path)),
+            )
         };
 
         // One command replaces both keys, so only the first is reported.
-        let tls_problem = changed_key_problem(ConsenterKeyKind::Tls, Usage::Tls, recorded_tls_key);
-        let signing_problem = || {
-            let recorded_key = recorded_signing_key?;
-            changed_key_problem(ConsenterKeyKind::Signing, Usage::Identity, recorded_key)
-        };
-        if let Some(problem) = tls_problem.or_else(signing_problem) {
+        let problem = changed_key_problem(ConsenterKeyKind::Tls, recorded_tls_key).or_else(|| {
+            recorded_signing_key.and_then(|key| changed_key_problem(ConsenterKeyKind::Signing, key))
+        });
+        if let Some(problem) = problem {
             problems.push(problem.help(help_with_new_network_hint(advice!(
                 "restore the certificate and its key from a backup, because the channel \
                  identifies the orderer by them; if they are lost or have leaked, or if your own \
@@ -321,7 +326,7 @@ fn changed_admin_problem(
         "if somebody else may have the old key, revoke its certificate: {}",
         command::fabkube("crypto revoke FILE")
     );
-    let place = store.place(&pair.path);
+    let place = store.place(&pair.certificate_path);
     Some(
         Problem::new(Code::OldKeyNotRevoked, message)
             .at(&place)
@@ -350,6 +355,7 @@ fn check_consenters_in_blocks(
             orderer_keys.extend(pairs.iter().filter_map(|pair| pair.key_fingerprint()));
         }
     }
+    // Genesis blocks can still name keys that have been replaced since.
     for org_lock in request.lock.orgs.values() {
         orderer_keys.extend(org_lock.replaced_keys.iter().cloned());
     }
@@ -366,7 +372,7 @@ fn check_consenters_in_blocks(
     }
 
     // An orderer removed from the user's files may still have its folder, so look there too.
-    let keys_on_disk = orderer_keys_on_disk(request.store)?;
+    let keys_on_disk = orderer_key_fingerprints_on_disk(request.store)?;
     missing_keys.retain(|key| !keys_on_disk.contains(&key.fingerprint));
     for key in missing_keys {
         let message = format!(
@@ -385,27 +391,27 @@ fn check_consenters_in_blocks(
 
 /// The key fingerprints of all orderers in the store, even of those that are not nodes of the
 /// network.
-fn orderer_keys_on_disk(store: &Store) -> Result<BTreeSet<String>, Stop> {
-    let mut keys = BTreeSet::new();
+fn orderer_key_fingerprints_on_disk(store: &Store) -> Result<BTreeSet<String>, Stop> {
+    let mut fingerprints = BTreeSet::new();
     for org in store.list(Path::new(layout::ORDERER_ORGS))? {
         let orderers_dir = Path::new(layout::ORDERER_ORGS)
             .join(org)
-            .join(layout::ORDERERS);
+            .join(layout::ORDERERS_DIR);
         for orderer in store.list(&orderers_dir)? {
             let [tls_cert_path, signcerts_dir] =
-                layout::orderer_cert_paths(&orderers_dir.join(orderer));
+                layout::orderer_tls_cert_and_signcerts(&orderers_dir.join(orderer));
             let signing_cert_paths = store
                 .list(&signcerts_dir)?
                 .into_iter()
                 .map(|name| signcerts_dir.join(name));
-            for file in signing_cert_paths.chain([tls_cert_path]) {
-                if let Some(bytes) = store.read(&file)?
-                    && let Some(key) = crate::crypto::key_fingerprint(&bytes)
+            for cert_path in signing_cert_paths.chain([tls_cert_path]) {
+                if let Some(bytes) = store.read(&cert_path)?
+                    && let Some(fingerprint) = crate::crypto::key_fingerprint(&bytes)
                 {
-                    keys.insert(key);
+                    fingerprints.insert(fingerprint);
                 }
             }
         }
     }
-    Ok(keys)
+    Ok(fingerprints)
 }

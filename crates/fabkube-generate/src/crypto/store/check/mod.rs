@@ -44,7 +44,7 @@ const EXPIRY_WARNING_PERIOD: Duration = Duration::days(30);
 /// The checks of one org's stored certificates, keys and MSP folders.
 pub(crate) struct OrgCheck<'a> {
     store: &'a Store,
-    private_keys: KeyRequirement,
+    key_requirement: KeyRequirement,
     checks_hosts: bool,
     org: &'a Org,
     stored_org: &'a StoredOrg,
@@ -58,7 +58,7 @@ pub(crate) struct OrgCheck<'a> {
     /// `config.yaml` of the org's own MSP, which channels contain.
     ou_config: OuConfig,
     /// The problems found while reading `config.yaml`.
-    config_problems: Problems,
+    ou_config_problems: Problems,
     /// The problems of the org's own MSP, of which members have copies.
     org_msp_findings: Vec<MspFinding>,
     revocations: Revocations,
@@ -81,7 +81,7 @@ impl<'a> OrgCheck<'a> {
         );
 
         let fabric_version = request.network.fabric_version;
-        let planned_msp = msp_with_planned_files(org, stored_org, missing_material);
+        let planned_msp = msp_with_planned_ca_certificates(org, stored_org, missing_material);
         let authorities = Authorities::from_msp(&planned_msp, Usage::Identity);
         let org_msp_findings = MspCheck {
             msp: &planned_msp,
@@ -93,7 +93,7 @@ impl<'a> OrgCheck<'a> {
 
         Self {
             store: request.store,
-            private_keys: stored_org.resolve_key_requirement(request.private_keys),
+            key_requirement: stored_org.resolve_key_requirement(request.private_keys),
             checks_hosts: request.checks_hosts,
             org,
             stored_org,
@@ -104,7 +104,7 @@ impl<'a> OrgCheck<'a> {
             planned_msp,
             authorities,
             ou_config,
-            config_problems,
+            ou_config_problems: config_problems,
             org_msp_findings,
         }
     }
@@ -112,7 +112,7 @@ impl<'a> OrgCheck<'a> {
     /// Reports all problems of the org and its members.
     pub(crate) fn run(&self, problems: &mut Problems) {
         self.check_node_ous(problems);
-        problems.extend(self.config_problems.iter().cloned());
+        problems.extend(self.ou_config_problems.iter().cloned());
         self.report_org_msp_findings(problems);
         problems.extend(
             Usage::BOTH
@@ -129,8 +129,8 @@ impl<'a> OrgCheck<'a> {
         let members: Vec<_> = self.stored_org.members_of(self.org).enumerate().collect();
         let member_problems: Vec<Problem> = members
             .into_par_iter()
-            .flat_map_iter(|(index, (member, stored_member))| {
-                self.member_problems(index, member, stored_member)
+            .flat_map_iter(|(member_index, (member, stored_member))| {
+                self.member_problems(member_index, member, stored_member)
             })
             .collect();
         problems.extend(member_problems);
@@ -143,13 +143,13 @@ impl<'a> OrgCheck<'a> {
             // An invalid TLS CA breaks connections, so report it like an invalid node certificate.
             Usage::Tls => Code::NodeNotValidToday,
         };
-        let name = usage.ca_name(self.org);
-        let help = advice!(
+        let ca_name = usage.ca_name(self.org);
+        let renewal_help = advice!(
             "if it is self-signed, renew it with {}; otherwise have it reissued by the CA that \
              issued it",
-            command::fabkube(format!("crypto renew --ca {name}"))
+            command::fabkube(format!("crypto renew --ca {ca_name}"))
         );
-        if let Some(problem) = self.validity_problem(pair, validity_code, &help) {
+        if let Some(problem) = self.validity_problem(pair, validity_code, &renewal_help) {
             problems.push(problem);
         }
         if let Some(problem) = self.key_mismatch_problem(pair, Severity::Warning) {
@@ -158,7 +158,7 @@ impl<'a> OrgCheck<'a> {
     }
 
     fn place(&self, pair: &StoredPair) -> Place {
-        self.store.place(&pair.path)
+        self.store.place(&pair.certificate_path)
     }
 
     fn check_node_ous(&self, problems: &mut Problems) {
@@ -204,12 +204,12 @@ impl<'a> OrgCheck<'a> {
                 .planned_msp
                 .certificate_files()
                 .find(|(folder, file)| Path::new(folder).join(&file.name) == finding.file);
-            for usage in Usage::BOTH {
-                let pair = self.stored_org.ca_pair(usage);
-                if let Some((_, file)) = affected_file
-                    && pair.certificate().is_some_and(|ca| ca.pem == file.bytes)
-                {
-                    problem = problem.at(&self.place(pair));
+            if let Some((_, file)) = affected_file {
+                for usage in Usage::BOTH {
+                    let ca_pair = self.stored_org.ca_pair(usage);
+                    if ca_pair.certificate().is_some_and(|ca| ca.pem == file.bytes) {
+                        problem = problem.at(&self.place(ca_pair));
+                    }
                 }
             }
             problems.push(problem);
@@ -270,15 +270,15 @@ impl<'a> OrgCheck<'a> {
         stored_member: &StoredMember,
         planned_files: &[PublicFile],
     ) -> Vec<Problem> {
-        let has_msp = member.usages().contains(&Usage::Identity);
-        if !has_msp {
+        if !member.has_msp() {
             return Vec::new();
         }
         let member_msp = &stored_member.msp;
         let org_msp = &self.stored_org.msp;
+        let has_org_config = member_msp.config_yaml == org_msp.config_yaml;
         // A member's MSP is usually a copy of the org's MSP. It then needs no check of its own,
         // unless files are still to be added.
-        let is_copy_of_org_msp = member_msp.config_yaml == org_msp.config_yaml
+        let is_copy_of_org_msp = has_org_config
             && member_msp
                 .certificate_files()
                 .eq(org_msp.certificate_files());
@@ -288,7 +288,7 @@ impl<'a> OrgCheck<'a> {
 
         let dir = layout::member_msp_dir(self.org, member);
         let mut config_problems = Problems::new();
-        let ou_config = if member_msp.config_yaml == org_msp.config_yaml {
+        let ou_config = if has_org_config {
             self.ou_config.clone()
         } else {
             let config_path = self.store.path(&dir.join("config.yaml"));
@@ -314,7 +314,7 @@ impl<'a> OrgCheck<'a> {
             .iter()
             .cloned()
             .chain(msp_problems)
-            .map(|problem| with_severity_for_member(member, problem))
+            .map(|problem| downgraded_if_user(member, problem))
             .collect()
     }
 
@@ -328,13 +328,6 @@ impl<'a> OrgCheck<'a> {
         if expected_usages(self.org, self.stored_org, member, stored_member).is_empty() {
             return Vec::new();
         }
-        let planned_files = self
-            .missing_material
-            .incomplete_members
-            .iter()
-            .find(|incomplete_member| incomplete_member.index == member_index)
-            .map(|incomplete_member| incomplete_member.missing_files.as_slice())
-            .unwrap_or_default();
         if self.is_member_revoked(stored_member) {
             // The other checks do not matter for a revoked member.
             return self
@@ -343,12 +336,19 @@ impl<'a> OrgCheck<'a> {
                 .collect();
         }
 
-        let mut problems = self.member_msp_problems(member, stored_member, planned_files);
+        let files_to_generate = self
+            .missing_material
+            .incomplete_members
+            .iter()
+            .find(|incomplete_member| incomplete_member.index == member_index)
+            .map(|incomplete_member| incomplete_member.missing_files.as_slice())
+            .unwrap_or_default();
+        let mut problems = self.member_msp_problems(member, stored_member, files_to_generate);
         if let Some(problem) = self.named_user_mismatch_problem(member, &stored_member.identity) {
             problems.push(problem);
         }
         for &usage in member.usages() {
-            problems.extend(self.pair_problems(member, stored_member, usage, planned_files));
+            problems.extend(self.pair_problems(member, stored_member, usage, files_to_generate));
         }
 
         if self.checks_hosts {
@@ -379,7 +379,7 @@ impl<'a> OrgCheck<'a> {
             if member.is_org_admin() {
                 problem
             } else {
-                with_severity_for_member(member, problem)
+                downgraded_if_user(member, problem)
             }
         });
         let is_issuer_known = issuer_problem.is_none();
@@ -423,7 +423,7 @@ impl<'a> OrgCheck<'a> {
 }
 
 /// The problem as it counts for a member: nodes run even if a user's certificates are wrong.
-fn with_severity_for_member(member: Member<'_>, mut problem: Problem) -> Problem {
+fn downgraded_if_user(member: Member<'_>, mut problem: Problem) -> Problem {
     if matches!(member, Member::User(_)) && problem.severity == Severity::Error {
         problem.severity = Severity::Warning;
     }
@@ -438,7 +438,7 @@ fn defines_admins(files: &[PublicFile], dir: &Path) -> bool {
 }
 
 /// An org's own MSP with the existing CA certificates that this run adds to it.
-fn msp_with_planned_files(
+fn msp_with_planned_ca_certificates(
     org: &Org,
     stored_org: &StoredOrg,
     missing: &MissingMaterial,

@@ -20,7 +20,7 @@ impl OrgCheck<'_> {
         if certificate.is_valid_for_host(server_name) {
             return None;
         }
-        // If the node needs this SAN apart from Prometheus, `missing_sans_problem` reports it.
+        // If other clients need this SAN too, `missing_sans_problem` reports it.
         if missing_sans(Member::Node(node), certificate).contains(&server_name) {
             return None;
         }
@@ -70,13 +70,15 @@ impl OrgCheck<'_> {
             member.common_name(),
             missing_hosts.join("`, `")
         );
-        let mut problem = Problem::new(code, message).at(&self.place(pair));
+        let mut problem = Problem::new(code, message)
+            .at(&self.place(pair))
+            .help(help_with_new_network_hint(help));
         // Since Fabric 2.3, TLS ignores the common name, so a certificate without SANs is unusable.
         let ignores_common_name = self.fabric_version >= FabricVersion::new(2, 3, 0);
         if certificate.sans().is_empty() && ignores_common_name {
             problem.severity = Severity::Error;
         }
-        Some(problem.help(help_with_new_network_hint(help)))
+        Some(problem)
     }
 }
 
@@ -112,7 +114,7 @@ fn node_missing_sans_help(
     let other_nodes_can_connect = node
         .dialled_hosts
         .iter()
-        .all(|name| certificate.is_valid_for_host(name));
+        .all(|host| certificate.is_valid_for_host(host));
     let lacks_external_host = node
         .exposure
         .as_ref()

@@ -1,7 +1,7 @@
 //! Checks the keys that nodes and users have had before: none may come back, and the certificates
 //! of old signing keys have to be revoked.
 
-use super::with_severity_for_member;
+use super::downgraded_if_user;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::own_ca::{
     RevocationTarget, record_current_certificates, revocation_steps,
@@ -36,7 +36,7 @@ pub(super) fn reused_key_problems(
             .map(|&usage| stored_member.pair(usage))
             .find(|pair| {
                 pair.key_fingerprint()
-                    .is_some_and(|key| org_lock.replaced_keys.contains(&key))
+                    .is_some_and(|fingerprint| org_lock.replaced_keys.contains(&fingerprint))
             });
         let Some(pair) = pair_with_replaced_key else {
             continue;
@@ -48,8 +48,9 @@ pub(super) fn reused_key_problems(
             "restore its newest certificates from git; if their keys are lost, run {}",
             command::fabkube(format!("crypto renew --new-key --node {name}"))
         ));
-        let problem = Problem::new(Code::ReplacedKey, message).at(&store.place(&pair.path));
-        problems.push(with_severity_for_member(member, problem.help(help)));
+        let problem =
+            Problem::new(Code::ReplacedKey, message).at(&store.place(&pair.certificate_path));
+        problems.push(downgraded_if_user(member, problem.help(help)));
     }
     problems
 }
@@ -86,7 +87,7 @@ pub(crate) fn unrevoked_cert_problems(
                 current_cert,
                 stored_member.tls.certificate(),
             );
-            place = store.place(&stored_member.identity.path);
+            place = store.place(&stored_member.identity.certificate_path);
         }
 
         let unrevoked_certs: Vec<_> = holder_lock
@@ -138,7 +139,8 @@ fn revocation_help(
         holder_lock.certificates.iter().any(|certificate| {
             let has_current_key = certificate.key == holder_lock.signing_key
                 || certificate.key == holder_lock.tls_key;
-            has_current_key && certificate.common_name == old_cert.common_name
+            let has_same_enrollment_id = certificate.common_name == old_cert.common_name;
+            has_current_key && has_same_enrollment_id
         })
     };
     let ca_key_id = stored_org

@@ -22,8 +22,8 @@ pub(crate) fn note_orphaned_folders(
     for dir in orphaned_dirs(network, store)? {
         // Skip imported orgs, which have no `users` folder: this project has no keys of theirs to
         // revoke.
-        let is_org = dir.components().count() == layout::ORG_DIR_DEPTH;
-        let is_imported_org = is_org && !store.dir().is_dir(&dir.join("users"))?;
+        let is_org_dir = dir.components().count() == layout::ORG_DIR_DEPTH;
+        let is_imported_org = is_org_dir && !store.dir().is_dir(&dir.join("users"))?;
         if !is_imported_org {
             orphans.push(dir);
         }
@@ -63,17 +63,17 @@ pub(crate) fn orphaned_dirs(network: &Network, store: &Store) -> Result<Vec<Path
             if !store.dir().is_dir(&org_dir)? {
                 continue;
             }
-            if !defined_org_dirs.contains(&org_dir) {
-                let is_external_org = network
+            let is_external_org = || {
+                network
                     .channels
                     .iter()
-                    .any(|channel| channel.has_external_org(&org_dir));
-                if !is_external_org {
-                    orphans.push(org_dir);
-                }
-                continue;
+                    .any(|channel| channel.has_external_org(&org_dir))
+            };
+            if defined_org_dirs.contains(&org_dir) {
+                orphans.extend(orphaned_member_dirs(store, &org_dir, &defined_member_dirs)?);
+            } else if !is_external_org() {
+                orphans.push(org_dir);
             }
-            orphans.extend(orphaned_member_dirs(store, &org_dir, &defined_member_dirs)?);
         }
     }
 

@@ -88,9 +88,8 @@ fn read_ou_config(msp: &MspFolder, identity_cas: &Authorities) -> Result<OuConfi
         return Err(format!("its `msp/config.yaml` cannot be read: {message}"));
     }
 
-    let required_ous = config.required_ous().iter();
-    let role_ous = config.role_ous();
-    for ou in required_ous.chain(role_ous.iter().map(|(_, ou)| *ou)) {
+    let role_ous = config.role_ous().into_iter().map(|(_role, ou)| ou);
+    for ou in config.required_ous().iter().chain(role_ous) {
         let ca_path = ou.ca_path();
         let accepts_any_ca = ca_path.is_empty();
         if accepts_any_ca {

@@ -125,7 +125,7 @@ impl OrgCheck<'_> {
         }
 
         let needs_private_key =
-            self.private_keys == KeyRequirement::Required && member.has_kubernetes_secret();
+            self.key_requirement == KeyRequirement::Required && member.has_kubernetes_secret();
         if !needs_private_key {
             return None;
         }
@@ -234,6 +234,7 @@ pub(crate) fn merge_missing_key_problems(problems: &mut Problems) {
             continue;
         }
 
+        // `at_places` skips the place that the first problem already has.
         let places = key_problems
             .iter()
             .flat_map(|problem| problem.places.clone());

@@ -28,6 +28,7 @@ impl OrgCheck<'_> {
         let certificate = stored_member.identity.certificate()?;
         let name = member.common_name();
         let place = self.place(&stored_member.identity);
+        // The caller has found that either the certificate or the key is revoked.
         let is_only_key_revoked = !self.revocations.is_revoked(certificate);
         if is_only_key_revoked {
             // Another tool has renewed the certificate, with a new serial number.
@@ -54,7 +55,8 @@ impl OrgCheck<'_> {
         let message = format!("the certificate of `{name}` is revoked");
         let mut problem = Problem::new(Code::RevokedButNeeded, message).at(&place);
         // A revoked administrator blocks only `apply`, unless nodes list it in `admincerts`.
-        if !member.is_server() && !self.org.node_ous.uses_admincerts() {
+        let is_admin = matches!(member, Member::User(_));
+        if is_admin && !self.org.node_ous.uses_admincerts() {
             problem.severity = Severity::Warning;
         }
         Some(problem.help(new_key_help(name)))

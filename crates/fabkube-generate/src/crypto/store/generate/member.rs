@@ -121,7 +121,7 @@ impl OrgGenerator<'_> {
     ) -> Result<&'c [u8], Stop> {
         match source {
             FileSource::Bytes(bytes) => Ok(bytes),
-            FileSource::CaCert(usage) => Ok(&certs_to_copy.authorities.get(*usage).certificate.pem),
+            FileSource::CaCert(usage) => Ok(&certs_to_copy.issuing_cas.get(*usage).certificate.pem),
             FileSource::MemberCert(member_index) => {
                 let stored_member = &self.stored_org.members[*member_index];
                 if let Some(stored_cert) = stored_member.identity.certificate() {

@@ -67,7 +67,8 @@ pub(crate) fn generate_missing(
             let completed_members = generator.run()?;
 
             // The CAs and the org's MSP are read back, but the members are already in memory.
-            let mut completed_org = reader::read_org_without_members(org, request.store)?.value;
+            let mut completed_org =
+                reader::read_org_without_members(org, request.store)?.ignoring_problems();
             completed_org.members = stored_org.members;
             for (index, member) in completed_members {
                 completed_org.members[index] = member;
@@ -88,7 +89,7 @@ fn dirs_to_generate(org: &Org, missing: &MissingMaterial) -> Vec<String> {
     let ca_dirs = missing
         .usages_without_ca
         .iter()
-        .map(|usage| layout::authority_dir(org, *usage));
+        .map(|usage| layout::ca_dir(org, *usage));
     let member_dirs = missing
         .incomplete_members
         .iter()
@@ -168,7 +169,7 @@ struct NewPairs<'a> {
 /// The new certificates that are copied into other public files.
 #[derive(Clone, Copy)]
 struct CertsToCopy<'a> {
-    authorities: &'a IssuingCas,
+    issuing_cas: &'a IssuingCas,
     new_pairs: &'a [NewPairs<'a>],
 }
 
@@ -190,7 +191,7 @@ impl NewPairs<'_> {
 impl OrgGenerator<'_> {
     /// Generates what the org lacks. Returns the members that lacked something, with their indexes.
     fn run(&self) -> Result<Vec<(usize, StoredMember)>, Stop> {
-        let authorities = IssuingCas {
+        let issuing_cas = IssuingCas {
             signing: self.open_or_generate_ca(Usage::Identity)?,
             tls: self.open_or_generate_ca(Usage::Tls)?,
         };
@@ -198,7 +199,7 @@ impl OrgGenerator<'_> {
             .missing_material
             .incomplete_members
             .par_iter()
-            .map(|member| self.issue_pairs(member, &authorities))
+            .map(|incomplete_member| self.issue_pairs(incomplete_member, &issuing_cas))
             .collect::<Result<_, _>>()?;
 
         // Write `Admin` first, so that an interrupted run cannot leave copies of its certificate in
@@ -208,7 +209,7 @@ impl OrgGenerator<'_> {
             std::cmp::Reverse(member.is_org_admin())
         });
         let certs_to_copy = CertsToCopy {
-            authorities: &authorities,
+            issuing_cas: &issuing_cas,
             new_pairs: &pairs_by_member,
         };
         let new_folders = pairs_by_member
@@ -241,7 +242,7 @@ impl OrgGenerator<'_> {
             .any(|member| member.missing_usages.contains(&usage));
         let issuer = match stored_ca.key() {
             Some(key) if has_certs_to_issue => {
-                Some(Issuer::open(certificate, key).map_err(Stop::Internal)?)
+                Some(Issuer::new(certificate, key).map_err(Stop::Internal)?)
             }
             _ => None,
         };
@@ -256,8 +257,8 @@ impl OrgGenerator<'_> {
         let profile = CertProfile::for_ca(self.org, usage);
         let certificate = issue::root_ca(&profile, key, self.now)?;
 
-        let dir = layout::authority_dir(self.org, usage);
-        let cert_path = layout::authority_cert_path(self.org, usage);
+        let dir = layout::ca_dir(self.org, usage);
+        let cert_path = layout::ca_cert_path(self.org, usage);
         let files = [
             PendingFile::key(dir.join(layout::KEY_FILE), key),
             PendingFile::public(cert_path, &certificate.pem),
@@ -265,18 +266,18 @@ impl OrgGenerator<'_> {
         self.add_files(&dir, &files)?;
         self.progress.step();
 
-        let issuer = Issuer::open(&certificate, key).map_err(Stop::Internal)?;
+        let issuer = Issuer::new(&certificate, key).map_err(Stop::Internal)?;
         Ok(IssuingCa {
             certificate,
             issuer: Some(issuer),
         })
     }
 
-    fn issue_pairs<'l>(
-        &'l self,
-        incomplete_member: &'l IncompleteMember,
-        authorities: &IssuingCas,
-    ) -> Result<NewPairs<'l>, Stop> {
+    fn issue_pairs<'m>(
+        &'m self,
+        incomplete_member: &'m IncompleteMember,
+        issuing_cas: &IssuingCas,
+    ) -> Result<NewPairs<'m>, Stop> {
         let member = self.members[incomplete_member.index];
         let mut pairs = Vec::with_capacity(incomplete_member.missing_usages.len());
         for &usage in &incomplete_member.missing_usages {
@@ -285,7 +286,7 @@ impl OrgGenerator<'_> {
                 Stop::Internal("a certificate was planned for a key that cannot sign".to_owned())
             })?;
             let profile = CertProfile::for_member(self.org, member, usage);
-            let certificate = self.issue(authorities.get(usage), &profile, public_key)?;
+            let certificate = self.issue(issuing_cas.get(usage), &profile, public_key)?;
             pairs.push(NewPair {
                 usage,
                 key,

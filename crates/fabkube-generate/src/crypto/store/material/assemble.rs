@@ -36,7 +36,7 @@ pub(crate) fn build_material(
         .zip(stored_orgs)
         .map(|(org, stored_org)| org_material(org, stored_org, request.lock))
         .collect();
-    // Errors are collected in order, so that the same one is returned in every run.
+    // Rayon would return any of the errors; this sequential pass always returns the first.
     let (org_certs, org_keys) = org_results.into_iter().collect::<Result<_, Stop>>()?;
 
     let has_scheduled_backups = request.network.agents.backups.schedule.is_some();
@@ -60,29 +60,30 @@ fn org_material(
 ) -> Result<(OrgCerts, OrgKeys), Stop> {
     let authorities = Usage::BOTH.map(|usage| stored_org.ca_certificates(usage));
     // Members are stored in the order of `Member::all`: nodes, users, Fabric CA, chaincode servers.
-    let mut members = stored_org.members.into_iter();
+    let mut stored_members = stored_org.members.into_iter();
 
-    let (mut node_certs, mut node_keys): (Vec<_>, Vec<_>) = members
+    let (mut node_certs, mut node_keys): (Vec<_>, Vec<_>) = stored_members
         .by_ref()
         .take(org.nodes.len())
         .map(node_material)
         .collect::<Result<_, Stop>>()?;
     let mut user_certs = Vec::new();
     let mut user_keys = Vec::new();
-    for stored_user in members.by_ref().take(org.users.len()) {
+    for stored_user in stored_members.by_ref().take(org.users.len()) {
         let (certs, keys) = user_material(stored_user).unzip();
         user_certs.push(certs);
         user_keys.push(keys);
     }
     let fabric_ca_member = if org.fabric_ca.is_some() {
-        members.next()
+        stored_members.next()
     } else {
         None
     };
     let (mut fabric_ca_certs, fabric_ca_tls_key) =
         fabric_ca_member.map(server_material).transpose()?.unzip();
-    let (chaincode_certs, chaincode_keys) =
-        members.map(server_material).collect::<Result<_, Stop>>()?;
+    let (chaincode_certs, chaincode_keys) = stored_members
+        .map(server_material)
+        .collect::<Result<_, Stop>>()?;
 
     for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
         if node.uses_hsm {
@@ -91,16 +92,16 @@ fn org_material(
     }
     // A node checks its administrators, for example when they install a chaincode, only against
     // its own MSP. So that MSP needs the org's revocation lists too.
-    for node in &mut node_certs {
-        add_org_crls(&mut node.msp.crls, &stored_org.msp.crls);
+    for certs in &mut node_certs {
+        add_org_crls(&mut certs.msp.crls, &stored_org.msp.crls);
     }
 
     let cross_certs_pem = cross_certificates_pem(&stored_org.retired_cas);
-    for node in &mut node_certs {
-        node.tls.chain.clone_from(&cross_certs_pem);
+    for certs in &mut node_certs {
+        certs.tls.cross_certs_pem.clone_from(&cross_certs_pem);
     }
-    if let Some(tls) = &mut fabric_ca_certs {
-        tls.chain = cross_certs_pem;
+    if let Some(tls_certs) = &mut fabric_ca_certs {
+        tls_certs.cross_certs_pem = cross_certs_pem;
     }
 
     let (ca, ca_key) = certificate_and_key(stored_org.ca.pair, "ca")?;
@@ -157,7 +158,7 @@ fn cross_certificates_pem(retired_cas: &[RetiredCa]) -> String {
 fn revoked_node_names(
     org: &Org,
     org_lock: Option<&OrgLock>,
-    revoked_certs: &IssuedCerts,
+    revoked_certs_on_disk: &IssuedCerts,
     revocations: &Revocations,
 ) -> Vec<String> {
     let has_revoked_cert_in_lock = |name: &str| {
@@ -169,7 +170,7 @@ fn revoked_node_names(
             .iter()
             .any(|certificate| revocations.is_serial_revoked(&certificate.serial))
     };
-    let has_revoked_cert_on_disk = |name: &str| !revoked_certs.for_holder(name).is_empty();
+    let has_revoked_cert_on_disk = |name: &str| !revoked_certs_on_disk.for_holder(name).is_empty();
     org.nodes
         .iter()
         .map(|node| &node.common_name)
@@ -189,7 +190,7 @@ fn user_material(stored_member: StoredMember) -> Option<(UserCerts, UserKeys)> {
     let certs = UserCerts {
         msp: stored_member.msp,
         signing_cert,
-        tls: tls_cert,
+        tls_cert,
         tls_ca: stored_member.tls_ca_pem.unwrap_or_default(),
     };
     let keys = UserKeys {
@@ -223,7 +224,7 @@ fn server_material(stored_member: StoredMember) -> Result<(TlsCerts, Secret), St
 fn tls_certs(certificate: Certificate, ca: Option<Vec<u8>>) -> TlsCerts {
     TlsCerts {
         certificate,
-        chain: String::new(),
+        cross_certs_pem: String::new(),
         ca: ca.unwrap_or_default(),
     }
 }
@@ -239,7 +240,7 @@ fn certificate_and_key(
         PairState::Missing | PairState::Broken => {
             return Err(Stop::Internal(format!(
                 "`{}` is missing although it was checked",
-                stored_pair.path.display()
+                stored_pair.certificate_path.display()
             )));
         }
     };

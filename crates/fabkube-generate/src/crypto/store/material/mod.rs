@@ -84,7 +84,7 @@ pub struct UserCerts {
     /// The signing certificate of the user.
     pub signing_cert: Certificate,
     /// The TLS client certificate. It can be `None` only if no node asks the user for one.
-    pub tls: Option<Certificate>,
+    pub tls_cert: Option<Certificate>,
     /// The content of `tls/ca.crt`, the TLS CA's certificate; empty if the file is missing.
     pub tls_ca: Vec<u8>,
 }
@@ -95,15 +95,19 @@ pub struct TlsCerts {
     pub certificate: Certificate,
     /// The certificates in which replaced TLS CAs certify their successors, as PEM. Empty if no TLS
     /// CA was replaced, and for chaincode servers.
-    pub chain: String,
+    pub cross_certs_pem: String,
     /// The content of `tls/ca.crt`, the TLS CA's certificate; empty if the file is missing.
     pub ca: Vec<u8>,
 }
 
 impl TlsCerts {
-    /// The certificates that the holder sends in a TLS handshake, as PEM: its own, then `chain`.
+    /// The certificates that the holder sends in a TLS handshake, as PEM: its own, then the
+    /// cross-certificates.
     pub fn served_chain(&self) -> Vec<u8> {
-        pem::join([self.certificate.pem.as_slice(), self.chain.as_bytes()])
+        pem::join([
+            self.certificate.pem.as_slice(),
+            self.cross_certs_pem.as_bytes(),
+        ])
     }
 }
 
@@ -119,7 +123,7 @@ pub struct MemberKeys {
 #[derive(Debug)]
 pub struct UserKeys {
     pub identity: Secret,
-    /// The key of [`UserCerts::tls`].
+    /// The key of [`UserCerts::tls_cert`].
     pub tls: Option<Secret>,
 }
 
@@ -215,10 +219,10 @@ impl OrgCerts {
             add_certificate(&node.common_name, Usage::Tls, &certs.tls.certificate);
         }
         for (user, certs) in self.users_with_certificates(org) {
-            let is_deployed = Member::User(user).needs_certificate(Usage::Identity);
-            if is_deployed && !self.revocations.is_revoked(&certs.signing_cert) {
+            let needs_certificate = Member::User(user).needs_certificate(Usage::Identity);
+            if needs_certificate && !self.revocations.is_revoked(&certs.signing_cert) {
                 add_certificate(&user.common_name, Usage::Identity, &certs.signing_cert);
-                if let Some(tls) = &certs.tls {
+                if let Some(tls) = &certs.tls_cert {
                     add_certificate(&user.common_name, Usage::Tls, tls);
                 }
             }
@@ -237,10 +241,12 @@ impl OrgCerts {
     /// The certificates of the org's issuing CAs, and of its other CAs, such as the root above an
     /// intermediate one. Those may share a name, so their holder includes a part of their key.
     fn ca_certificates(&self, org: &Org) -> Vec<HeldCertificate<'_>> {
+        const SHORT_FINGERPRINT_LEN: usize = 16;
+
         let mut certificates = Vec::new();
         for (usage, issuing_ca) in [(Usage::Identity, &self.ca), (Usage::Tls, &self.tlsca)] {
             let mut seen_keys = BTreeSet::new();
-            for certificate in [issuing_ca].into_iter().chain(self.cas_for(usage)) {
+            for certificate in std::iter::once(issuing_ca).chain(self.cas_for(usage)) {
                 let fingerprint = &certificate.key_fingerprint;
                 let is_new_key = seen_keys.insert(fingerprint);
                 if !is_new_key {
@@ -249,7 +255,8 @@ impl OrgCerts {
                 let holder = if *fingerprint == issuing_ca.key_fingerprint {
                     usage.ca_name(org)
                 } else {
-                    let short_fingerprint: String = fingerprint.chars().take(16).collect();
+                    let short_fingerprint: String =
+                        fingerprint.chars().take(SHORT_FINGERPRINT_LEN).collect();
                     format!("{} ({short_fingerprint})", certificate.common_name)
                 };
                 certificates.push(HeldCertificate {
@@ -294,7 +301,7 @@ impl OrgCerts {
             .filter_map(Option::as_ref)
             .filter_map(move |user| match usage {
                 Usage::Identity => Some(&user.signing_cert),
-                Usage::Tls => user.tls.as_ref(),
+                Usage::Tls => user.tls_cert.as_ref(),
             });
         node_certs.chain(user_certs)
     }
@@ -307,17 +314,18 @@ impl OrgCerts {
             .users_with_certificates(org)
             .filter(|(user, certs)| {
                 let is_revoked = || self.revocations.is_revoked(&certs.signing_cert);
+                // The default administrator is trusted even if revoked, because fabkube acts as it.
                 user.is_default_admin || (user.has_admin_rights() && !is_revoked())
             })
-            .filter_map(|(_, certs)| certs.tls.as_ref());
+            .filter_map(|(_, certs)| certs.tls_cert.as_ref());
 
         let mut pem = String::new();
         for certificate in admin_tls_certs {
             pem.push_str(&certificate.pem_block());
             // A Go client sends its certificate only if the server lists the issuer among its
             // trusted subjects, so add a stand-in certificate with the issuer's name.
-            if let Some(issuer_hint) = with_issuer_as_subject(certificate) {
-                pem.push_str(&issuer_hint.pem_block());
+            if let Some(issuer_stand_in) = with_issuer_as_subject(certificate) {
+                pem.push_str(&issuer_stand_in.pem_block());
             }
         }
         pem.into_bytes()
@@ -385,13 +393,17 @@ impl OrgCerts {
             let tls_cert = Some(&certs.tls.certificate);
             (&node.common_name, &certs.signing_cert, tls_cert)
         });
-        let users = self
-            .users_with_certificates(org)
-            .map(|(user, certs)| (&user.common_name, &certs.signing_cert, certs.tls.as_ref()));
+        let users = self.users_with_certificates(org).map(|(user, certs)| {
+            (
+                &user.common_name,
+                &certs.signing_cert,
+                certs.tls_cert.as_ref(),
+            )
+        });
 
         for (name, signing_cert, tls_cert) in nodes.chain(users) {
-            // If a user has a replaced key again, which is only a warning, keep the newer key that
-            // the lock file records.
+            // A user can go back to a replaced key with only a warning, but the lock file must
+            // keep the newer key.
             if org_lock
                 .replaced_keys
                 .contains(&signing_cert.key_fingerprint)
@@ -421,6 +433,7 @@ impl OrgCerts {
 
         for (node, certs) in org.nodes.iter().zip(&self.nodes) {
             let name = &node.common_name;
+            // A former consenter stays pinned for as long as it is a node.
             if network.is_consenter(node.id) || tls_keys.contains_key(name) {
                 tls_keys.insert(name.clone(), certs.tls.certificate.key_fingerprint.clone());
             }
@@ -479,8 +492,7 @@ impl Material {
     /// Whether this run has generated a CA for one of the network's orgs.
     pub fn has_new_ca(&self, network: &Network) -> bool {
         network.orgs.iter().any(|org| {
-            let dirs =
-                Usage::BOTH.map(|usage| lock::folder_key(&layout::authority_dir(org, usage)));
+            let dirs = Usage::BOTH.map(|usage| lock::folder_key(&layout::ca_dir(org, usage)));
             dirs.iter().any(|dir| self.generated_paths.contains(dir))
         })
     }
@@ -490,7 +502,7 @@ impl Material {
     /// blocks may still name it.
     pub fn record_in_lock(&self, network: &Network, lock: &mut Lock) {
         for (org, org_certs) in network.orgs.iter().zip(&self.public.orgs) {
-            // While members still use a retired CA, keep their new keys in the lock file.
+            // Recording the keys from a retired CA would overwrite the new ones in the lock file.
             if org_certs.retired_cas.iter().any(|ca| ca.is_in_use) {
                 continue;
             }

@@ -31,7 +31,7 @@ pub(crate) struct MissingMaterial {
 /// The certificates and public files that a member lacks in the store.
 #[derive(Debug)]
 pub(crate) struct IncompleteMember {
-    /// The member's index in [`MemberCert::all`].
+    /// The member's index in [`Member::all`].
     pub index: usize,
     /// The usages for which the member needs a new key and a certificate.
     pub missing_usages: Vec<Usage>,
@@ -52,7 +52,7 @@ pub(crate) enum FileSource {
     Bytes(Vec<u8>),
     /// The certificate of the org's CA for this usage, which may not exist yet.
     CaCert(Usage),
-    /// The signing certificate of the member at this index in [`MemberCert::all`].
+    /// The signing certificate of the member at this index in [`Member::all`].
     MemberCert(usize),
 }
 
@@ -98,8 +98,9 @@ impl MissingMaterial {
 
         let msp_files = MspFiles::for_org(org, stored_org);
         let mut incomplete_members = Vec::new();
-        for (index, (member, stored_member)) in stored_org.members_of(org).enumerate() {
+        for (member_index, (member, stored_member)) in stored_org.members_of(org).enumerate() {
             let usages = expected_usages(org, stored_org, member, stored_member);
+            // A user who gets no certificates needs no MSP files either.
             if usages.is_empty() {
                 continue;
             }
@@ -108,10 +109,11 @@ impl MissingMaterial {
                 .filter(|usage| member.usages_with_key_file().contains(usage))
                 .filter(|usage| stored_member.pair(*usage).lacks_certificate())
                 .collect();
-            let missing_files = msp_files.missing_for_member(org, index, member, stored_member);
+            let missing_files =
+                msp_files.missing_for_member(org, member_index, member, stored_member);
             if !missing_usages.is_empty() || !missing_files.is_empty() {
                 incomplete_members.push(IncompleteMember {
-                    index,
+                    index: member_index,
                     missing_usages,
                     missing_files,
                 });
@@ -153,7 +155,7 @@ impl MissingMaterial {
         }
 
         for usage in &self.usages_without_ca {
-            let path = layout::authority_cert_path(org, *usage);
+            let path = layout::ca_cert_path(org, *usage);
             report_missing(&path, "the certificate of the CA");
         }
         for file in &self.org_msp_files {
@@ -224,9 +226,7 @@ impl MissingMaterial {
             let Some((first_member, _)) = uncertified_members.first() else {
                 continue;
             };
-            let Some(IssuingObstacle { reason, help }) =
-                issuing_obstacle(request, stored_org, usage)
-            else {
+            let Some(obstacle) = issuing_obstacle(request, stored_org, usage) else {
                 continue;
             };
 
@@ -238,14 +238,14 @@ impl MissingMaterial {
                 keys: KeysToCertify::New,
                 san_retention: SanRetention::KeepOldHosts,
             };
-            let help =
-                help.unwrap_or_else(|| external_ca_order.help(uncertified_members.iter().copied()));
+            let external_ca_help = || external_ca_order.help(uncertified_members.iter().copied());
+            let help = obstacle.help.unwrap_or_else(external_ca_help);
             let shown_count = 1;
             let and_others = and_more(uncertified_members.len(), shown_count);
             let message = format!(
-                "the CA in the org's folder cannot issue a certificate for `{}`{and_others}: \
-                 {reason}",
-                first_member.common_name()
+                "the CA in the org's folder cannot issue a certificate for `{}`{and_others}: {}",
+                first_member.common_name(),
+                obstacle.reason
             );
             let certificate_places = uncertified_members
                 .iter()
@@ -253,7 +253,7 @@ impl MissingMaterial {
                 .map(|path| request.store.place(&path));
             problems.push(
                 Problem::new(Code::CaCannotIssue, message)
-                    .at(&request.store.place(&stored_ca.path))
+                    .at(&request.store.place(&stored_ca.certificate_path))
                     .at_places(certificate_places)
                     .help(help),
             );
@@ -261,7 +261,7 @@ impl MissingMaterial {
     }
 
     /// The members for which everything missing can be generated.
-    pub(crate) fn generatable_members(
+    pub(crate) fn members_ready_to_generate(
         &self,
         request: &KeyRequest<'_>,
         stored_org: &StoredOrg,
@@ -270,14 +270,13 @@ impl MissingMaterial {
             .into_iter()
             .filter(|usage| issuing_obstacle(request, stored_org, *usage).is_some())
             .collect();
-        self.incomplete_members
-            .iter()
-            .filter(move |incomplete_member| {
-                !incomplete_member
-                    .missing_usages
-                    .iter()
-                    .any(|usage| blocked_usages.contains(usage))
-            })
+        self.incomplete_members.iter().filter(move |member| {
+            let is_blocked = member
+                .missing_usages
+                .iter()
+                .any(|usage| blocked_usages.contains(usage));
+            !is_blocked
+        })
     }
 
     fn check_names(&self, org: &Org, problems: &mut Problems) {
@@ -353,7 +352,7 @@ fn issuing_obstacle(
 
     match &stored_ca.state {
         // This run does not read private keys, so the CA's key may well exist.
-        PairState::CertificateOnly(_) if request.private_keys == KeyRequirement::Unopened => None,
+        PairState::CertificateOnly(_) if request.private_keys == KeyRequirement::NeverRead => None,
         PairState::CertificateOnly(_) => Some(match &stored_ca.encrypted_key_path {
             Some(key_path) => IssuingObstacle::new(
                 "the CA's private key is encrypted",
@@ -361,7 +360,7 @@ fn issuing_obstacle(
             ),
             None => IssuingObstacle::needs_external_ca("the CA's private key was not found"),
         }),
-        PairState::WithKey(certificate, key) => Issuer::open(certificate, key)
+        PairState::WithKey(certificate, key) => Issuer::new(certificate, key)
             .err()
             .map(IssuingObstacle::needs_external_ca),
         // A missing CA is generated, and a damaged one has been reported.
@@ -391,8 +390,10 @@ fn check_no_orphaned_certs(
         org.domain
     );
     let help = help_with_new_network_hint("restore the CA from a backup");
-    let ca_place = request.store.place(&stored_org.ca_pair(usage).path);
-    let orphan_place = request.store.place(&orphan.path);
+    let ca_place = request
+        .store
+        .place(&stored_org.ca_pair(usage).certificate_path);
+    let orphan_place = request.store.place(&orphan.certificate_path);
     let places = [&ca_place, &orphan_place];
     problems.report_at_both(Code::CaCannotIssue, places, message, help);
 }

@@ -3,12 +3,13 @@
 
 use super::{FileSource, PublicFile};
 use crate::crypto::msp::chains::chain_towards_root;
-use crate::crypto::msp::folder::{self, MspFolder, PemFile};
+use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{PairState, StoredCa, StoredMember, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::network::{NodeOus, Org};
+use fabric_proto::pem;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -27,7 +28,7 @@ pub(crate) struct MspFiles {
     /// The files of the four CA folders, by folder name, such as `cacerts`.
     ca_files_by_folder: BTreeMap<&'static str, Files>,
     admincerts: Files,
-    config: Option<FileSource>,
+    config_yaml: Option<FileSource>,
     /// The content of members' `tls/ca.crt`: the TLS CA, and the CAs above it.
     tls_ca: FileSource,
     /// The files that the org's own MSP lacks.
@@ -46,12 +47,12 @@ impl MspFiles {
                 .map(|(folder, files)| (folder, existing_files(files)))
                 .collect(),
             admincerts: existing_files(&msp.admincerts),
-            config: msp.config_yaml.clone().map(FileSource::Bytes),
+            config_yaml: msp.config_yaml.clone().map(FileSource::Bytes),
             tls_ca: FileSource::CaCert(Usage::Tls),
             missing_files: Vec::new(),
         };
 
-        let signing_chain = CaChain::for_org(org, stored_org, Usage::Identity);
+        let identity_chain = CaChain::for_org(org, stored_org, Usage::Identity);
         let tls_chain = CaChain::for_org(org, stored_org, Usage::Tls);
         if tls_chain.has_intermediate_ca() {
             let chain_pem: String = tls_chain
@@ -63,16 +64,16 @@ impl MspFiles {
         }
 
         // An MSP that contains only other CAs was filled by another tool, and stays as it is.
-        let has_only_other_cas = signing_chain.path_in_msp(msp).is_none();
+        let has_only_other_cas = identity_chain.path_in_msp(msp).is_none();
         if has_only_other_cas {
             return msp_files;
         }
 
-        msp_files.add_cas_if_missing(org, msp, &signing_chain);
+        msp_files.add_cas_if_missing(org, msp, &identity_chain);
         msp_files.add_cas_if_missing(org, msp, &tls_chain);
         let lacks_admins = msp.config_yaml.is_none() && msp.admincerts.is_empty();
         if lacks_admins {
-            msp_files.add_admins(org, stored_org, &signing_chain);
+            msp_files.add_node_ous_and_admincerts(org, stored_org, &identity_chain);
         }
         msp_files
     }
@@ -98,21 +99,26 @@ impl MspFiles {
         }
     }
 
-    fn add_admins(&mut self, org: &Org, stored_org: &StoredOrg, signing_chain: &CaChain) {
+    fn add_node_ous_and_admincerts(
+        &mut self,
+        org: &Org,
+        stored_org: &StoredOrg,
+        signing_chain: &CaChain,
+    ) {
         if org.node_ous.has_roles(org.kind) {
             let config = node_ous_config(org, stored_org, signing_chain);
-            let content = FileSource::Bytes(config.into_bytes());
-            self.record_missing(org, Path::new("config.yaml"), &content);
-            self.config = Some(content);
+            let source = FileSource::Bytes(config.into_bytes());
+            self.record_missing(org, Path::new("config.yaml"), &source);
+            self.config_yaml = Some(source);
         }
         if org.node_ous.uses_admincerts()
             && let Some(admin_index) = Member::all(org).position(Member::is_org_admin)
             && let Some(admin) = org.admin()
         {
             let name = layout::certificate_file_name(&admin.common_name);
-            let content = FileSource::MemberCert(admin_index);
-            self.record_missing(org, &Path::new("admincerts").join(&name), &content);
-            self.admincerts.push((name, content));
+            let source = FileSource::MemberCert(admin_index);
+            self.record_missing(org, &Path::new("admincerts").join(&name), &source);
+            self.admincerts.push((name, source));
         }
     }
 
@@ -131,7 +137,7 @@ impl MspFiles {
         member: Member<'_>,
         stored_member: &StoredMember,
     ) -> Vec<PublicFile> {
-        let dir = layout::member_msp_dir(org, member);
+        let msp_dir = layout::member_msp_dir(org, member);
         let cert_file_name = layout::certificate_file_name(member.common_name());
         let mut files = Vec::new();
         if stored_member.tls_ca_pem.is_none() {
@@ -142,16 +148,16 @@ impl MspFiles {
         }
 
         let msp = &stored_member.msp;
+        // fabkube and cryptogen name the certificate file after the member.
         let is_from_another_tool = !msp.signcerts.is_empty()
             && !msp.signcerts.iter().any(|file| file.name == cert_file_name);
-        let has_msp = member.usages().contains(&Usage::Identity);
-        if is_from_another_tool || !has_msp {
+        if is_from_another_tool || !member.has_msp() {
             return files;
         }
 
         let mut add_missing = |path: PathBuf, content: &FileSource| {
             files.push(PublicFile {
-                path: dir.join(path),
+                path: msp_dir.join(path),
                 content: content.clone(),
             });
         };
@@ -166,17 +172,18 @@ impl MspFiles {
             }
         }
 
+        // An MSP defines its administrators by NodeOUs in `config.yaml`, or in `admincerts`.
         let lacks_admins = msp.config_yaml.is_none() && msp.admincerts.is_empty();
         if lacks_admins {
-            if let Some(config) = &self.config {
+            if let Some(config) = &self.config_yaml {
                 add_missing(PathBuf::from("config.yaml"), config);
             }
-            let org_lists_admins = self.config.is_none() || !self.admincerts.is_empty();
+            let org_uses_admincerts = self.config_yaml.is_none() || !self.admincerts.is_empty();
             if let Member::Node(_) = member {
                 for (name, content) in &self.admincerts {
                     add_missing(Path::new("admincerts").join(name), content);
                 }
-            } else if org_lists_admins {
+            } else if org_uses_admincerts {
                 // As in cryptogen, each user is listed as the administrator of its own MSP folder.
                 add_missing(
                     Path::new("admincerts").join(&cert_file_name),
@@ -212,11 +219,11 @@ impl CaChain {
             pair,
             certificates_in_dir,
         } = stored_org.stored_ca(usage);
-        let candidates = stored_org
+        let possible_issuers = stored_org
             .msp
             .ca_folders(usage)
             .into_iter()
-            .flat_map(|(_, files)| files)
+            .flat_map(|(_folder, files)| files)
             .chain(certificates_in_dir)
             .filter_map(|file| {
                 let certificate = file.certificate().ok()?;
@@ -230,9 +237,11 @@ impl CaChain {
             cryptogen_file_name: file_name,
             usage,
             can_issue: matches!(pair.state, PairState::WithKey(..)),
-            certificates: chain_towards_root(issuing_ca, candidates, |(_, certificate)| {
-                certificate
-            }),
+            certificates: chain_towards_root(
+                issuing_ca,
+                possible_issuers,
+                |(_file_name, certificate)| certificate,
+            ),
         }
     }
 
@@ -256,7 +265,7 @@ impl CaChain {
         }
 
         if self.can_issue
-            && let Some((_, issuing_ca)) = self.certificates.first()
+            && let Some((_file_name, issuing_ca)) = self.certificates.first()
         {
             for (folder, files) in msp.ca_folders(self.usage) {
                 for file in files {
@@ -287,7 +296,7 @@ impl CaChain {
             // The CA's own file is copied as it is, unless it contains a whole chain.
             let is_issuing_ca = index == 0;
             let is_single_cert =
-                || folder::split_certificates(Path::new(name), &certificate.pem).len() == 1;
+                || pem::certificates(&certificate.pem).is_ok_and(|blocks| blocks.len() == 1);
             if is_issuing_ca && is_single_cert() {
                 files.push(issuing_ca_file());
             } else {
@@ -334,7 +343,7 @@ fn node_ous_config(org: &Org, stored_org: &StoredOrg, signing_chain: &CaChain) -
         signing_chain
             .certificates
             .iter()
-            .any(|(_, ca)| ca.is_same_as(msp_ca))
+            .any(|(_file_name, chain_ca)| chain_ca.is_same_as(msp_ca))
     });
     // A role can name only one CA, so it names none if the MSP has unrelated CAs.
     let certificate_line = match signing_chain.path_in_msp(&stored_org.msp) {
@@ -343,13 +352,13 @@ fn node_ous_config(org: &Org, stored_org: &StoredOrg, signing_chain: &CaChain) -
     };
 
     let mut roles = vec![("Client", "client"), ("Peer", "peer")];
-    let supports_admin_and_orderer_ous = org.node_ous != NodeOus::Early;
+    let supports_admin_and_orderer_ous = org.node_ous != NodeOus::ClientsAndPeersOnly;
     if supports_admin_and_orderer_ous {
         roles.extend([("Admin", "admin"), ("Orderer", "orderer")]);
     }
     let mut text = "NodeOUs:\n  Enable: true\n".to_owned();
-    for (role, ou) in roles {
-        text += &format!("  {role}OUIdentifier:\n");
+    for (key_prefix, ou) in roles {
+        text += &format!("  {key_prefix}OUIdentifier:\n");
         text += &certificate_line;
         text += &format!("    OrganizationalUnitIdentifier: {ou}\n");
     }

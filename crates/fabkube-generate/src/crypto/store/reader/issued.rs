@@ -3,7 +3,7 @@
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::layout::USERS;
+use crate::crypto::store::layout::USERS_DIR;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::Stop;
@@ -21,7 +21,7 @@ pub(crate) struct IssuedCerts {
 /// Serial numbers in hex, split by whether they belong to ordinary users.
 pub(crate) struct Serials {
     pub(crate) users: BTreeSet<String>,
-    pub(crate) others: BTreeSet<String>,
+    pub(crate) nodes_and_admins: BTreeSet<String>,
 }
 
 impl IssuedCerts {
@@ -33,7 +33,7 @@ impl IssuedCerts {
         for path in dir.walk(&org.dir())? {
             let is_signing_cert =
                 is_in_folder(&path, "signcerts") || is_in_folder(&path, "admincerts");
-            if !is_signing_cert || store.is_hidden(&path) {
+            if !is_signing_cert || store.is_treated_as_missing(&path) {
                 continue;
             }
             let bytes = dir.read(&path)?.unwrap_or_default();
@@ -92,7 +92,7 @@ impl IssuedCerts {
                 .or_default()
                 .insert(&cert.der, cert);
         }
-        let shares_key_with_valid_cert = |cert: &Certificate| {
+        let shares_key_with_other_valid_cert = |cert: &Certificate| {
             certs_by_key[&cert.key_fingerprint]
                 .values()
                 .any(|other_cert| !other_cert.is_same_as(cert) && is_valid(other_cert))
@@ -100,7 +100,7 @@ impl IssuedCerts {
 
         let renewed_files = files
             .iter()
-            .filter(|(_, cert)| cert.is_renewal || shares_key_with_valid_cert(cert))
+            .filter(|(_, cert)| cert.is_renewal || shares_key_with_other_valid_cert(cert))
             .filter(|(_, cert)| is_valid(cert))
             .cloned()
             .collect();
@@ -151,7 +151,7 @@ impl IssuedCerts {
                 .iter()
                 .any(|admin_cert| admin_cert.is_same_as(certificate));
             let serial = hex::encode(&certificate.serial);
-            if path.starts_with(USERS) && !is_admin {
+            if path.starts_with(USERS_DIR) && !is_admin {
                 user_serials.insert(serial);
             } else {
                 other_serials.insert(serial);
@@ -159,7 +159,7 @@ impl IssuedCerts {
         }
         Serials {
             users: user_serials,
-            others: other_serials,
+            nodes_and_admins: other_serials,
         }
     }
 

@@ -19,6 +19,7 @@ use fabkube_model::store::Store;
 use pair::{CertificateFile, KeyFile, PairFiles, parse_certificate};
 use rayon::prelude::*;
 use retired::RetiredCa;
+use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
 /// An org's part of the store.
@@ -61,6 +62,11 @@ pub(crate) struct WithProblems<T> {
 }
 
 impl<T> WithProblems<T> {
+    /// Returns what was read, and drops its problems.
+    pub(crate) fn ignoring_problems(self) -> T {
+        self.value
+    }
+
     /// Returns what was read, and adds its problems to the others.
     pub(crate) fn report_to(self, problems: &mut Problems) -> T {
         problems.append(self.problems);
@@ -245,21 +251,17 @@ pub(crate) fn read_org_without_members(
     };
 
     for mut retired_ca in retired::archived_cas(store, org)? {
-        let key = retired_ca.key_fingerprint();
-        let is_still_current = stored_org.has_ca_with_key(Usage::Identity, key)
-            || stored_org.has_ca_with_key(Usage::Tls, key);
+        let fingerprint = retired_ca.key_fingerprint();
+        let is_still_current = stored_org.has_ca_with_key(Usage::Identity, fingerprint)
+            || stored_org.has_ca_with_key(Usage::Tls, fingerprint);
         if is_still_current {
             continue;
         }
 
         // Ignore a cross-certificate for a CA of the other usage. Otherwise, the key of a retired
         // TLS CA could vouch for an identity CA.
-        let other_usage = match retired_ca.usage {
-            Usage::Identity => Usage::Tls,
-            Usage::Tls => Usage::Identity,
-        };
-        if let Some(successor) = &retired_ca.successor_cert
-            && stored_org.has_ca_with_key(other_usage, &successor.key_fingerprint)
+        if let Some(cross_cert) = &retired_ca.successor_cert
+            && stored_org.has_ca_with_key(retired_ca.usage.other(), &cross_cert.key_fingerprint)
         {
             retired_ca.successor_cert = None;
         }
@@ -341,15 +343,15 @@ impl<'a> Reader<'a> {
     /// Reads a CA from its folder. Its certificate may be only in the org's MSP, because the key of
     /// a Fabric CA stays on its server.
     fn read_ca(&mut self, org: &Org, usage: Usage, msp: &MspFolder) -> Result<StoredCa, Stop> {
-        let [(roots_folder, msp_roots), _intermediates] = msp.ca_folders(usage);
-        let default_cert_path = layout::authority_cert_path(org, usage);
-        let dir = layout::authority_dir(org, usage);
+        let [(roots_folder_name, msp_roots), _intermediates] = msp.ca_folders(usage);
+        let default_cert_path = layout::ca_cert_path(org, usage);
+        let ca_dir = layout::ca_dir(org, usage);
 
         let mut candidates = Vec::<CertificateFile>::new();
         let mut certificates_in_dir = Vec::new();
         let mut keys = Vec::new();
-        for SecretFile { name, bytes } in folder::read_secret_files(self.store, &dir)? {
-            let path = dir.join(name);
+        for SecretFile { name, bytes } in folder::read_secret_files(self.store, &ca_dir)? {
+            let path = ca_dir.join(name);
             if path == default_cert_path || certificate::looks_like_certificate(bytes.expose()) {
                 folder::check_no_private_key(self.store, &path, bytes.expose(), &mut self.problems);
                 certificates_in_dir.extend(folder::split_certificates(&path, bytes.expose()));
@@ -365,9 +367,9 @@ impl<'a> Reader<'a> {
             }
         }
 
-        // Prefer the file with the default name.
-        candidates.sort_by_key(|(path, _)| path != &default_cert_path);
-        let roots_dir = layout::org_msp_dir(org).join(roots_folder);
+        // The file with the default name is preferred, so it comes first.
+        candidates.sort_by_key(|(path, _)| Reverse(*path == default_cert_path));
+        let roots_dir = layout::org_msp_dir(org).join(roots_folder_name);
         for file in msp_roots {
             candidates.push((roots_dir.join(&file.name), parse_certificate(file)));
         }
@@ -382,10 +384,10 @@ impl<'a> Reader<'a> {
         });
 
         let pair = PairFiles {
-            certificate: issuing_ca,
-            keys,
+            certificate_file: issuing_ca,
+            key_files: keys,
             default_cert_path,
-            default_key_path: dir.join(layout::KEY_FILE),
+            default_key_path: ca_dir.join(layout::KEY_FILE),
         }
         .into_pair(self);
         Ok(StoredCa {
@@ -401,6 +403,7 @@ impl<'a> Reader<'a> {
         member: Member<'_>,
     ) -> Result<StoredMember, Stop> {
         let msp_dir = layout::member_msp_dir(org, member);
+        // Members hold copies of their org's certificates, which need not be parsed again.
         let msp = self.read_msp(&msp_dir, org_msp)?;
         let signcert = msp.signcerts.first().map(|file| {
             (
@@ -409,8 +412,8 @@ impl<'a> Reader<'a> {
             )
         });
         let identity_files = PairFiles {
-            certificate: signcert,
-            keys: self.read_key_files(&layout::keystore(org, member))?,
+            certificate_file: signcert,
+            key_files: self.read_key_files(&layout::keystore(org, member))?,
             default_cert_path: layout::certificate_path(org, member, Usage::Identity),
             default_key_path: layout::key_path(org, member, Usage::Identity),
         };
@@ -439,8 +442,8 @@ impl<'a> Reader<'a> {
             Err(error) => return Err(error.into()),
         };
         Ok(PairFiles {
-            certificate,
-            keys,
+            certificate_file: certificate,
+            key_files: keys,
             default_cert_path: cert_path,
             default_key_path: key_path,
         })

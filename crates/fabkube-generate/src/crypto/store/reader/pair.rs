@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug)]
 pub(crate) struct StoredPair {
     /// The path of the certificate, even if it does not exist.
-    pub path: PathBuf,
+    pub certificate_path: PathBuf,
     pub state: PairState,
     /// The paths of the keys in the key's folder, if none matches the certificate, or the
     /// certificate is missing. Otherwise empty.
@@ -61,7 +61,7 @@ impl StoredPair {
     /// A pair without other keys in its folder.
     pub(crate) fn new(path: PathBuf, pair: PairState) -> Self {
         Self {
-            path,
+            certificate_path: path,
             state: pair,
             unmatched_key_paths: Vec::new(),
             encrypted_key_path: None,
@@ -118,9 +118,9 @@ pub(super) fn parse_certificate(file: &PemFile) -> Result<Certificate, String> {
 
 /// The files in which to look for a certificate and its private key.
 pub(super) struct PairFiles {
-    pub certificate: Option<CertificateFile>,
+    pub certificate_file: Option<CertificateFile>,
     /// All files that may contain the certificate's key.
-    pub keys: Vec<KeyFile>,
+    pub key_files: Vec<KeyFile>,
     /// The path that a generated certificate would have.
     pub default_cert_path: PathBuf,
     /// The path that a generated private key would have.
@@ -130,8 +130,10 @@ pub(super) struct PairFiles {
 impl PairFiles {
     /// Finds the pair, and reports its problems.
     pub(super) fn into_pair(self, reader: &mut Reader<'_>) -> StoredPair {
-        match self.certificate {
-            Some((path, Ok(certificate))) => pair_with_matching_key(path, certificate, self.keys),
+        match self.certificate_file {
+            Some((path, Ok(certificate))) => {
+                pair_with_matching_key(path, certificate, self.key_files)
+            }
             Some((path, Err(reason))) => {
                 reader.report_unreadable(&path, &reason);
                 StoredPair::new(path, PairState::Broken)
@@ -141,7 +143,7 @@ impl PairFiles {
                     file.key.is_some() || file.is_encrypted || file.path == self.default_key_path
                 };
                 let unmatched_key_paths = self
-                    .keys
+                    .key_files
                     .into_iter()
                     .filter(may_hold_key)
                     .map(|file| file.path)
@@ -186,7 +188,7 @@ fn pair_with_matching_key(
     match unverifiable_key {
         Some(key) => StoredPair::new(cert_path, PairState::WithKey(certificate, key)),
         None => StoredPair {
-            path: cert_path,
+            certificate_path: cert_path,
             state: PairState::CertificateOnly(certificate),
             unmatched_key_paths,
             encrypted_key_path,

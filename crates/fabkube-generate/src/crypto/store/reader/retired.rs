@@ -45,7 +45,7 @@ impl RetiredCa {
     /// The certificates that this CA has revoked.
     pub fn revocations(&self) -> Revocations {
         Revocations::from_msp(&MspFolder {
-            cacerts: vec![PemFile::new(String::new(), self.certificate.pem.clone())],
+            cacerts: vec![PemFile::unnamed(self.certificate.pem.clone())],
             crls: self.msp.crls.clone(),
             ..MspFolder::default()
         })
@@ -64,9 +64,9 @@ impl RetiredCa {
 
     /// Opens this CA for issuing; `None` if its private key is not here or cannot sign.
     pub(crate) fn open_issuer(&self, store: &Store) -> Result<Option<Issuer>, Stop> {
-        let dir = self.dir.join(layout::authority_dir_name(self.usage));
+        let dir = self.dir.join(layout::ca_dir_name(self.usage));
         let key = find_key(store, &dir, &self.certificate)?;
-        Ok(key.and_then(|key| Issuer::open(&self.certificate, &key).ok()))
+        Ok(key.and_then(|key| Issuer::new(&self.certificate, &key).ok()))
     }
 }
 
@@ -96,9 +96,9 @@ pub(crate) fn archive_dirs(store: &Store, dir: &Path) -> Result<Vec<PathBuf>, St
 /// renewal leaves a current CA there too.
 pub(crate) fn archived_cas(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, Stop> {
     let mut retired_cas = Vec::<RetiredCa>::new();
-    for dir in archive_dirs(store, &org.dir())? {
+    for archive_dir in archive_dirs(store, &org.dir())? {
         for usage in Usage::BOTH {
-            let ca_dir = dir.join(layout::authority_dir_name(usage));
+            let ca_dir = archive_dir.join(layout::ca_dir_name(usage));
             for file in read_secret_files(store, &ca_dir)? {
                 let Ok(ca_cert) = Certificate::parse(file.bytes.expose()) else {
                     continue;
@@ -110,22 +110,24 @@ pub(crate) fn archived_cas(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, S
 
                 let retired_ca = RetiredCa {
                     usage,
-                    successor_cert: read_successor_cert(store, &dir, usage, &ca_cert)?,
+                    successor_cert: read_successor_cert(store, &archive_dir, usage, &ca_cert)?,
                     // Parsing the block again drops anything else that the file contains.
                     certificate: Certificate::parse(ca_cert.pem_block().as_bytes())
                         .map_err(Stop::Internal)?,
                     is_in_use: false,
                     msp: match usage {
-                        Usage::Identity => MspFolder::read_unchecked(store, &dir.join("msp"))?,
+                        Usage::Identity => {
+                            MspFolder::read_unchecked(store, &archive_dir.join("msp"))?
+                        }
                         Usage::Tls => MspFolder::default(),
                     },
-                    dir: dir.clone(),
+                    dir: archive_dir.clone(),
                 };
                 // Archives are listed newest first, so keep the first certificate for each key.
-                let has_newer_cert = retired_cas
+                let is_key_already_listed = retired_cas
                     .iter()
                     .any(|newer_ca| newer_ca.has_same_key(&retired_ca));
-                if !has_newer_cert {
+                if !is_key_already_listed {
                     retired_cas.push(retired_ca);
                 }
             }
@@ -164,11 +166,7 @@ pub(crate) fn archived_msps(store: &Store, org: &Org) -> Result<Vec<MspFolder>, 
             Usage::Identity => &mut msp.cacerts,
             Usage::Tls => &mut msp.tlscacerts,
         };
-        let no_file_name = String::new();
-        roots.push(PemFile::new(
-            no_file_name,
-            retired_ca.certificate.pem.clone(),
-        ));
+        roots.push(PemFile::unnamed(retired_ca.certificate.pem.clone()));
         msps.push(msp);
     }
     Ok(msps)
@@ -263,7 +261,7 @@ impl RetiredKeys {
     }
 
     /// Whether the consenter's old signing key is included, besides its TLS key.
-    pub fn has_identity(&self) -> bool {
+    pub fn has_signing_key(&self) -> bool {
         self.identity.is_some()
     }
 

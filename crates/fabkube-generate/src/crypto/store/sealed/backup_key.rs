@@ -107,11 +107,11 @@ impl BackupKey {
     }
 
     /// The result of [`Self::mac`], in hex.
-    pub fn tag(&self, message: &[u8]) -> String {
+    pub fn mac_hex(&self, message: &[u8]) -> String {
         hex::encode(self.mac(message))
     }
 
-    /// Whether `tag` is the result of [`Self::tag`] for this message. Compares in constant time.
+    /// Whether `tag` is the result of [`Self::mac_hex`] for this message. Compares in constant time.
     pub fn verify_tag(&self, message: &[u8], tag: &str) -> bool {
         hex::decode(tag).is_ok_and(|tag| hmac::verify(&self.hmac, message, &tag).is_ok())
     }
@@ -141,7 +141,7 @@ pub(crate) fn recipient_of(file: &[u8]) -> Option<String> {
 pub(crate) struct BackupPublicFile {
     /// The public key for backups: `age1…`.
     pub recipient: String,
-    /// The [`digest`] of the administrator's key that has derived a proof, by proof.
+    /// The [`short_digest`] of the administrator's key that has derived a proof, by proof.
     key_digests_by_proof: BTreeMap<String, String>,
 }
 
@@ -191,7 +191,11 @@ impl BackupPublicFile {
     }
 
     /// The proofs that the keys in the keystore of an org's administrator derive.
-    fn derive_proofs(&self, org: &Org, store: &Store) -> Result<BTreeMap<String, String>, Stop> {
+    fn key_digests_by_proof(
+        &self,
+        org: &Org,
+        store: &Store,
+    ) -> Result<BTreeMap<String, String>, Stop> {
         let Some(admin) = org.admin() else {
             return Ok(BTreeMap::new());
         };
@@ -250,7 +254,8 @@ impl BackupPublicFile {
         let mut has_confirming_admin = false;
         for org in &network.orgs {
             let Some(admin) = org.admin() else { continue };
-            let expected_proofs = self.derive_proofs(org, store)?;
+            let expected_proofs = self.key_digests_by_proof(org, store)?;
+            // Each key in the administrator's keystore derives one proof.
             let has_private_key = !expected_proofs.is_empty();
             if !has_private_key {
                 continue;
@@ -284,9 +289,9 @@ impl BackupPublicFile {
 
     /// Writes `backup.pub`, with added proofs of the administrators whose keys are here. Fails if
     /// it would have no proof.
-    fn write_with_proofs(mut self, network: &Network, store: &Store) -> Result<(), Stop> {
+    fn write_with_admin_proofs(mut self, network: &Network, store: &Store) -> Result<(), Stop> {
         for org in &network.orgs {
-            let proofs = self.derive_proofs(org, store)?;
+            let proofs = self.key_digests_by_proof(org, store)?;
             self.key_digests_by_proof.extend(proofs);
         }
         if self.key_digests_by_proof.is_empty() {
@@ -400,7 +405,7 @@ fn generate_age_identity(network: &Network, store: &Store) -> Result<x25519::Ide
 
     // Write `backup.pub` first. If this run is then interrupted, the next one reports the missing
     // key and explains how to generate a new one.
-    BackupPublicFile::new(recipient).write_with_proofs(network, store)?;
+    BackupPublicFile::new(recipient).write_with_admin_proofs(network, store)?;
     spare_keys::write_key(store, layout::BACKUP_KEY.as_ref(), key_file.expose())?;
     store.sync_to_disk()?;
     Ok(identity)
@@ -413,9 +418,9 @@ pub(crate) fn provision_secret(
     generated_paths: &mut Vec<String>,
 ) -> Result<Option<BackupSecret>, Stop> {
     let KeyRequest { network, store, .. } = *request;
-    let is_review = request.private_keys == KeyRequirement::Unopened;
+    let is_review = request.private_keys == KeyRequirement::NeverRead;
     let may_skip_private_key = match request.private_keys {
-        KeyRequirement::Unopened => true,
+        KeyRequirement::NeverRead => true,
         KeyRequirement::Required => false,
         KeyRequirement::Optional | KeyRequirement::AllOrNone => {
             !store.exists(layout::BACKUP_KEY.as_ref())?
@@ -483,7 +488,7 @@ fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
     let blank_file = BackupPublicFile::new(String::new());
     let mut has_any_key = false;
     for org in &network.orgs {
-        has_any_key |= !blank_file.derive_proofs(org, store)?.is_empty();
+        has_any_key |= !blank_file.key_digests_by_proof(org, store)?.is_empty();
     }
     Ok(has_any_key)
 }
@@ -504,7 +509,7 @@ pub(crate) fn with_backup_proofs_updated<T>(
     };
     let outcome = change()?;
     if let Some(public_file) = confirmed_file {
-        public_file.write_with_proofs(network, store)?;
+        public_file.write_with_admin_proofs(network, store)?;
     }
     Ok(outcome)
 }
@@ -517,13 +522,15 @@ pub(crate) fn trust_backup_key(
     store: &Store,
     trusted_key: &Recipient,
 ) -> Result<(), Stop> {
-    let key_file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
-    let recipient = trusted_key.to_string();
+    let private_key = store.read_secret(layout::BACKUP_KEY.as_ref())?;
+    let trusted_recipient = trusted_key.to_string();
     let matching_public_file =
-        BackupPublicFile::read(store)?.filter(|file| file.recipient == recipient);
+        BackupPublicFile::read(store)?.filter(|file| file.recipient == trusted_recipient);
     // Without the private key, the public file is enough: `unseal` can restore the key later.
-    let matches_stored_key = match key_file {
-        Some(key_file) => recipient_of(key_file.expose()).as_ref() == Some(&recipient),
+    let matches_stored_key = match private_key {
+        Some(private_key) => {
+            recipient_of(private_key.expose()).as_ref() == Some(&trusted_recipient)
+        }
         None => matching_public_file.is_some(),
     };
     if !matches_stored_key {
@@ -540,6 +547,6 @@ pub(crate) fn trust_backup_key(
     }
 
     matching_public_file
-        .unwrap_or(BackupPublicFile::new(recipient))
-        .write_with_proofs(network, store)
+        .unwrap_or(BackupPublicFile::new(trusted_recipient))
+        .write_with_admin_proofs(network, store)
 }

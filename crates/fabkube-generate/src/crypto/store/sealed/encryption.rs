@@ -118,10 +118,10 @@ impl Identities {
     /// an encrypted SSH key. Fails with the reason.
     pub fn add(
         &mut self,
-        file: &[u8],
+        file_content: &[u8],
         ask_passphrase: impl FnOnce() -> Option<String>,
     ) -> Result<(), &'static str> {
-        let text = str::from_utf8(file)
+        let text = str::from_utf8(file_content)
             .map_err(|_| Self::INVALID_KEY)?
             .trim_start();
         let is_ssh_key = text.starts_with("-----BEGIN");

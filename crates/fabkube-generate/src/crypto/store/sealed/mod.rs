@@ -20,7 +20,7 @@ use crate::crypto::x509::key::{KeyMatch, PrivateKey};
 use backup_key::BackupPublicFile;
 use encryption::Recipient;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, SecretBytes};
+use fabkube_model::fs::{self, Dir, SecretBytes};
 use fabkube_model::input::environments;
 use fabkube_model::store::Store;
 use fabkube_model::words::count;
@@ -50,13 +50,13 @@ pub struct SealCounts {
     /// The number of keys that were already sealed for these recipients.
     pub unchanged_keys: usize,
     /// The number of sealed keys whose private key is not in the store. They keep their recipients.
-    pub absent_keys: usize,
+    pub sealed_only_keys: usize,
 }
 
 /// A private key in the store, which belongs to a certificate.
 struct StoredKey {
     path: PathBuf,
-    /// The [`digest`] of its public key.
+    /// The [`short_digest`] of its public key.
     id: String,
     contents: SecretBytes,
 }
@@ -66,9 +66,9 @@ struct StoredKey {
 struct SealedEntry {
     /// The path of the unencrypted key.
     key_path: PathBuf,
-    /// The [`digest`] of the public key.
+    /// The [`short_digest`] of the public key.
     key_id: String,
-    /// The [`digest`] of the recipients, and the [`environment_suffix`].
+    /// The [`short_digest`] of the recipients, and the [`environment_suffix`].
     audience: String,
 }
 
@@ -143,7 +143,7 @@ fn header_line(store: &Store, path: &Path) -> String {
     )
 }
 
-/// `@` and the [`digest`] of the name of the store's environment; empty without one.
+/// `@` and the [`short_digest`] of the name of the store's environment; empty without one.
 fn environment_suffix(store: &Store) -> String {
     environments::project_of_environment_dir(fs::parent(store.dir().real_path()))
         .and_then(|project| project.environment)
@@ -178,6 +178,7 @@ pub(crate) fn candidate_certificates(
     key_path: &Path,
 ) -> Result<Vec<Certificate>, Stop> {
     for dir in layout::certificate_dirs(key_path) {
+        // The folder may hold private keys too, so its files are read as secrets.
         let files = read_secret_files(store, &dir)?;
         let certificates: Vec<_> = files
             .iter()
@@ -208,8 +209,7 @@ fn key_id(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Sto
 
 /// All keys in the store, whatever their names, sorted.
 fn read_stored_keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
-    let store_root = Path::new("");
-    let mut paths = store.dir().walk(store_root)?;
+    let mut paths = store.dir().walk(Dir::itself())?;
     paths.retain(|path| {
         !layout::is_in_replaced_network(path) && !path.starts_with(layout::SEALED_DIR)
     });
@@ -221,7 +221,7 @@ fn read_stored_keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
         .into_par_iter()
         .map(|path| read_key(store, path))
         .collect();
-    // Errors are collected in order, so that the same one is returned in every run.
+    // Collecting into a `Result` in parallel could return a different error in each run.
     read_results
         .into_iter()
         .filter_map(Result::transpose)
@@ -240,7 +240,7 @@ fn read_key(store: &Store, path: PathBuf) -> Result<Option<StoredKey>, Stop> {
     Ok(id.map(|id| StoredKey { path, id, contents }))
 }
 
-/// The distinct recipients of some lists, and their [`digest`].
+/// The distinct recipients of some lists, and their [`short_digest`].
 fn recipients_with_digest(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
     let mut recipients = lists.concat();
     recipients.sort_by_cached_key(Recipient::to_string);
@@ -256,6 +256,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
     let old_entries = list_sealed_entries(store)?;
     let owners = recipients_with_digest(&[audience.owners]);
     let owners_and_deployers = recipients_with_digest(&[audience.owners, audience.deployers]);
+    // A key can be stored at several paths. If one of them is only for owners, all of them are.
     let owner_only_key_ids: BTreeSet<_> = keys
         .iter()
         .filter(|key| !layout::is_deployer_key(&key.path))
@@ -265,7 +266,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
     let mut counts = SealCounts::default();
     let mut new_entries = BTreeSet::new();
     for key in &keys {
-        let (recipients, audience_digest) = if owner_only_key_ids.contains(&key.id) {
+        let (recipients, recipients_digest) = if owner_only_key_ids.contains(&key.id) {
             &owners
         } else {
             &owners_and_deployers
@@ -273,18 +274,18 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
         let entry = SealedEntry {
             key_path: key.path.clone(),
             key_id: key.id.clone(),
-            audience: format!("{audience_digest}{}", environment_suffix(store)),
+            audience: format!("{recipients_digest}{}", environment_suffix(store)),
         };
         if entry.has_usable_file(store)? {
             counts.unchanged_keys += 1;
         } else {
             store.replace(&entry.sealed_path(), &encrypt_key(store, key, recipients)?)?;
             // An audience is the digest of its recipients, followed by the environment's suffix.
-            let had_other_audience = old_entries
+            let had_other_recipients = old_entries
                 .iter()
                 .filter(|old_entry| old_entry.seals_key(key))
-                .any(|old_entry| !old_entry.audience.starts_with(audience_digest));
-            if had_other_audience {
+                .any(|old_entry| !old_entry.audience.starts_with(recipients_digest));
+            if had_other_recipients {
                 counts.resealed_keys += 1;
             } else {
                 counts.added_keys += 1;
@@ -301,7 +302,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
         if is_superseded(store, old_entry, &keys)? {
             store.remove(&old_entry.sealed_path())?;
         } else {
-            counts.absent_keys += 1;
+            counts.sealed_only_keys += 1;
         }
     }
     store.sync_to_disk()?;
@@ -350,7 +351,6 @@ fn warn_of_unreadable_keys(
     sealed_key_paths: &BTreeSet<&PathBuf>,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let store_root = Path::new("");
     let needs_sealing = |path: &PathBuf| {
         fs::is_key_file(path)
             && !sealed_key_paths.contains(path)
@@ -361,7 +361,7 @@ fn warn_of_unreadable_keys(
             .read_secret(path)
             .is_err_and(|error| error.is_permission_denied())
     };
-    let mut unreadable_paths = store.dir().walk(store_root)?;
+    let mut unreadable_paths = store.dir().walk(Dir::itself())?;
     unreadable_paths.retain(|path| needs_sealing(path) && is_access_denied(path));
 
     if !unreadable_paths.is_empty() {

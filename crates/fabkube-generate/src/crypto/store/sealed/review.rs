@@ -29,8 +29,10 @@ pub(crate) fn warn_if_undeployable(
         return Ok(());
     }
     warn_of_ignored_sealed_files(store, problems);
-    let mut ignored_problems = Problems::new();
-    let stored_orgs = reader::read_orgs(network, store, &mut ignored_problems)?;
+
+    let mut discarded_problems = Problems::new();
+    let stored_orgs = reader::read_orgs(network, store, &mut discarded_problems)?;
+
     if let Some(first_item) = ungenerated_items.first() {
         let message = format!("`{first_item}` is not generated yet, so a clone cannot deploy");
         let help = advice!(
@@ -41,10 +43,10 @@ pub(crate) fn warn_if_undeployable(
     }
 
     let current_entries = filter_current_entries(store, &sealed_entries)?;
-    let mut unsealed_paths = BTreeSet::new();
+    let mut paths_to_seal = BTreeSet::new();
     for entry in &current_entries {
         if !entry.has_usable_file(store)? {
-            unsealed_paths.insert(entry.key_path.clone());
+            paths_to_seal.insert(entry.key_path.clone());
         }
     }
 
@@ -55,7 +57,7 @@ pub(crate) fn warn_if_undeployable(
     }
     for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
         required_public_keys.extend(deployed_key_fingerprints(org, stored_org));
-        if let Some(problem) = fabric_ca_audience_problem(org, &current_entries) {
+        if let Some(problem) = unopenable_fabric_ca_key_problem(org, &current_entries) {
             problems.push(problem);
         }
         if let Some(backup_file) = &backup_file
@@ -65,12 +67,12 @@ pub(crate) fn warn_if_undeployable(
         }
     }
 
-    unsealed_paths.extend(paths_without_sealed_file(
+    paths_to_seal.extend(paths_without_sealed_file(
         required_public_keys,
         &current_entries,
     ));
 
-    if let Some(problem) = unsealed_keys_problem(store, &unsealed_paths) {
+    if let Some(problem) = unsealed_keys_problem(store, &paths_to_seal) {
         problems.push(problem);
     }
     if let Some(problem) = mixed_recipients_problem(store, &current_entries) {
@@ -84,14 +86,15 @@ fn paths_without_sealed_file(
     public_keys_by_path: BTreeMap<PathBuf, String>,
     sealed_entries: &[&SealedEntry],
 ) -> Vec<PathBuf> {
-    let sealed_dirs_and_ids: BTreeSet<_> = sealed_entries
+    // A key file can have any name, so only its folder is compared.
+    let sealed_dirs_and_key_ids: BTreeSet<_> = sealed_entries
         .iter()
         .map(|entry| (fs::parent(&entry.key_path), &entry.key_id))
         .collect();
     let mut paths = Vec::new();
     for (path, public_key) in public_keys_by_path {
         let key_id = short_digest(&public_key);
-        let is_sealed = sealed_dirs_and_ids.contains(&(fs::parent(&path), &key_id));
+        let is_sealed = sealed_dirs_and_key_ids.contains(&(fs::parent(&path), &key_id));
         if !is_sealed {
             paths.push(path);
         }
@@ -130,7 +133,7 @@ fn deployed_key_fingerprints(org: &Org, stored_org: &StoredOrg) -> BTreeMap<Path
     if org.fabric_ca.is_some() {
         for usage in Usage::BOTH {
             if let Some(fingerprint) = stored_org.ca_pair(usage).key_fingerprint() {
-                let path = layout::authority_dir(org, usage).join(layout::KEY_FILE);
+                let path = layout::ca_dir(org, usage).join(layout::KEY_FILE);
                 fingerprints.insert(path, fingerprint);
             }
         }
@@ -138,19 +141,22 @@ fn deployed_key_fingerprints(org: &Org, stored_org: &StoredOrg) -> BTreeMap<Path
     fingerprints
 }
 
-fn fabric_ca_audience_problem(org: &Org, current_entries: &[&SealedEntry]) -> Option<Problem> {
+fn unopenable_fabric_ca_key_problem(
+    org: &Org,
+    current_entries: &[&SealedEntry],
+) -> Option<Problem> {
     let runs_fabric_ca = org.fabric_ca.is_some();
     if !runs_fabric_ca {
         return None;
     }
 
-    let audience_of = |dir: &Path| {
+    let audience_of = |key_dir: &Path| {
         let entry = current_entries
             .iter()
-            .find(|entry| entry.key_path.starts_with(dir))?;
+            .find(|entry| entry.key_path.starts_with(key_dir))?;
         Some(&entry.audience)
     };
-    let ca_audience = audience_of(&layout::authority_dir(org, Usage::Identity))?;
+    let ca_audience = audience_of(&layout::ca_dir(org, Usage::Identity))?;
     let admin_audience = audience_of(&layout::admin_msp(&org.dir()))?;
     // The administrator's key is sealed for all deployers, so compare with its audience.
     let can_deployers_open_ca_key = ca_audience == admin_audience;
@@ -181,12 +187,13 @@ pub(super) fn mixed_recipients_problem(
     store: &Store,
     current_entries: &[&SealedEntry],
 ) -> Option<Problem> {
+    // The keys of CAs may be sealed for other recipients than the rest, so compare them separately.
     let (deployer_key_entries, ca_key_entries): (Vec<&SealedEntry>, Vec<&SealedEntry>) =
         current_entries
             .iter()
             .partition(|entry| layout::is_deployer_key(&entry.key_path));
-    let mut outliers = with_minority_audience(&deployer_key_entries);
-    outliers.extend(with_minority_audience(&ca_key_entries));
+    let mut outliers = entries_with_minority_recipients(&deployer_key_entries);
+    outliers.extend(entries_with_minority_recipients(&ca_key_entries));
     if outliers.is_empty() {
         return None;
     }
@@ -210,7 +217,7 @@ pub(super) fn mixed_recipients_problem(
 }
 
 /// The entries whose audience differs from the most common one.
-fn with_minority_audience<'a>(entries: &[&'a SealedEntry]) -> Vec<&'a SealedEntry> {
+fn entries_with_minority_recipients<'a>(entries: &[&'a SealedEntry]) -> Vec<&'a SealedEntry> {
     let mut entries_by_audience = BTreeMap::<_, Vec<_>>::new();
     for &entry in entries {
         entries_by_audience

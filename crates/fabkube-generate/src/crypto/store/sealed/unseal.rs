@@ -47,7 +47,9 @@ pub(crate) fn unseal(
             Err(DecryptFailure::ForOtherRecipients) => {
                 undecryptable_paths.insert(&entry.key_path);
             }
-            Err(DecryptFailure::Damaged) => problems.push(damaged_file_problem(store, entry)),
+            Err(DecryptFailure::Damaged) => {
+                problems.push(damaged_or_foreign_file_problem(store, entry))
+            }
         }
     }
     // A key can have several sealed files, and one that opens is enough.
@@ -57,6 +59,7 @@ pub(crate) fn unseal(
         return Err(nothing_to_unseal_problem(store, undecryptable_paths.len()).into());
     }
 
+    // A key file can have any name, so only its folder is compared.
     let is_stored = |key: &StoredKey| {
         stored_keys.iter().any(|stored_key| {
             stored_key.path.parent() == key.path.parent() && stored_key.id == key.id
@@ -123,6 +126,7 @@ fn decrypt_key(
         Err(failure) => return Ok(Err(failure)),
     };
 
+    // The header names the key's path, so that nobody can move a sealed key to another owner.
     let header = header_line(store, &entry.key_path);
     let Some(key_bytes) = plaintext.expose().strip_prefix(header.as_bytes()) else {
         return Ok(Err(DecryptFailure::Damaged));
@@ -137,7 +141,7 @@ fn decrypt_key(
     }
 }
 
-fn damaged_file_problem(store: &Store, entry: &SealedEntry) -> Problem {
+fn damaged_or_foreign_file_problem(store: &Store, entry: &SealedEntry) -> Problem {
     if entry.is_from_other_environment(store) {
         let help = advice!(
             "if you have moved the folder, repeat {} where the keys are, or move it back to \

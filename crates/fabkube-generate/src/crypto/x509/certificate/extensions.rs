@@ -32,7 +32,7 @@ pub(crate) fn is_list(list: &[u8]) -> bool {
 pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
     let value = extension.value;
     let is_canonical_untagged = || is_canonical(value, &[]);
-    let is_canonical_with_names_and_tags =
+    let is_canonical_with_name_tags_and =
         |tags: &[u8]| is_canonical(value, &[NAME_TAGS, tags].concat());
 
     match extension.parsed_extension() {
@@ -46,7 +46,11 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
         ParsedExtension::PolicyMappings(_) => {
             is_canonical_policy_list(value) && is_list_of(value, |tags| matches!(tags, [OID, OID]))
         }
-        ParsedExtension::PolicyConstraints(_) => is_canonical(value, &[PRIMITIVE_0, PRIMITIVE_1]),
+        ParsedExtension::PolicyConstraints(_) => {
+            const REQUIRE_EXPLICIT_POLICY: u8 = PRIMITIVE_0;
+            const INHIBIT_POLICY_MAPPING: u8 = PRIMITIVE_1;
+            is_canonical(value, &[REQUIRE_EXPLICIT_POLICY, INHIBIT_POLICY_MAPPING])
+        }
         // With no usage bit set, Go allows every usage and OpenSSL none, so require one.
         ParsedExtension::KeyUsage(usage) => {
             const DEFINED_BITS: u16 = 0b1_1111_1111;
@@ -67,12 +71,16 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
             are_canonical_names(value) && names.general_names.iter().all(is_valid_name)
         }
         ParsedExtension::NameConstraints(constraints) => {
-            is_canonical_with_names_and_tags(&[PRIMITIVE_0, CONSTRUCTED_1])
+            const MINIMUM_DISTANCE: u8 = PRIMITIVE_0;
+            const EXCLUDED_SUBTREES: u8 = CONSTRUCTED_1;
+            is_canonical_with_name_tags_and(&[MINIMUM_DISTANCE, EXCLUDED_SUBTREES])
                 && are_valid_constraints(constraints, value)
         }
         ParsedExtension::CRLDistributionPoints(_) => {
+            const RELATIVE_NAME: u8 = CONSTRUCTED_1;
+            const CRL_ISSUER: u8 = CONSTRUCTED_2;
             let points = der::children(value).unwrap_or_default();
-            is_canonical_with_names_and_tags(&[CONSTRUCTED_1, CONSTRUCTED_2])
+            is_canonical_with_name_tags_and(&[RELATIVE_NAME, CRL_ISSUER])
                 && points.into_iter().all(is_valid_distribution_point)
         }
         // Go fails to parse or to trust a certificate with any other critical extension.
@@ -80,8 +88,11 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
         ParsedExtension::SubjectKeyIdentifier(_) => is_canonical_untagged(),
         // The key identifier must be a primitive `[0]`, which x509-parser does not check.
         ParsedExtension::AuthorityKeyIdentifier(_) => {
-            is_canonical_with_names_and_tags(&[PRIMITIVE_0, CONSTRUCTED_1])
-                && !der::child_tags(value).contains(&CONSTRUCTED_0)
+            const KEY_IDENTIFIER: u8 = PRIMITIVE_0;
+            const CONSTRUCTED_KEY_IDENTIFIER: u8 = CONSTRUCTED_0;
+            const CERT_ISSUER: u8 = CONSTRUCTED_1;
+            is_canonical_with_name_tags_and(&[KEY_IDENTIFIER, CERT_ISSUER])
+                && !der::child_tags(value).contains(&CONSTRUCTED_KEY_IDENTIFIER)
         }
         ParsedExtension::AuthorityInfoAccess(_) => {
             is_canonical(value, NAME_TAGS) && is_list_of(value, |tags| matches!(tags, [OID, _]))
@@ -136,8 +147,8 @@ pub(super) fn read_into(
         ParsedExtension::AuthorityKeyIdentifier(_) => fields.authority_key_id = key_id(extension),
         // fabkube marks the certificates that it renews with this extension.
         _ if extension.oid == OID_X509_EXT_PRIVATE_KEY_USAGE_PERIOD => {
-            const NOT_BEFORE: u8 = PRIMITIVE_0;
-            fields.is_renewal = der::child_tags(value) == [NOT_BEFORE];
+            const NOT_BEFORE_TAG: u8 = PRIMITIVE_0;
+            fields.is_renewal = der::child_tags(value) == [NOT_BEFORE_TAG];
         }
         _ if has_attributes_oid(extension) => {
             // Require a JSON object, as Go does; serde would also accept an array.
@@ -192,8 +203,8 @@ fn is_valid_uri(uri: &str) -> bool {
         return false;
     };
 
-    let is_valid_scheme =
-        scheme.starts_with(|c: char| c.is_ascii_alphabetic()) && is_alphanumeric_or(scheme, "+-.");
+    let is_valid_scheme = scheme.starts_with(|c: char| c.is_ascii_alphabetic())
+        && has_only_alphanumerics_and(scheme, "+-.");
     let authority = after_scheme
         .strip_prefix("//")
         .and_then(|rest| rest.split(['/', '?', '#']).next());
@@ -252,8 +263,8 @@ fn is_valid_constraint(name: &GeneralName<'_>) -> bool {
             None => is_domain(mailbox_or_domain),
         },
         GeneralName::URI(domain) => is_domain(domain) && domain.parse::<IpAddr>().is_err(),
-        GeneralName::IPAddress(range) => {
-            let (address, mask) = range.split_at(range.len() / 2);
+        GeneralName::IPAddress(address_and_mask) => {
+            let (address, mask) = address_and_mask.split_at(address_and_mask.len() / 2);
             address.len() == mask.len() && ip_address(address).is_some() && is_netmask(mask)
         }
         GeneralName::Invalid(..) => false,
@@ -284,11 +295,11 @@ fn is_domain(text: &str) -> bool {
 /// Whether a text consists of words with single dots between them.
 fn is_dotted_name(text: &str) -> bool {
     text.split('.')
-        .all(|word| !word.is_empty() && is_alphanumeric_or(word, "-_*+"))
+        .all(|word| !word.is_empty() && has_only_alphanumerics_and(word, "-_*+"))
 }
 
 /// Whether a text has only letters, digits and these signs.
-fn is_alphanumeric_or(text: &str, signs: &str) -> bool {
+fn has_only_alphanumerics_and(text: &str, signs: &str) -> bool {
     text.chars()
         .all(|c| c.is_ascii_alphanumeric() || signs.contains(c))
 }

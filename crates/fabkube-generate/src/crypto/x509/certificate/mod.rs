@@ -194,10 +194,10 @@ impl Certificate {
         let (first, others) = blocks.split_first().ok_or("it is empty")?;
         // TLS also trusts the others, so none may stay unread.
         for (number, block) in (2..).zip(others) {
-            parse::fields(&block.der, &[])
+            parse::read_fields(&block.der, &[])
                 .map_err(|reason| format!("certificate {number} of the file: {reason}"))?;
         }
-        parse::fields(&first.der, bytes)
+        parse::read_fields(&first.der, bytes)
     }
 
     /// A hash of the whole certificate in hex, which tells apart certificates for the same key, so
@@ -218,7 +218,7 @@ impl Certificate {
         blocks
             .into_iter()
             .map(|block| {
-                let fields = parse::fields(&block.der, &bytes[block.range]).ok()?;
+                let fields = parse::read_fields(&block.der, &bytes[block.range]).ok()?;
                 Some(Self(Arc::new(fields)))
             })
             .collect::<Option<Vec<_>>>()

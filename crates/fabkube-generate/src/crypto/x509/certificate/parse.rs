@@ -4,7 +4,7 @@
 use super::signature::{OID_ED25519, Signature};
 use super::{CertificateFields, Issuance, KeyKind, extensions, fingerprint};
 use crate::crypto::x509::canonical::{
-    FIELD_TAGS, is_algorithm_identifier, is_canonical, unsigned_bytes,
+    FIELD_TAGS, is_canonical, is_well_formed_algorithm_identifier, unsigned_bytes,
 };
 use crate::crypto::x509::der::{self, INTEGER};
 use crate::crypto::x509::name::Name;
@@ -24,7 +24,7 @@ const UNCOMPRESSED_POINT_PREFIX: u8 = 4;
 
 /// Parses the DER of a certificate, or returns the reason why it is refused. `pem` is only stored
 /// in the result.
-pub(super) fn fields(der: &[u8], pem: &[u8]) -> Result<CertificateFields, String> {
+pub(super) fn read_fields(der: &[u8], pem: &[u8]) -> Result<CertificateFields, String> {
     const DAMAGED: &str = "its X.509 structure is damaged";
 
     let certificate = parse_canonical(der).ok_or(DAMAGED)?;
@@ -80,7 +80,7 @@ pub(super) fn fields(der: &[u8], pem: &[u8]) -> Result<CertificateFields, String
 
 /// The certificate, if it is canonical and has the fields that its version allows.
 fn parse_canonical(bytes: &[u8]) -> Option<X509Certificate<'_>> {
-    // Each is `[tag, length, INTEGER, length, value]`, and the value counts versions from 0.
+    // Each is a DER field: `[tag, length, inner tag, inner length, version - 1]`.
     const VERSION_1: &[u8] = &[VERSION, 3, INTEGER, 1, 0];
     const VERSION_2: &[u8] = &[VERSION, 3, INTEGER, 1, 1];
     const VERSION_3: &[u8] = &[VERSION, 3, INTEGER, 1, 2];
@@ -113,7 +113,9 @@ fn parse_canonical(bytes: &[u8]) -> Option<X509Certificate<'_>> {
 /// fingerprint.
 fn key_kind(key_info: &SubjectPublicKeyInfo<'_>) -> Option<KeyKind> {
     let [algorithm, _key_bits] = der::children_array(key_info.raw)?;
-    if !is_algorithm_identifier(algorithm) || key_info.subject_public_key.unused_bits != 0 {
+    if !is_well_formed_algorithm_identifier(algorithm)
+        || key_info.subject_public_key.unused_bits != 0
+    {
         return None;
     }
 

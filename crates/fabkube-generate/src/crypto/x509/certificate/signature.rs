@@ -1,7 +1,7 @@
 //! Verifies the signatures of certificates.
 
 use super::{Certificate, KeyKind};
-use crate::crypto::x509::canonical::is_algorithm_identifier;
+use crate::crypto::x509::canonical::is_well_formed_algorithm_identifier;
 use crate::crypto::x509::der::{self, BIT_STRING, SEQUENCE};
 use p256::ecdsa::signature::hazmat::PrehashVerifier;
 use ring::signature::{
@@ -49,21 +49,22 @@ impl Signature {
     /// Reads the signature from the canonical DER of a certificate or a revocation list; `None` if
     /// Go would refuse it.
     pub(crate) fn parse(signed_der: &[u8]) -> Option<Self> {
-        let [message, algorithm, signature_bits] = der::children_array(signed_der)?;
+        let [signed_part, algorithm, signature_bits] = der::children_array(signed_der)?;
         if !signature_bits.starts_with(&[BIT_STRING]) {
             return None;
         }
 
         // The signed part names the algorithm too, and Go requires the same bytes.
-        let inner_algorithm = der::children(message)?
+        let inner_algorithm = der::children(signed_part)?
             .into_iter()
             .find(|field| field.starts_with(&[SEQUENCE]))?;
-        if inner_algorithm != algorithm || !is_algorithm_identifier(algorithm) {
+        if inner_algorithm != algorithm || !is_well_formed_algorithm_identifier(algorithm) {
             return None;
         }
 
         let (_, identifier) = AlgorithmIdentifier::from_der(algorithm).ok()?;
         let oid = identifier.algorithm.to_id_string();
+        // RFC 8410 forbids parameters for Ed25519.
         if oid == OID_ED25519 && identifier.parameters.is_some() {
             return None;
         }
@@ -71,7 +72,7 @@ impl Signature {
         // The first byte of a BIT STRING counts its unused bits, and a signature has none.
         let signature = der::content(signature_bits)?.strip_prefix(&[0])?;
         Some(Self {
-            message: message.to_vec(),
+            message: signed_part.to_vec(),
             algorithm_oid: oid,
             bytes: signature.to_vec(),
             verified_signer: OnceLock::new(),

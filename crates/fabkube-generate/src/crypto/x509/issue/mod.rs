@@ -2,9 +2,9 @@
 
 use super::certificate::{Attributes, Certificate};
 use super::der;
-use super::key::signer::{CaSigner, fill_random};
+use super::key::signer::{RingSigner, fill_random};
 use super::key::{PrivateKey, PublicKey};
-use super::profile::{CA_LIFETIME, CertProfile, Purpose};
+use super::profile::{CertProfile, MIN_CA_LIFETIME, Purpose};
 use fabkube_model::diag::Stop;
 use fabric_proto::pem;
 use rcgen::string::{Ia5String, PrintableString};
@@ -41,9 +41,11 @@ pub(crate) fn root_ca(
     key: &PrivateKey,
     now: OffsetDateTime,
 ) -> Result<Certificate, Stop> {
-    let (signer, public_key) = CaSigner::from_key(key)
-        .zip(key.public_key())
-        .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
+    let (Some(signer), Some(public_key)) = (RingSigner::from_key(key), key.public_key()) else {
+        return Err(Stop::Internal(
+            "a CA was planned with a key that cannot sign".to_owned(),
+        ));
+    };
     let params =
         certificate_params(profile, public_key, backdated_start(now)).map_err(Stop::Internal)?;
     // Given only a public key, rcgen leaves the signature empty.
@@ -64,14 +66,14 @@ pub(crate) struct Issuer {
     /// The CA for rcgen, with only its public key. rcgen leaves signatures empty, and `signer` adds
     /// them.
     pub rcgen_issuer: rcgen::Issuer<'static, PublicKey>,
-    pub signer: CaSigner,
+    pub signer: RingSigner,
     pub certificate: Certificate,
 }
 
 impl Issuer {
     /// Opens a CA, or returns the reason why it cannot issue.
-    pub(crate) fn open(certificate: &Certificate, key: &PrivateKey) -> Result<Self, String> {
-        let (signer, public_key) = CaSigner::from_key(key).zip(key.public_key()).ok_or(
+    pub(crate) fn new(certificate: &Certificate, key: &PrivateKey) -> Result<Self, String> {
+        let (signer, public_key) = RingSigner::from_key(key).zip(key.public_key()).ok_or(
             "the CA's key is not ECDSA (P-256, P-384), Ed25519 or RSA (2048 to 4096 bits)",
         )?;
 
@@ -107,7 +109,7 @@ impl Issuer {
     }
 
     /// A revocation list with these certificates, as PEM.
-    pub(crate) fn revoke(
+    pub(crate) fn issue_revocation_list(
         &self,
         certificates: &[&Certificate],
         now: OffsetDateTime,
@@ -126,7 +128,8 @@ impl Issuer {
         let params = CertificateRevocationListParams {
             this_update: now,
             // Fabric ignores the dates of a CRL, so any future date will do.
-            next_update: now + CA_LIFETIME,
+            next_update: now + MIN_CA_LIFETIME,
+            // CRL numbers must increase, which the time does without a stored counter.
             crl_number: now.unix_timestamp().unsigned_abs().into(),
             issuing_distribution_point: None,
             revoked_certs: revoked_certs.collect(),
@@ -191,7 +194,7 @@ impl rcgen::SigningKey for PublicKey {
 /// Adds the issuer's name, and the signature if there is a signer, and returns the certificate as
 /// PEM.
 fn finish_certificate(
-    signer: Option<&CaSigner>,
+    signer: Option<&RingSigner>,
     unsigned_der: &[u8],
     issuer_override: Option<&[u8]>,
 ) -> Result<String, Stop> {
@@ -205,6 +208,7 @@ fn finish_certificate(
     };
 
     let Some(signer) = signer else {
+        // A certificate that is only planned keeps its empty signature.
         let der = der::sequence(&[&to_be_signed, algorithm, empty_signature]);
         return Ok(pem::write("CERTIFICATE", &der));
     };
@@ -222,7 +226,7 @@ fn replace_field(sequence: &[u8], index: usize, value: &[u8]) -> Option<Vec<u8>>
 /// PEM block with this label.
 pub(crate) fn sign_to_pem(
     label: &str,
-    signer: &CaSigner,
+    signer: &RingSigner,
     to_be_signed: &[u8],
     algorithm: &[u8],
 ) -> Result<String, Stop> {

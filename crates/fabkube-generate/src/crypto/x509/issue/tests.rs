@@ -17,7 +17,7 @@ fn org() -> (Org, Certificate, Issuer, PrivateKey) {
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
     let profile = CertProfile::for_ca(&org, Usage::Identity);
     let certificate = root_ca(&profile, &key, now()).unwrap();
-    let issuer = Issuer::open(&certificate, &key).unwrap();
+    let issuer = Issuer::new(&certificate, &key).unwrap();
     (org, certificate, issuer, key)
 }
 
@@ -47,13 +47,13 @@ fn leaf_validity_never_starts_before_its_ca() {
     assert!(leaf(&org, &issuer, Usage::Tls).not_before >= certificate.not_before);
     let profile = CertProfile::for_ca(&org, Usage::Identity);
     let certificate = root_ca(&profile, &key, now() + Duration::days(1)).unwrap();
-    let later = Issuer::open(&certificate, &key).unwrap();
+    let later = Issuer::new(&certificate, &key).unwrap();
     let made = leaf(&org, &later, Usage::Tls);
     assert_eq!(
         made.not_before.unix_timestamp(),
         certificate.not_before.unix_timestamp()
     );
-    assert_eq!(made.not_after - made.not_before, CA_LIFETIME);
+    assert_eq!(made.not_after - made.not_before, MIN_CA_LIFETIME);
 }
 
 #[test]

@@ -51,13 +51,13 @@ impl PublicKeyData for PublicKey {
 }
 
 /// A key that signs certificates. ring's copy of it is freed without being wiped.
-pub(crate) enum CaSigner {
+pub(crate) enum RingSigner {
     Ecdsa(EcdsaKeyPair, Algorithm),
     Ed25519(Ed25519KeyPair),
     Rsa(Box<RsaKeyPair>),
 }
 
-impl CaSigner {
+impl RingSigner {
     /// Prepares a private key for signing certificates; `None` if fabkube cannot sign with its
     /// type.
     pub(crate) fn from_key(key: &PrivateKey) -> Option<Self> {
@@ -112,7 +112,8 @@ impl CaSigner {
         let signing_error = |_| Stop::Internal("could not sign a certificate".to_owned());
         let rng = SystemRandom::new();
         match self {
-            // Fabric requires a low S. A high S is normalized for P-256; P-384 signs again.
+            // Fabric requires a low S. Only a P-256 signature can be normalized here, so P-384
+            // signs again until S is low.
             Self::Ecdsa(pair, algorithm) => loop {
                 let signature = pair.sign(&rng, message).map_err(signing_error)?;
                 if let Some(signature) = with_low_s(*algorithm, signature.as_ref()) {
@@ -133,7 +134,7 @@ impl CaSigner {
 /// A key that signs Fabric's messages. Fabric hashes them with SHA-256 for every curve, which ring
 /// supports only for P-256.
 pub(crate) enum MessageSigner {
-    Ring(CaSigner),
+    Ring(RingSigner),
     P384(p384::ecdsa::SigningKey),
 }
 
@@ -142,7 +143,10 @@ impl MessageSigner {
     /// with keys of its type.
     pub(crate) fn from_key(key: &PrivateKey) -> Option<Self> {
         match key.public_key()?.algorithm {
-            Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(CaSigner::from_key(key)?)),
+            Algorithm::EcdsaP256 | Algorithm::Ed25519 => {
+                Some(Self::Ring(RingSigner::from_key(key)?))
+            }
+            // Fabric hashes with SHA-256 for every curve, which ring does not support for P-384.
             Algorithm::EcdsaP384 => {
                 let (der, encoding) = key.der();
                 let secret = match encoding {
@@ -175,9 +179,9 @@ impl MessageSigner {
 /// The signature with the smaller of the two valid S; `None` if the message has to be signed again
 /// for that.
 fn with_low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
-    const HEADER_LEN: usize = 2;
+    const DER_HEADER_LEN: usize = 2;
     const P384_SCALAR_LEN: usize = 48;
-    const FULL_LEN: usize = HEADER_LEN + P384_SCALAR_LEN;
+    const FULL_SCALAR_DER_LEN: usize = DER_HEADER_LEN + P384_SCALAR_LEN;
 
     if algorithm == Algorithm::EcdsaP256 {
         let signature = Signature::from_der(der).ok()?;
@@ -187,14 +191,16 @@ fn with_low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
 
     // S is low if it is below half the order of P-384, which begins with 7f ff. That is certain if
     // S is shorter than a full scalar, or begins with a byte below 7f.
-    let [_r, s] = der::children_array(der)?;
-    let is_low = s.len() < FULL_LEN || (s.len() == FULL_LEN && s[HEADER_LEN] < 0x7f);
+    let [_r_der, s_der] = der::children_array(der)?;
+    let is_low = s_der.len() < FULL_SCALAR_DER_LEN
+        || (s_der.len() == FULL_SCALAR_DER_LEN && s_der[DER_HEADER_LEN] < 0x7f);
+    // A P-384 signature is not normalized here: the caller signs again until S is low.
     is_low.then(|| der.to_vec())
 }
 
 /// The public key of a private one; `None` if fabkube cannot sign with keys of this type.
 pub(crate) fn public_key(der: &[u8], encoding: Encoding) -> Option<PublicKey> {
-    CaSigner::from_der(der, encoding).map(|signer| signer.public_key())
+    RingSigner::from_der(der, encoding).map(|signer| signer.public_key())
 }
 
 /// Generates a key, in cryptogen's format.
@@ -206,7 +212,7 @@ pub(crate) fn new_key(algorithm: KeyAlgorithm) -> Result<PrivateKey, Stop> {
 }
 
 fn new_p256_key() -> Result<PrivateKey, Stop> {
-    const POINT_LEN: usize = 65;
+    const UNCOMPRESSED_POINT_LEN: usize = 65;
 
     let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &SystemRandom::new())
         .map_err(|_| rng_error("ring"))?;
@@ -214,7 +220,7 @@ fn new_p256_key() -> Result<PrivateKey, Stop> {
 
     // ring's PKCS#8 encoding ends with the public point, which saves computing it.
     let point = der
-        .last_chunk::<POINT_LEN>()
+        .last_chunk::<UNCOMPRESSED_POINT_LEN>()
         .ok_or_else(unreadable_key_error)?;
     let public_key = PublicKey {
         algorithm: Algorithm::EcdsaP256,

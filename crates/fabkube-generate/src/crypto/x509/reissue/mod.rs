@@ -5,7 +5,7 @@ use super::certificate::signature::SignatureStatus;
 use super::der;
 use super::issue::{self, Issuer};
 use super::key::PrivateKey;
-use super::key::signer::CaSigner;
+use super::key::signer::RingSigner;
 use super::profile::{CertProfile, Purpose};
 use fabkube_model::diag::Stop;
 use fabric_proto::pem;
@@ -13,12 +13,12 @@ use time::OffsetDateTime;
 
 /// Indexes of the fields in a TBSCertificate with a version, which every certificate with
 /// extensions has.
-const SERIAL: usize = 1;
-const ALGORITHM: usize = 2;
-const ISSUER: usize = 3;
-const VALIDITY: usize = 4;
-const SUBJECT: usize = 5;
-const PUBLIC_KEY: usize = 6;
+const SERIAL_INDEX: usize = 1;
+const ALGORITHM_INDEX: usize = 2;
+const ISSUER_INDEX: usize = 3;
+const VALIDITY_INDEX: usize = 4;
+const SUBJECT_INDEX: usize = 5;
+const PUBLIC_KEY_INDEX: usize = 6;
 /// The OID of an organizational unit.
 const OID_ORGANIZATIONAL_UNIT: [u8; 3] = [0x55, 0x04, 11];
 const VERSION_TAG: u8 = 0xa0;
@@ -51,7 +51,7 @@ pub enum SanRetention {
 }
 
 impl Issuer {
-    /// A new certificate to replace `old`, without its private key. A `added_role` is added to the
+    /// A new certificate to replace `old_cert`, without its private key. `added_role` goes into the
     /// subject.
     ///
     /// A signing key keeps its serial number as long as it keeps its CA. Fabric revokes by serial
@@ -59,13 +59,13 @@ impl Issuer {
     /// and on other branches. TLS gets new numbers, because some clients insist on unique ones.
     pub(crate) fn reissue(
         &self,
-        old: &Certificate,
+        old_cert: &Certificate,
         profile: &CertProfile,
         added_role: Option<&str>,
         san_retention: SanRetention,
         now: OffsetDateTime,
     ) -> Result<Certificate, Stop> {
-        let common_name = &old.common_name;
+        let common_name = &old_cert.common_name;
         let parse_error = || {
             Stop::Internal(format!(
                 "the certificate of `{common_name}` cannot be parsed"
@@ -73,39 +73,39 @@ impl Issuer {
         };
         // The old key can be of any type, so the template has the CA's key as a placeholder.
         let template = self.issue(profile, self.rcgen_issuer.key(), now)?;
-        let (mut fields, algorithm) =
+        let (mut fields, signature_algorithm) =
             tbs_fields_and_algorithm(&template).ok_or_else(parse_error)?;
-        let (old_fields, _) = tbs_fields_and_algorithm(old).ok_or_else(parse_error)?;
+        let (old_fields, _) = tbs_fields_and_algorithm(old_cert).ok_or_else(parse_error)?;
 
         // Keeping the serial number lets one revocation cover all certificates of the key.
         let keeps_serial = profile.purpose == Purpose::Identity
-            && old.verify_signed_by(&self.certificate) == SignatureStatus::Valid;
-        let copied_indexes: &[usize] = if keeps_serial {
-            &[SUBJECT, PUBLIC_KEY, SERIAL]
+            && old_cert.verify_signed_by(&self.certificate) == SignatureStatus::Valid;
+        let kept_field_indexes: &[usize] = if keeps_serial {
+            &[SUBJECT_INDEX, PUBLIC_KEY_INDEX, SERIAL_INDEX]
         } else {
-            &[SUBJECT, PUBLIC_KEY]
+            &[SUBJECT_INDEX, PUBLIC_KEY_INDEX]
         };
-        for &index in copied_indexes {
+        for &index in kept_field_indexes {
             let old_field = old_fields.get(index).ok_or_else(parse_error)?;
             *fields.get_mut(index).ok_or_else(parse_error)? = old_field;
         }
-        let subject = with_role(fields[SUBJECT], added_role).ok_or_else(parse_error)?;
-        fields[SUBJECT] = &subject;
+        let subject = with_role(fields[SUBJECT_INDEX], added_role).ok_or_else(parse_error)?;
+        fields[SUBJECT_INDEX] = &subject;
 
         let mut extensions =
             merged_extensions(&old_fields, &fields, san_retention).ok_or_else(parse_error)?;
         // An added role means that the org now has NodeOUs, which reject the old certificate.
         let old_stays_valid = keeps_serial && added_role.is_none();
         if old_stays_valid {
-            extensions.extend(renewal_extension(old));
+            extensions.extend(renewal_marker_extension(old_cert));
         }
         let extensions_field =
             der::tagged(EXTENSIONS_TAG, &der::tagged(der::SEQUENCE, &extensions));
         fields.retain(|field| field.first() != Some(&EXTENSIONS_TAG));
         fields.push(&extensions_field);
 
-        let reissued = sign_fields(&fields, algorithm, &self.signer)?;
-        if reissued.key_fingerprint != old.key_fingerprint
+        let reissued = sign_fields(&fields, signature_algorithm, &self.signer)?;
+        if reissued.key_fingerprint != old_cert.key_fingerprint
             || !reissued.is_issued_by(&self.certificate)
         {
             let message =
@@ -121,44 +121,45 @@ impl Issuer {
 /// chain of an identity as of the identity's start date (`fabric/msp/mspimplvalidate.go`,
 /// `getValidityOptsForCert`), so a later one would invalidate everything that the CA issued.
 pub(crate) fn renew_root_ca(
-    old: &Certificate,
+    old_cert: &Certificate,
     key: &PrivateKey,
     profile: &CertProfile,
     now: OffsetDateTime,
 ) -> Result<Certificate, String> {
     let parse_error = || "its X.509 structure cannot be parsed".to_owned();
-    let is_self_signed = old.subject == old.issuer && old.is_issued_by(old);
+    let is_self_signed = old_cert.subject == old_cert.issuer && old_cert.is_issued_by(old_cert);
     if !is_self_signed {
         return Err("another CA issued it".to_owned());
     }
 
-    let Issuer { signer, .. } = Issuer::open(old, key)?;
+    let Issuer { signer, .. } = Issuer::new(old_cert, key)?;
     issue::check_profile(profile)?;
+    // A fresh certificate supplies the new serial number, algorithm and end of validity.
     let template = issue::root_ca(profile, key, now).map_err(|stop| stop.to_string())?;
     let (template_fields, algorithm) =
         tbs_fields_and_algorithm(&template).ok_or_else(parse_error)?;
 
-    let (mut renewed_fields, _) = tbs_fields_and_algorithm(old).ok_or_else(parse_error)?;
+    let (mut renewed_fields, _) = tbs_fields_and_algorithm(old_cert).ok_or_else(parse_error)?;
     let has_version = renewed_fields
         .first()
         .is_some_and(|field| field.starts_with(&[VERSION_TAG]));
-    let has_required_fields = renewed_fields.get(PUBLIC_KEY).is_some();
-    if !has_version || !has_required_fields {
+    let has_public_key = renewed_fields.len() > PUBLIC_KEY_INDEX;
+    if !has_version || !has_public_key {
         return Err("its X.509 version does not support extensions".to_owned());
     }
 
     let [old_start, _] = validity(&renewed_fields).ok_or_else(parse_error)?;
     let [_, new_end] = validity(&template_fields).ok_or_else(parse_error)?;
     let extended_validity = der::sequence(&[old_start, new_end]);
-    for index in [SERIAL, ALGORITHM] {
+    for index in [SERIAL_INDEX, ALGORITHM_INDEX] {
         renewed_fields[index] = template_fields.get(index).ok_or_else(parse_error)?;
     }
-    renewed_fields[VALIDITY] = &extended_validity;
+    renewed_fields[VALIDITY_INDEX] = &extended_validity;
 
     let renewed =
         sign_fields(&renewed_fields, algorithm, &signer).map_err(|stop| stop.to_string())?;
-    let is_same_ca = renewed.key_fingerprint == old.key_fingerprint
-        && renewed.subject == old.subject
+    let is_same_ca = renewed.key_fingerprint == old_cert.key_fingerprint
+        && renewed.subject == old_cert.subject
         && renewed.is_issued_by(&renewed);
     if is_same_ca {
         Ok(renewed)
@@ -174,7 +175,7 @@ pub(crate) fn root_ca_with_same_subject(
     key: &PrivateKey,
     now: OffsetDateTime,
 ) -> Result<Certificate, Stop> {
-    let signer = Issuer::open(old, key).map_err(Stop::Internal)?.signer;
+    let signer = Issuer::new(old, key).map_err(Stop::Internal)?.signer;
     with_subject_and_issuer(&issue::root_ca(profile, key, now)?, &old.subject, &signer)
 }
 
@@ -195,11 +196,11 @@ impl Issuer {
 fn with_subject_and_issuer(
     template: &Certificate,
     name: &[u8],
-    signer: &CaSigner,
+    signer: &RingSigner,
 ) -> Result<Certificate, Stop> {
     let parse_error = || Stop::Internal("a new certificate cannot be parsed".to_owned());
     let (mut fields, algorithm) = tbs_fields_and_algorithm(template).ok_or_else(parse_error)?;
-    for index in [ISSUER, SUBJECT] {
+    for index in [ISSUER_INDEX, SUBJECT_INDEX] {
         *fields.get_mut(index).ok_or_else(parse_error)? = name;
     }
     sign_fields(&fields, algorithm, signer)
@@ -209,14 +210,14 @@ fn with_subject_and_issuer(
 /// longer fits, so it is only an input for [`Issuer::reissue`].
 pub(crate) fn with_key_of(old: &Certificate, other: &Certificate) -> Option<Certificate> {
     let (other_fields, _) = tbs_fields_and_algorithm(other)?;
-    let key = *other_fields.get(PUBLIC_KEY)?;
-    with_field(old, PUBLIC_KEY, key)
+    let key = *other_fields.get(PUBLIC_KEY_INDEX)?;
+    with_field(old, PUBLIC_KEY_INDEX, key)
 }
 
 /// A certificate with the name of its issuer as its subject, and a signature that no longer fits.
 /// It verifies nothing.
 pub(crate) fn with_issuer_as_subject(certificate: &Certificate) -> Option<Certificate> {
-    with_field(certificate, SUBJECT, &certificate.issuer)
+    with_field(certificate, SUBJECT_INDEX, &certificate.issuer)
 }
 
 fn with_field(certificate: &Certificate, index: usize, value: &[u8]) -> Option<Certificate> {
@@ -249,18 +250,22 @@ fn with_role(subject: &[u8], role: Option<&str>) -> Option<Vec<u8>> {
 
 /// The start date and the expiry date.
 fn validity<'d>(fields: &[&'d [u8]]) -> Option<[&'d [u8]; 2]> {
-    der::children_array(fields.get(VALIDITY)?)
+    der::children_array(fields.get(VALIDITY_INDEX)?)
 }
 
 /// Signs these fields.
-fn sign_fields(fields: &[&[u8]], algorithm: &[u8], signer: &CaSigner) -> Result<Certificate, Stop> {
+fn sign_fields(
+    fields: &[&[u8]],
+    algorithm: &[u8],
+    signer: &RingSigner,
+) -> Result<Certificate, Stop> {
     let pem = issue::sign_to_pem("CERTIFICATE", signer, &der::sequence(fields), algorithm)?;
     Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)
 }
 
 /// The extension by which a certificate shows that its key has an older one: a private key usage
 /// period that starts on the day of the older one, and has no end. Fabric ignores it.
-fn renewal_extension(old: &Certificate) -> Vec<u8> {
+fn renewal_marker_extension(old: &Certificate) -> Vec<u8> {
     let start = old.not_before.date().to_string().replace('-', "") + "000000Z";
     let period = der::sequence(&[&der::tagged(der::PRIMITIVE_0, start.as_bytes())]);
     let identifier = der::tagged(der::OID, &OID_KEY_USAGE_PERIOD);

@@ -24,7 +24,7 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     let (ca, ca_key) = authority(&org, Usage::Tls);
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
     let profile = CertProfile::for_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
-    let issuer = Issuer::open(&ca, &ca_key).unwrap();
+    let issuer = Issuer::new(&ca, &ca_key).unwrap();
     let old = issuer
         .issue(&profile, key.public_key().unwrap(), issue::now())
         .unwrap();
@@ -93,7 +93,7 @@ fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
         "{old:?}"
     );
     let profile = CertProfile::for_member(&org, Member::User(&org.users[0]), Usage::Identity);
-    let made = Issuer::open(&ca, &ca_key)
+    let made = Issuer::new(&ca, &ca_key)
         .unwrap()
         .reissue(
             &old,
@@ -133,7 +133,7 @@ fn ca_is_reissued_only_with_its_own_key() {
     assert!(made.not_after > ca.not_after + time::Duration::days(399) && made.serial != ca.serial);
     let (other, other_key) = authority(&org, Usage::Tls);
     assert!(super::renew_root_ca(&ca, &other_key, &profile, later).is_err());
-    let between = Issuer::open(&other, &other_key)
+    let between = Issuer::new(&other, &other_key)
         .unwrap()
         .issue(&profile, ca_key.public_key().unwrap(), issue::now())
         .unwrap();

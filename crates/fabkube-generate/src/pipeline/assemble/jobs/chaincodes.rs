@@ -104,17 +104,17 @@ fn job_chaincode<'a>(
         .chaincodes
         .iter()
         .find(|candidate| candidate.name == chaincode.name)?;
-    let packages = wanted.facts.packages_of(&channel.name, &chaincode.name);
+    let package_ids_by_msp = wanted.facts.package_ids_of(&channel.name, &chaincode.name);
     let application = channel.config.application.as_ref()?;
 
     let running_orgs: Vec<_> = orgs_with_nodes(network, &channel_settings.orgs).collect();
-    let approving_orgs: Vec<_> = match chaincode.lifecycle {
-        Lifecycle::Definition => orgs_with_nodes(network, &channel.members).collect(),
-        Lifecycle::Instantiation => running_orgs.clone(),
-    };
-    let min_sequence = match chaincode.lifecycle {
-        Lifecycle::Definition => chaincode.sequence.unwrap_or(0),
-        Lifecycle::Instantiation => 0,
+    let (approving_orgs, min_sequence) = match chaincode.lifecycle {
+        Lifecycle::Definition => (
+            orgs_with_nodes(network, &channel.members).collect::<Vec<_>>(),
+            chaincode.sequence.unwrap_or(0),
+        ),
+        // The legacy lifecycle has neither approvals by all members nor sequences.
+        Lifecycle::Instantiation => (running_orgs.clone(), 0),
     };
     let is_in_namespace = |org: &&Org| org.namespace == namespace;
     let local_approving_orgs: Vec<_> = approving_orgs
@@ -134,17 +134,18 @@ fn job_chaincode<'a>(
     // `Init` must be called only once, so only the Job in the first org's namespace calls it.
     let calls_init_here =
         chaincode.init_required && running_orgs.first().is_some_and(is_in_namespace);
-    let mut init_endorsers = Vec::new();
-    if knows_policies
+    let init_endorsers = if knows_policies
         && calls_init_here
         && let Some(policy) = application.endorsement_policy(channel_settings.endorsement.as_ref())
     {
-        init_endorsers = endorser_groups(
+        endorser_groups(
             &application.signature_rule(policy),
             &running_orgs,
             application,
-        );
-    }
+        )
+    } else {
+        Vec::new()
+    };
 
     let is_shared = !desired_channel.external_msp_ids.is_empty();
     Some(JobChaincode {
@@ -153,6 +154,7 @@ fn job_chaincode<'a>(
         min_sequence,
         version_subject: version_subject(&chaincode.name, &chaincode.version),
         refusal_reason: is_shared.then_some(SHARED_CHANNEL_REASON),
+        // Without that query, peers cannot confirm a change within one version.
         needs_new_version: !network.fabric_version.features().can_query_approved,
         options: peer_cli_options(chaincode_in_channel, desired_chaincode),
         collections_file: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),
@@ -161,7 +163,7 @@ fn job_chaincode<'a>(
         orgs: local_approving_orgs.iter().map(|org| &*org.name).collect(),
         packages: local_approving_orgs
             .iter()
-            .filter_map(|org| Some((&*org.name, packages.get(&org.msp_id)?)))
+            .filter_map(|org| Some((&*org.name, package_ids_by_msp.get(&org.msp_id)?)))
             .collect(),
         servers: server_addresses(network, chaincode, &local_approving_orgs),
         approvers: approving_orgs.iter().map(|org| &*org.msp_id).collect(),
@@ -206,11 +208,14 @@ fn peer_cli_options(
         }
         Lifecycle::Definition => {
             options.push(format!("--init-required={}", chaincode.init_required));
-            if let Some(endorsement) = endorsement {
-                options.push(match endorsement {
-                    Endorsement::Signature(policy) => format!("--signature-policy={policy}"),
-                    Endorsement::Channel(path) => format!("--channel-config-policy={path}"),
-                });
+            match endorsement {
+                Some(Endorsement::Signature(policy)) => {
+                    options.push(format!("--signature-policy={policy}"));
+                }
+                Some(Endorsement::Channel(path)) => {
+                    options.push(format!("--channel-config-policy={path}"));
+                }
+                None => {}
             }
         }
     }

@@ -31,7 +31,7 @@ pub(super) struct JobChannel<'a> {
     digests_config_map: String,
     /// The name of the ConfigMap that `apply` writes before it changes anything.
     #[serde(rename = "record_of_apply")]
-    apply_config_map: String,
+    record_config_map: String,
     digests: &'a Digests,
     /// The digests of the subjects in which a newly created channel differs from the files.
     #[serde(rename = "start")]
@@ -146,7 +146,7 @@ impl<'a> PreparedChannel<'a> {
     pub(in crate::pipeline::assemble) fn prepare_all(
         generated: &'a Generated,
         content: &'a BundleContent,
-        faults: &'a BTreeMap<String, Faults>,
+        faults_by_channel: &'a BTreeMap<String, Faults>,
     ) -> Result<Vec<Self>, Stop> {
         let network = &generated.network;
         let mut channels = (0..network.channels.len())
@@ -155,7 +155,7 @@ impl<'a> PreparedChannel<'a> {
                 let newest_block = generated
                     .artifacts
                     .newest_block(&network.channels[index].name);
-                Self::new(network, newest_block, content, faults, index)
+                Self::new(network, newest_block, content, faults_by_channel, index)
             })
             .collect::<Result<Vec<_>, _>>()?;
         // The system channel comes first, because the others are created through it.
@@ -169,13 +169,14 @@ impl<'a> PreparedChannel<'a> {
         network: &'a Network,
         newest_block: Option<&ReceivedBlock>,
         content: &'a BundleContent,
-        faults: &'a BTreeMap<String, Faults>,
+        faults_by_channel: &'a BTreeMap<String, Faults>,
         channel_index: usize,
     ) -> Result<Self, Stop> {
         let channel = &network.channels[channel_index];
-        let desired = &content.public_bundle.desired.channels[channel_index];
+        let bundle = &content.public_bundle;
+        let desired = &bundle.desired.channels[channel_index];
         let name = &channel.name;
-        let wanted_configs = &content.public_bundle.payload.configs;
+        let wanted_configs = &bundle.payload.configs;
 
         let mut files = Files::new();
         let mut genesis_header = None;
@@ -184,10 +185,10 @@ impl<'a> PreparedChannel<'a> {
             files.insert(format!("{name}.tx"), creation_tx);
             let system_config = network
                 .system_channel()
-                .map(|system| &wanted_configs[&system.name]);
+                .map(|system_channel| &wanted_configs[&system_channel.name]);
             ChannelStart::for_creation_transaction(system_config, &wanted_configs[name])
         } else {
-            let genesis_block = &content.public_bundle.payload.genesis_artifacts[name];
+            let genesis_block = &bundle.payload.genesis_artifacts[name];
             genesis_header = genesis_block
                 .get(..GENESIS_HEADER_LENGTH)
                 .map(|bytes| BASE64_STANDARD.encode(bytes));
@@ -222,9 +223,9 @@ impl<'a> PreparedChannel<'a> {
             files,
             network,
             desired,
-            facts: &content.public_bundle.facts,
-            faults: &faults[name],
-            digests: Digests::new(desired, &content.public_bundle),
+            facts: &bundle.facts,
+            faults: &faults_by_channel[name],
+            digests: Digests::new(desired, bundle),
             genesis_header,
             signing_namespaces: signing_namespaces(
                 network,
@@ -246,13 +247,13 @@ impl<'a> PreparedChannel<'a> {
             desired,
             ..
         } = *self;
-        let local_orgs = || {
+        let orgs_in_namespace = || {
             self.own_orgs
                 .iter()
                 .copied()
                 .filter(|org| org.namespace == namespace)
         };
-        let orgs_with_ledger: Vec<&Org> = local_orgs()
+        let orgs_with_ledger: Vec<&Org> = orgs_in_namespace()
             .filter(|org| has_ledger(network, org, channel))
             .collect();
         if orgs_with_ledger.is_empty() {
@@ -262,7 +263,7 @@ impl<'a> PreparedChannel<'a> {
             orgs_with_ledger
                 .iter()
                 .filter(|org| org.kind == kind)
-                .map(|org| &*org.name)
+                .map(|org| org.name.as_str())
                 .collect()
         };
 
@@ -279,7 +280,7 @@ impl<'a> PreparedChannel<'a> {
         Some(JobChannel {
             name: &channel.name,
             digests_config_map: names::digests_config_map(&network.name, &channel.name),
-            apply_config_map: names::channel_record(&network.name, &channel.name),
+            record_config_map: names::record_config_map(&network.name, &channel.name),
             digests: &self.digests,
             initial_digests: Digests::from_subjects(&self.initial_state.differences),
             genesis_header: self.genesis_header.clone(),
@@ -287,18 +288,22 @@ impl<'a> PreparedChannel<'a> {
             is_shared: !desired.external_msp_ids.is_empty(),
             is_followed: channel.followed.is_some(),
             definitions: &self.own_org_definitions,
-            orgs: orgs_with_ledger.iter().map(|org| &*org.name).collect(),
+            orgs: orgs_with_ledger
+                .iter()
+                .map(|org| org.name.as_str())
+                .collect(),
+            // Orderers have to be joined only to a channel that starts with a block.
             ordering_orgs: if channel.created_by == CreatedBy::Block {
                 org_names_of_kind(OrgKind::Orderer)
             } else {
                 Vec::new()
             },
             peer_orgs: org_names_of_kind(OrgKind::Peer),
-            signers: local_orgs().map(|org| &*org.name).collect(),
-            creator: creator.map(|org| &*org.name),
-            orgs_with_anchor_tx: local_orgs()
+            signers: orgs_in_namespace().map(|org| org.name.as_str()).collect(),
+            creator: creator.map(|org| org.name.as_str()),
+            orgs_with_anchor_tx: orgs_in_namespace()
                 .filter(|org| self.files.contains_key(&anchors_file(org, channel)))
-                .map(|org| &*org.name)
+                .map(|org| org.name.as_str())
                 .collect(),
             orderers,
             consenters: quorum.consenter_count,
@@ -340,31 +345,32 @@ impl<'a> PreparedChannel<'a> {
             }
         }
 
-        let mut edits = BTreeMap::new();
+        let mut digests_by_refused_subject = BTreeMap::new();
         for subject in self.initial_state.differences.keys() {
             let identity_subject = format!("identity of {subject}");
             let genesis_identity = self.initial_state.consenter_identities.get(subject);
-            let is_only_renewed = genesis_identity
+            let is_renewed_consenter = genesis_identity
                 .is_some_and(|identity| self.digests.has_value(&identity_subject, Some(identity)));
             let is_editable = editable_subjects.contains(&sanitize_subject(subject));
             let is_in_new_org = new_org_prefixes
                 .iter()
                 .any(|prefix| subject.starts_with(prefix));
-            let is_deployable = is_only_renewed || is_editable || is_in_new_org;
-            let is_auxiliary_subject = subject.starts_with("value of ");
-            if !is_deployable && !is_auxiliary_subject {
+            let is_deployable = is_renewed_consenter || is_editable || is_in_new_org;
+            // A value subject only repeats a setting, with its content instead of its digest.
+            let is_value_subject = subject.starts_with("value of ");
+            if !is_deployable && !is_value_subject {
                 // Prefer the identity digest, so that renewing the certificate of an added
                 // consenter does not count as a new edit.
-                let has_identity = !self.digests.lacks(&identity_subject);
-                let digest_subject = if has_identity {
-                    &identity_subject
-                } else {
+                let digest_subject = if self.digests.lacks(&identity_subject) {
                     subject
+                } else {
+                    &identity_subject
                 };
-                edits.insert(subject.as_str(), self.digests.digest_of(digest_subject));
+                digests_by_refused_subject
+                    .insert(subject.as_str(), self.digests.digest_of(digest_subject));
             }
         }
-        edits
+        digests_by_refused_subject
     }
 
     /// Describes an editable part for the Job of a namespace. `None` if the Job does not even
@@ -373,7 +379,7 @@ impl<'a> PreparedChannel<'a> {
         &'p self,
         part: &'p EditablePart,
         signing_namespace: Option<&str>,
-        namespace: &str,
+        job_namespace: &str,
     ) -> Option<PartEntry<'p>> {
         if !self.is_compared_by_job(part) {
             return None;
@@ -382,11 +388,12 @@ impl<'a> PreparedChannel<'a> {
             subject: sanitize_subject(&part.key.to_string()),
             path: &part.path,
             element: &part.element,
+            // The only editable groups are member orgs.
             is_org: part.key.part == SettingPart::Group,
             // If no Job can sign for an org's first anchor peers, every Job tries to set them, so
             // that the orderers report the reason.
             is_set_here: signing_namespace
-                .is_none_or(|signing_namespace| signing_namespace == namespace),
+                .is_none_or(|signing_namespace| signing_namespace == job_namespace),
             refusal_reason: self.refusal_reason(part, signing_namespace),
         })
     }
@@ -466,7 +473,8 @@ impl<'a> PreparedChannel<'a> {
                     .desired
                     .consenters
                     .contains(&desired::Key::from(&node.workload));
-                // Skip followers, which deliver no blocks. Without consenters, use every orderer.
+                // Skip followers, which deliver no blocks. A channel that uses Solo or Kafka, or
+                // inherits its consenters, lists none.
                 if is_consenter || self.desired.consenters.is_empty() {
                     orderers.push(OrdererEntry {
                         endpoint: JobEndpoint::for_node(org, node),
@@ -481,7 +489,7 @@ impl<'a> PreparedChannel<'a> {
     }
 
     fn external_orderers(&self) -> Vec<OrdererEntry> {
-        // A profile without orderers gets those of a system channel.
+        // A profile without orderers inherits those of a system channel, so look in all channels.
         let mut orderer_orgs: Vec<_> = self.channel.config.orderer_orgs().iter().collect();
         if orderer_orgs.is_empty() {
             orderer_orgs.extend(
@@ -504,7 +512,7 @@ impl<'a> PreparedChannel<'a> {
                 .filter(|endpoint| endpoint.node.is_none());
             for external_endpoint in external_endpoints {
                 let endpoint = JobEndpoint {
-                    address: external_endpoint.deployed().to_string(),
+                    address: external_endpoint.deployed_host_port().to_string(),
                     tls_root_file: tls_root_file.clone(),
                 };
                 orderers.push(OrdererEntry::external(endpoint));
@@ -531,26 +539,27 @@ fn signing_namespaces<'a>(
     members: &[&'a Org],
     parts: &[EditablePart],
 ) -> Vec<Option<&'a str>> {
-    let mut admins_by_namespace: BTreeMap<&str, Vec<&str>> = members
+    let mut msp_ids_by_namespace: BTreeMap<&str, Vec<&str>> = members
         .iter()
         .filter(|org| has_ledger(network, org, channel))
         .map(|org| (org.namespace.as_str(), Vec::new()))
         .collect();
     // Only the Job of a namespace with a ledger can send an update, but all its orgs can sign.
     for org in members {
-        if let Some(admins) = admins_by_namespace.get_mut(org.namespace.as_str()) {
-            admins.push(&org.msp_id);
+        if let Some(msp_ids) = msp_ids_by_namespace.get_mut(org.namespace.as_str()) {
+            msp_ids.push(&org.msp_id);
         }
     }
 
     parts
         .iter()
         .map(|part| {
-            let can_sign =
-                |admins: &[&str]| Rule::missing_admins([&part.required_signers], admins).is_none();
-            admins_by_namespace
+            let can_sign = |msp_ids: &[&str]| {
+                Rule::missing_admins([&part.required_signers], msp_ids).is_none()
+            };
+            msp_ids_by_namespace
                 .iter()
-                .find(|(_, admins)| can_sign(admins))
+                .find(|(_, msp_ids)| can_sign(msp_ids))
                 .map(|(namespace, _)| *namespace)
         })
         .collect()
@@ -563,7 +572,7 @@ fn add_imported_orderers(
     files: &mut Files,
 ) -> Vec<JobEndpoint> {
     let mut endpoints = Vec::new();
-    for (address, tls_roots) in block.content.orderers() {
+    for (address, tls_roots) in block.content.orderer_endpoints() {
         let tls_root_file = format!("{channel_name}.{}.pem", tls_roots.id);
         files.insert(tls_root_file.clone(), tls_roots.pem.to_vec());
         endpoints.push(JobEndpoint {

@@ -37,9 +37,11 @@ pub(super) struct Document<'a> {
     #[serde(rename = "instantiates")]
     uses_legacy_lifecycle: bool,
     /// Whether peers can still show the chaincodes that Fabric 1.4 has instantiated.
-    lists_instantiated: bool,
+    #[serde(rename = "lists_instantiated")]
+    can_list_instantiated_chaincodes: bool,
     /// URLs that show whether a channel is in use: the metrics of each org's first node.
-    metrics: Vec<String>,
+    #[serde(rename = "metrics")]
+    metrics_urls: Vec<String>,
     /// The MSP IDs of all of the project's orgs.
     msp_ids: Vec<&'a str>,
     /// The nodes of all namespaces, orderers first.
@@ -51,7 +53,7 @@ pub(super) struct Document<'a> {
     /// The [`crate::desired::VolumeMark::ca_fingerprints`] of each node in this namespace, by the name of its
     /// volume claim.
     #[serde(rename = "claims")]
-    authorities_by_claim: BTreeMap<String, BTreeSet<String>>,
+    ca_fingerprints_by_claim: BTreeMap<String, BTreeSet<String>>,
     /// The hashes of the TLS keys of this namespace's consenters, by node name, for curl's
     /// `--pinnedpubkey`.
     consenter_keys: BTreeMap<&'a str, String>,
@@ -123,27 +125,30 @@ impl<'a> Document<'a> {
         let desired = &content.public_bundle.desired;
         let namespace = &*job.workload.namespace;
         let namespaces = network.org_namespaces();
-        let first_namespace = namespaces.first().copied().unwrap_or(namespace);
-        let no_org = None;
+        // Every Job takes the Lease in the first namespace, so only one runs at a time.
+        let shared_lease_namespace = namespaces.first().copied().unwrap_or(namespace);
 
         Self {
             obstacle: ca_rotation_obstacle(generated),
             lacks_package: content.packing_problems.has_errors(),
             cluster_domain: &network.cluster_domain,
-            lease_namespaces: [first_namespace, namespace].into(),
+            lease_namespaces: [shared_lease_namespace, namespace].into(),
             namespaces,
-            record_labels: names::labels(&network.name, "fabkube", names::RECORD, no_org),
+            record_labels: names::network_wide_labels(&network.name, "fabkube", names::RECORD),
             record_annotations: names::KEEP_ANNOTATIONS.into(),
             certificates_checksum,
             uses_legacy_lifecycle: network
                 .installed_chaincodes()
                 .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
-            lists_instantiated: network.fabric_version.features().lists_instantiated,
-            metrics: metrics_urls(network),
+            can_list_instantiated_chaincodes: network
+                .fabric_version
+                .features()
+                .can_list_instantiated_chaincodes,
+            metrics_urls: metrics_urls(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: node_entries(network, namespace, objects),
             genesis_fingerprints: &desired.genesis_fingerprints,
-            authorities_by_claim: ca_fingerprints_by_claim(desired, namespace),
+            ca_fingerprints_by_claim: ca_fingerprints_by_claim(desired, namespace),
             consenter_keys: consenter_keys(desired, namespace),
             orgs: job
                 .admin_orgs
@@ -172,7 +177,7 @@ fn ca_fingerprints_by_claim(
         .iter()
         .filter(|node| node.key.namespace == namespace)
         .filter_map(|node| {
-            let claim = node.key.claim_for_template("data");
+            let claim = node.key.data_claim();
             let mark = desired.volume_mark(node)?;
             Some((claim.name, mark.ca_fingerprints))
         })
@@ -198,7 +203,8 @@ fn metrics_urls(network: &Network) -> Vec<String> {
     let mut urls = Vec::new();
     for node in network.orgs.iter().filter_map(Org::bootstrap_node) {
         if node.operations.is_public()
-            && let Some(port) = ServicePort::for_listener(Listener::Operations, &node.service_ports)
+            && let Some(port) =
+                ServicePort::number_for_listener(Listener::Operations, &node.service_ports)
         {
             let host = network.service_fqdn(node);
             urls.push(format!("http://{host}:{port}/metrics"));
@@ -212,7 +218,7 @@ fn node_entries<'a>(
     namespace: &str,
     objects: &'a [Object],
 ) -> Vec<NodeEntry<'a>> {
-    let local_checksums: BTreeMap<_, _> = objects
+    let checksums_in_namespace: BTreeMap<_, _> = objects
         .iter()
         .filter(|Object { manifest, .. }| {
             manifest.kind == "StatefulSet" && manifest.namespace.as_deref() == Some(namespace)
@@ -232,12 +238,12 @@ fn node_entries<'a>(
             role: node.role.as_str(),
             org: &network.org(node.id.org()).name,
             address: &node.address,
-            admin_address: ServicePort::for_listener(Listener::Admin, &node.service_ports)
+            admin_address: ServicePort::number_for_listener(Listener::Admin, &node.service_ports)
                 .map(|port| format!("{}:{port}", node.host)),
             joins_by_snapshot: node.join_by == JoinBy::Snapshot && supports_snapshots,
             tls_root_file: OrgRoot::for_org(network.org(node.id.org())).file,
             checksum: if node.namespace == namespace {
-                local_checksums.get(&node.name).copied()
+                checksums_in_namespace.get(&node.name).copied()
             } else {
                 None
             },
@@ -252,7 +258,7 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
     let has_tls = generated.network.tls == Tls::On;
     let admin = generated.material.public().org(org.id).admin(org);
     // Nodes without mutual TLS ignore a client certificate, so it is always safe to send one.
-    let has_client_tls = has_tls && admin.is_some_and(|admin| admin.tls.is_some());
+    let has_client_tls = has_tls && admin.is_some_and(|admin| admin.tls_cert.is_some());
     let default_address = org
         .nodes
         .first()
@@ -282,7 +288,7 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
             format!("--certfile={folder}/tls/tls.crt"),
             format!("--keyfile={folder}/tls/tls.key"),
         ],
-        peers: peers.map(|node| &*node.address).collect(),
+        peers: peers.map(|node| node.address.as_str()).collect(),
         packages: packages
             .map(|org_package| PackageEntry {
                 id: &org_package.package.id,

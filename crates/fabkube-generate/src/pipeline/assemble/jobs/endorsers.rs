@@ -82,14 +82,14 @@ pub(super) fn endorser_groups(
         .iter()
         .filter(|member| matches!(member.msp, MspSource::Folder(_)));
     for member in external_members {
-        let anchors = member.anchor_peers.iter().map(|anchor| JobEndpoint {
-            address: anchor.address.deployed().to_string(),
+        let anchor_peers = member.anchor_peers.iter().map(|anchor| JobEndpoint {
+            address: anchor.address.deployed_host_port().to_string(),
             tls_root_file: external_root_file(member),
         });
         peers_by_org
             .entry(&member.msp_id)
             .or_default()
-            .extend(anchors);
+            .extend(anchor_peers);
     }
 
     let external_peer_count = |msp_ids: &[&str]| {

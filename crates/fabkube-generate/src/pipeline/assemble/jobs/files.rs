@@ -14,6 +14,7 @@ use fabkube_model::network::agent::Agent;
 use fabkube_model::network::{Network, Org, OrgKind, OrgRoot, names};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
+use std::path::Path;
 
 /// The files of all Jobs of a network.
 pub(super) struct ScriptFiles<'a> {
@@ -59,7 +60,7 @@ impl<'a> ScriptFiles<'a> {
             if guard::contains_private_key(bytes) {
                 let problem =
                     Problem::key_in_public_text(&format!("the file `{name}` of the Jobs"));
-                problems.push(problem.at(&Place::cli_option(name)));
+                problems.push(problem.at(&Place::file(Path::new(name))));
                 return Err(Stop::Reported);
             }
         }
@@ -88,30 +89,31 @@ impl<'a> ScriptFiles<'a> {
             certificates_checksum,
         );
 
-        let mut config_maps = BTreeMap::<String, Files>::new();
+        let mut file_groups = BTreeMap::<String, Files>::new();
         for prepared_channel in self.channels {
             if let Some(entry) = prepared_channel.for_namespace(namespace) {
                 document.channels.push(entry);
                 // Channels whose names differ only in a dot share a ConfigMap.
                 let channel_slug = names::slug(&prepared_channel.channel.name);
                 let name = format!("{name_prefix}-channel-{channel_slug}");
-                config_maps
+                file_groups
                     .entry(name)
                     .or_default()
                     .extend(prepared_channel.files.clone());
             }
         }
 
-        config_maps.extend(self.package_config_maps(job));
-        config_maps.insert(format!("{name_prefix}-network"), self.common_files.clone());
+        file_groups.extend(self.package_config_maps(job));
+        file_groups.insert(format!("{name_prefix}-network"), self.common_files.clone());
         let document_json = serde_json::to_vec(&document).unwrap_or_default();
         let document_files = Files::from([("network.json".to_owned(), document_json)]);
-        config_maps.insert(format!("{name_prefix}-document"), document_files);
-        let config_maps: BTreeMap<_, _> = config_maps
+        file_groups.insert(format!("{name_prefix}-document"), document_files);
+        let config_maps: BTreeMap<_, _> = file_groups
             .into_iter()
             .flat_map(|(name, files)| split_into_config_maps(&name, files))
             .collect();
 
+        // The Job's own `peer` binary is from Fabric 2.5, which cannot load an Ed25519 key.
         let copies_peer_binary =
             self.has_ed25519_keys(job) && network.orgs.iter().any(Org::has_peers);
         Scripts {
@@ -172,18 +174,18 @@ impl<'a> ScriptFiles<'a> {
         let Generated {
             network, material, ..
         } = self.generated;
-        let mut data_key_by_secret = BTreeMap::new();
+        let mut file_name_by_secret = BTreeMap::new();
         let mut certificate_by_secret = Files::new();
         for node in network.nodes().filter(|node| node.namespace == namespace) {
             let node_certs = material.public().node(node.id);
             if let Some(certificate) = node_certs.msp.signcerts.first() {
-                data_key_by_secret.insert(node.secrets.msp.clone(), "cert.pem");
+                file_name_by_secret.insert(node.secrets.msp.clone(), "cert.pem");
                 certificate_by_secret.insert(node.secrets.msp.clone(), certificate.bytes.clone());
             }
-            data_key_by_secret.insert(node.secrets.tls.clone(), "tls.crt");
+            file_name_by_secret.insert(node.secrets.tls.clone(), "tls.crt");
             certificate_by_secret.insert(node.secrets.tls.clone(), node_certs.tls.served_chain());
         }
-        (data_key_by_secret, checksum(&certificate_by_secret))
+        (file_name_by_secret, checksum(&certificate_by_secret))
     }
 }
 
@@ -241,15 +243,16 @@ fn tls_root_files(generated: &Generated) -> Result<Files, Stop> {
     }
 
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
-        for (member, dir) in network.external_members(kind) {
+        for (member, msp_dir) in network.external_members(kind) {
+            // The folder's problems are reported when the channels' configurations are encoded.
             let mut ignored_problems = Problems::new();
-            let msp = MspFolder::read_external(dir, &mut ignored_problems)?;
-            let bytes = msp
+            let msp = MspFolder::read_external(msp_dir, &mut ignored_problems)?;
+            let roots_pem = msp
                 .tlscacerts
                 .into_iter()
                 .flat_map(|file| file.bytes)
                 .collect();
-            roots.insert(external_root_file(member), bytes);
+            roots.insert(external_root_file(member), roots_pem);
         }
     }
     Ok(roots)

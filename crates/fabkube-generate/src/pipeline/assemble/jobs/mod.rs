@@ -55,12 +55,13 @@ impl JobRenderer<'_> {
         for job in network.job_agents() {
             let scripts = script_files
                 .as_ref()
-                .map(|script_files| script_files.for_job(&job, self.network_objects));
+                .map(|script_files| script_files.for_job(&job, self.network_objects))
+                .unwrap_or_default();
             let scope =
                 self.renderer
                     .scope_builder
                     .agent_scope(&job, bundle_text, &bundle_checksum);
-            job_objects.extend(self.render(job, &scope, &scripts.unwrap_or_default(), problems));
+            job_objects.extend(self.render(job, &scope, &scripts, problems));
         }
 
         for object in &mut job_objects {
@@ -81,13 +82,14 @@ impl JobRenderer<'_> {
     ) -> Vec<Object> {
         let renderer = self.renderer;
         let network = &self.generated.network;
+        let job_name = |digest: &str| names::job(&network.name, "job", digest);
         let mut job_objects = renderer.render_scope(agent_scope, problems);
 
         // The Job's name contains a digest of its own manifests, so render a draft first. The
         // draft gets a name of the same form, so that the same patches match it. Ignore the
         // draft's problems, because the final rendering repeats them.
         let draft_digest = "0".repeat(NAME_DIGEST_LENGTH);
-        job.workload.name = names::job(&network.name, "job", &draft_digest);
+        job.workload.name = job_name(&draft_digest);
         let draft_scope =
             renderer
                 .scope_builder
@@ -105,7 +107,7 @@ impl JobRenderer<'_> {
             hasher.update(&object.checksum);
         }
         let digest = hex::encode(hasher.finalize());
-        job.workload.name = names::job(&network.name, "job", &digest[..NAME_DIGEST_LENGTH]);
+        job.workload.name = job_name(&digest[..NAME_DIGEST_LENGTH]);
 
         let job_scope = renderer.scope_builder.job_scope(&job, agent_scope, scripts);
         job_objects.extend(renderer.render_scope(&job_scope, problems));

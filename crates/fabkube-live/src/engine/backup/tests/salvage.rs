@@ -13,7 +13,7 @@ fn workload(name: &str) -> DesiredWorkload {
         key: Key::new("fabric", name),
         org: "org".to_owned(),
         component: name.trim_end_matches(['0', '1']).to_owned(),
-        stateful_pods: 1,
+        stateful_replicas: 1,
         ..DesiredWorkload::default()
     }
 }
@@ -54,7 +54,7 @@ async fn outcome(
         .iter()
         .map(|stateful_set| RestoreTarget {
             workload: stateful_set,
-            channels_without_logs: Vec::new(),
+            channels_with_logs_to_discard: Vec::new(),
         })
         .collect();
     let salvage = match fixture

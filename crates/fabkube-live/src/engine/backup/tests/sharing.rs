@@ -38,7 +38,7 @@ async fn the_warning_about_an_upload_of_a_lost_cluster_says_how_to_free_the_part
     let pool = begin(store, "daily-0", origin(store, "fabric", "lost")).await;
     add_volume(&pool, &["left-over"]).await;
 
-    let warning = unfreed_parts_warning(&fixture.free().await.unwrap_err()).without_options();
+    let warning = unfreed_parts_warning(&fixture.free().await.unwrap_err()).text_without_options();
     assert!(
         warning.ends_with("`fabkube backup delete daily-0`"),
         "{warning}"
@@ -97,7 +97,7 @@ async fn a_backup_of_format_3_can_be_read_and_never_expires() {
     let mut file: serde_json::Value =
         serde_json::from_slice(&testing::read(&path).unwrap()).unwrap();
     let signed = json!([3, "daily-0", file["index"], file["pool"], file["parts"]]);
-    file["checksum"] = json!(fixture.key().tag(signed.to_string().as_bytes()));
+    file["checksum"] = json!(fixture.key().mac_hex(signed.to_string().as_bytes()));
     file["format"] = json!(3);
     file.as_object_mut().unwrap().remove("summary");
     testing::write(&path, file.to_string().as_bytes()).unwrap();

@@ -89,7 +89,9 @@ async fn finish_and_restore(
     let store = &fixture.store;
     let index = store.open_index("one").await.unwrap();
     let restored = tempfile::tempdir().unwrap();
-    let archives = store.archives(&index, &index.volumes[0].content).await;
+    let archives = store
+        .split_into_archives(&index, &index.volumes[0].content)
+        .await;
     for archive in archives.unwrap() {
         let bytes = archive.read(store, &index).try_concat().await.unwrap();
         assert_eq!(bytes.len() as u64, archive.size());

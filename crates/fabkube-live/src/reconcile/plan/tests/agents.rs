@@ -27,7 +27,7 @@ fn operated(change: impl FnOnce(&mut World)) -> Case {
 fn with_partners(change: impl FnOnce(&mut World)) -> Case {
     let mut case = operated(change);
     case.input.limits.orgs = Some(["a".into()].into());
-    case.input.limits.signers = ["a".into()].into();
+    case.input.limits.signer_msp_ids = ["a".into()].into();
     case.input
         .desired
         .orgs
@@ -98,7 +98,7 @@ fn a_revert_of_a_collection_needs_consent_in_the_files() {
         problem
             .help
             .unwrap()
-            .without_options()
+            .text_without_options()
             .contains("`allow: [downgrade-dc9e3649e674]`")
     );
     case.input.desired.allowed_hazards = case.hazards().into_iter().collect();
@@ -157,7 +157,7 @@ fn only_an_operator_that_the_files_lack_has_to_be_removed() {
             .remove(0)
             .help
             .unwrap()
-            .without_options()
+            .text_without_options()
             .contains("remove it")
     };
     assert!(is_removed("fabric-operator") && !is_removed("flow"));
@@ -286,7 +286,7 @@ fn the_operator_that_completes_the_signatures_submits() {
 fn signatures_for_other_files_or_configurations_do_not_count() {
     let other_files = |signature| {
         vec![PublishedSignature {
-            checksum: "old".into(),
+            bundle_checksum: "old".into(),
             ..signature
         }]
     };
@@ -304,7 +304,7 @@ fn signed_by_b(edit: Edit) -> PublishedSignature {
     PublishedSignature {
         channel: "one".into(),
         sequence: 0,
-        checksum: String::new(),
+        bundle_checksum: String::new(),
         edit,
         msp_id: "b".into(),
         header: String::new(),

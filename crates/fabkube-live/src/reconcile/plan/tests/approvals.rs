@@ -116,7 +116,7 @@ fn the_digests_know_the_packages_that_a_job_has_approved() {
         let key = key(&names::digests_config_map(&case.input.desired.name, "one"));
         case.observed
             .inventory
-            .digests
+            .channel_digests
             .insert(key, Digests::parse(text));
         case.replacements()
     };

@@ -95,7 +95,9 @@ fn only_a_ready_consenter_with_all_blocks_is_reliable() {
             .any(|node| node.key.name == "o1")
     };
     assert!(has(Vote::Reliable, |_| {}));
-    assert!(has(Vote::Missing, |case| case.ledger("o1").is_passive = true));
+    assert!(has(Vote::Missing, |case| case
+        .ledger("o1")
+        .is_passive_orderer = true));
     assert!(has(Vote::Doubtful, |case| case.ledger("o1").height -= 1));
     assert!(has(Vote::Doubtful, |case| case
         .observed
@@ -150,7 +152,7 @@ fn a_lost_consenter_is_only_removed_if_it_can_be_added_again() {
     let lost = || emptied(3, &["o2"], |_| {});
     assert_eq!(lost().shared().ready(), REMOVAL);
     assert_eq!(lost().hazards(), NOTHING);
-    assert!(!lost().first().interrupts && lost().plan().obstacles.is_empty());
+    assert!(!lost().first().interrupts_clients && lost().plan().obstacles.is_empty());
 
     let mut with_system_channel = lost();
     with_system_channel.input.desired.channels[0].created_by = CreatedBy::SystemBlock;
@@ -230,7 +232,7 @@ fn with_followers(from: usize, to: usize, down: &[&str]) -> Case {
 fn a_follower_is_added_when_it_works_and_the_others_are_the_new_quorum() {
     let is_ready = |case: &mut Case| case.ready() == ["add consenter o3: one"];
     let mut case = with_followers(3, 4, &[]);
-    assert!(is_ready(&mut case) && !case.step("add").unwrap().interrupts);
+    assert!(is_ready(&mut case) && !case.step("add").unwrap().interrupts_clients);
     assert!(
         case.observed.inventory.records["one"]
             .goal_heights
@@ -254,7 +256,11 @@ fn only_the_second_consenter_interrupts_clients() {
         .steps
         .iter()
         .filter(|step| step.title.starts_with("add"));
-    assert!(additions.map(|step| step.interrupts).eq([true, false]));
+    assert!(
+        additions
+            .map(|step| step.interrupts_clients)
+            .eq([true, false])
+    );
 }
 
 /// The files keep an orderer, but not as a consenter.
@@ -271,7 +277,7 @@ fn a_consenter_is_removed_if_the_others_are_the_new_quorum() {
     assert!(demoted(3, "o2", &["o1"]).waits_for_quorum("remove"));
     assert_eq!(demoted(3, "o2", &["o2"]).ready(), REMOVAL);
     assert_eq!(demoted(4, "o2", &["o1"]).ready(), REMOVAL);
-    assert!(demoted(3, "o0", &[]).first().interrupts);
+    assert!(demoted(3, "o0", &[]).first().interrupts_clients);
 
     assert!(demoted(2, "o0", &["o1"]).waits_for_quorum("remove"));
     let mut gone = emptied(3, &[], |world| {
@@ -363,7 +369,7 @@ fn a_removed_orderer_is_named_after_its_stateful_set() {
     });
     let step = case.step("remove").unwrap();
     assert!(
-        step.title == "remove consenter o2" && step.interrupts,
+        step.title == "remove consenter o2" && step.interrupts_clients,
         "{step:?}"
     );
 }
@@ -372,7 +378,7 @@ fn a_removed_orderer_is_named_after_its_stateful_set() {
 fn a_consenter_stays_until_peers_know_another_orderer() {
     let mut case = emptied(5, &[], |world| world.files.orderers = 4);
     // While a consenter joins, the update of the addresses waits.
-    case.ledger("o1").is_passive = true;
+    case.ledger("o1").is_passive_orderer = true;
     assert!(case.step("remove consenter").unwrap().wait.is_none());
 
     for (key, setting) in &mut case.comparison().wanted {

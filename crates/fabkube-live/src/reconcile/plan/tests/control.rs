@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::reconcile::status::{Cause, Status};
-use fabkube_generate::channel::ForeignRight;
+use fabkube_generate::channel::{ForeignRight, GrantingSetting};
 
 impl Case {
     fn add_right(&mut self, right: ForeignRight) {
@@ -18,7 +18,10 @@ impl Case {
             .unwrap();
         setting.digest = "theirs".into();
         setting.content = SettingContent::Unreadable(b"theirs".into());
-        let setting = Some((key.clone(), setting.digest.clone()));
+        let setting = Some(GrantingSetting {
+            key: key.clone(),
+            digest: setting.digest.clone(),
+        });
         self.add_right(ForeignRight {
             fixable_setting: setting,
             ..ForeignRight::default()
@@ -58,7 +61,10 @@ fn a_right_that_our_earlier_files_granted_is_not_reported() {
     let (key, setting) = running
         .find(|(key, _)| key.is_value_named("BatchSize"))
         .unwrap();
-    let setting = Some((key.clone(), setting.digest.clone()));
+    let setting = Some(GrantingSetting {
+        key: key.clone(),
+        digest: setting.digest.clone(),
+    });
     case.add_right(ForeignRight {
         fixable_setting: setting,
         ..ForeignRight::default()

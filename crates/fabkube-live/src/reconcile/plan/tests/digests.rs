@@ -16,7 +16,7 @@ impl Case {
             .digests
             .insert("one".into(), digests("new"));
         let key = key(&names::digests_config_map(&self.input.desired.name, "one"));
-        self.observed.inventory.digests.insert(key, found);
+        self.observed.inventory.channel_digests.insert(key, found);
         self
     }
 
@@ -95,7 +95,7 @@ fn is_updated(recorded: &str, values: &[&str], rest: &str) -> bool {
     let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
     let record = case.observed.inventory.records.get_mut("one").unwrap();
     record
-        .values
+        .value_digests
         .insert(size.to_string(), vec![recorded.into()]);
     case.comparison().running.get_mut(&size).unwrap().digest = "running".into();
     case.comparison().wanted.get_mut(&size).unwrap().digest = "wanted".into();
@@ -144,8 +144,13 @@ fn a_record_of_another_format_loses_only_the_digests_of_settings() {
 
     record.digest_format = 0;
     *record = record.clone().without_unusable_digests();
-    assert!(record.values["/Channel/Orderer BatchSize"].is_empty());
-    assert!(record.values.values().any(|digests| !digests.is_empty()));
+    assert!(record.value_digests["/Channel/Orderer BatchSize"].is_empty());
+    assert!(
+        record
+            .value_digests
+            .values()
+            .any(|digests| !digests.is_empty())
+    );
 
     assert!(case.plan().is_empty());
     let renewed = case.observed.inventory.records.get_mut("one").unwrap();

@@ -48,7 +48,7 @@ fn a_controller_must_pause_only_for_the_keys_of_consenters() {
         let mut case = Case::with_new_keys(&[node]);
         for object in case.observed.inventory.objects.values_mut() {
             if let observed::ObjectState::Changed(changed) = object {
-                changed.applier = Some("Kustomize");
+                changed.applying_tool = Some("Kustomize");
             }
         }
         let plan = case.plan();
@@ -202,7 +202,7 @@ fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
 #[test]
 fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.input.limits.signers.remove("o");
+    case.input.limits.signer_msp_ids.remove("o");
     case.revoke("a");
     let plan = case.plan();
     assert_eq!(
@@ -312,7 +312,7 @@ fn a_dropped_ca_never_comes_back() {
     case.plan();
     assert_eq!(stage(&case), None);
 
-    case.observed.ca_fingerprints = [(key("msp"), ["ca".into()].into())].into();
+    case.observed.ca_fingerprints_by_secret = [(key("msp"), ["ca".into()].into())].into();
     assert!(
         case.observed
             .has_outdated_secret(&case.input.desired, &case.input.desired.orgs[0])

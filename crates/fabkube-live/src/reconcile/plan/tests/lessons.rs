@@ -267,7 +267,7 @@ fn no_pod_restarts_before_kubernetes_has_seen_its_change() {
         .workloads
         .get_mut(&key("o1"))
         .unwrap()
-        .is_changing = true;
+        .is_rolling_out = true;
     assert_eq!(case.ready(), [""; 0]);
 }
 
@@ -296,7 +296,7 @@ fn one_of_two_consenters_restarts_with_a_pause() {
         outdate(world);
     });
     let step = case.first();
-    assert!(step.wait.is_none() && step.interrupts, "{step:?}");
+    assert!(step.wait.is_none() && step.interrupts_clients, "{step:?}");
 }
 
 #[test]

@@ -52,7 +52,7 @@ fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
         assert!(
             worst_finding(&case)
                 .help
-                .without_options()
+                .text_without_options()
                 .contains("--delete-volumes")
         );
     }
@@ -105,7 +105,7 @@ fn only_the_volumes_whose_ledgers_were_compared_get_a_mark() {
 #[test]
 fn the_owner_restarts_nodes_with_foreign_keys_without_a_quorum() {
     let mut case = marked();
-    case.observed.ca_fingerprints = [(key("msp"), ["theirs".into()].into())].into();
+    case.observed.ca_fingerprints_by_secret = [(key("msp"), ["theirs".into()].into())].into();
     for name in ["o0", "o1"] {
         case.observed.nodes.get_mut(&key(name)).unwrap().ledgers = Err(Error::UnknownAuthority);
     }
@@ -126,9 +126,9 @@ fn a_ledger_corrects_the_blocks_of_its_mark_but_not_the_cas() {
     case.ledger("o0").genesis_data_hash = Some(Vec::new());
     let desired = &case.input.desired;
     let correction = Action::MarkVolume {
-        claim: key("o0").claim_for_template("data"),
+        claim: key("o0").data_claim(),
         mark: desired.volume_mark(&desired.nodes[0]).unwrap(),
-        wrong_genesis_hashes: ["one".into()].into(),
+        wrong_fingerprints: ["one".into()].into(),
     };
     assert_eq!(case.ready(), ["mark volume: o0"]);
     assert!(
@@ -178,7 +178,7 @@ fn empty_volumes_and_other_channels_correct_no_mark() {
 #[test]
 fn a_new_volume_does_not_speak_for_the_others() {
     let mut case = wrongly_marked();
-    let claim = key("o0").claim_for_template("data");
+    let claim = key("o0").data_claim();
     case.observed.inventory.claims.get_mut(&claim).unwrap().mark = None;
     case.ledger("o0").genesis_data_hash = Some(Vec::new());
     case.ledger("o0").height = 1;

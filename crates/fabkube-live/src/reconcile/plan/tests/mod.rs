@@ -149,7 +149,7 @@ fn the_first_plan_lists_all_steps() {
 fn another_network_is_refused() {
     let mut keys = Case::running();
     keys.observed
-        .ca_fingerprints
+        .ca_fingerprints_by_secret
         .insert(key("msp"), ["other".into()].into());
     let mut volumes = Case::new(|world| world.workloads.clear());
     volumes.input.desired.orgs[0].ca_fingerprints = ["other".into()].into();
@@ -195,7 +195,7 @@ fn volumes_only_grow() {
         case.observed
             .inventory
             .claims
-            .insert(key("a0").claim_for_template("data"), claim);
+            .insert(key("a0").data_claim(), claim);
         case
     };
     assert_eq!(resized("2Gi", None).ready(), ["enlarge volume: data-a0-0"]);
@@ -207,7 +207,7 @@ fn volumes_only_grow() {
         .remove(0)
         .help
         .unwrap()
-        .without_options();
+        .text_without_options();
     assert!(!help.contains("delete"), "{help}");
     assert_eq!(
         resized("2Gi", Some("not expandable")).refusals(),
@@ -362,7 +362,11 @@ fn only_a_reverted_approval_is_withdrawn() {
         .clone();
     let mut next = first.clone();
     (next.version, next.sequence) = ("2".into(), 2);
-    case.chaincode().approvals_by_org.get_mut("a").unwrap().next = Some(next.clone());
+    case.chaincode()
+        .approvals_by_org
+        .get_mut("a")
+        .unwrap()
+        .for_next_sequence = Some(next.clone());
     assert_eq!(case.ready(), [""; 0], "an administrator has approved it");
 
     case.input.desired.channels[0].chaincodes[0].definition = next;
@@ -374,10 +378,14 @@ fn only_a_reverted_approval_is_withdrawn() {
         .approvals_by_org
         .get_mut("a")
         .unwrap()
-        .next
+        .for_next_sequence
         .take();
     case.plan();
-    case.chaincode().approvals_by_org.get_mut("a").unwrap().next = unseen;
+    case.chaincode()
+        .approvals_by_org
+        .get_mut("a")
+        .unwrap()
+        .for_next_sequence = unseen;
     assert_eq!(case.ready(), ["approve `cc` 1 in `one` as sequence 2: a"]);
 }
 
@@ -395,7 +403,7 @@ fn a_lost_approval_leads_to_the_next_sequence() {
 #[test]
 fn update_lists_its_required_signers() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.input.limits.signers.remove("o");
+    case.input.limits.signer_msp_ids.remove("o");
     let steps = case.plan().steps;
     assert_eq!(
         (&steps[0].wait, &steps[0].awaited_orgs),

@@ -21,7 +21,7 @@ fn update() -> Plan {
 fn end(plan: &Plan, mut round: impl FnMut(&mut RunState, u64)) -> Option<(u64, Ending)> {
     let mut progress = RunState::default();
     (0..200).find_map(|second| {
-        let ending = progress.note_plan(plan.clone(), &Consent::All);
+        let ending = progress.record_plan_or_end(plan.clone(), &Consent::All);
         round(&mut progress, second);
         Some((second, ending.or(progress.ending_if_stuck(at(second)))?))
     })
@@ -30,14 +30,18 @@ fn end(plan: &Plan, mut round: impl FnMut(&mut RunState, u64)) -> Option<(u64, E
 #[test]
 fn consent_covers_only_what_was_shown() {
     let removal = |orderers| Case::new(|world| world.files.orderers = orderers).plan();
-    let is_covered = |plan, consent| RunState::default().note_plan(plan, &consent).is_none();
+    let is_covered = |plan, consent| {
+        RunState::default()
+            .record_plan_or_end(plan, &consent)
+            .is_none()
+    };
     assert!(is_covered(
         removal(2),
-        Consent::Only(removal(2).hazard_ids())
+        Consent::OnlyHazards(removal(2).hazard_ids())
     ));
     assert!(!is_covered(
         removal(1),
-        Consent::Only(removal(2).hazard_ids())
+        Consent::OnlyHazards(removal(2).hazard_ids())
     ));
     assert!(is_covered(removal(1), Consent::All));
     assert!(!is_covered(update(), Consent::Nothing));
@@ -82,10 +86,10 @@ fn a_change_that_is_undone_again_and_again_ends_a_run() {
     let plan = case.plan();
     let mut progress = RunState::default();
     let ending = (0..10).find_map(|second| {
-        let ending = progress.note_plan(plan.clone(), &Consent::All);
+        let ending = progress.record_plan_or_end(plan.clone(), &Consent::All);
         progress.note_attempt(&plan.steps[0], Attempt::Succeeded, at(second));
         // The next observation comes before the other program reacts.
-        progress.note_plan(update(), &Consent::All);
+        progress.record_plan_or_end(update(), &Consent::All);
         ending
     });
     let (_, reason) = crate::engine::outcome_and_reason(&ending.unwrap());
@@ -179,7 +183,8 @@ fn with_pod(mut case: Case, state: PodState) -> (Vec<u64>, Option<u64>) {
     );
     let mut reports = Vec::new();
     let ended = end(&case.plan(), |progress, second| {
-        let new = progress.note_pods(case.input.scope(), status.problems.clone(), at(second));
+        let new =
+            progress.note_pod_findings(case.input.scope(), status.problems.clone(), at(second));
         reports.extend(new.iter().map(|_| second));
     });
     (reports, ended.map(|(second, _)| second))
@@ -224,6 +229,6 @@ fn an_agent_keeps_the_lease_while_its_restarted_node_starts() {
         at(10),
     );
     assert!(progress.awaits_restart(at(129)) && !progress.awaits_restart(at(130)));
-    progress.note_plan(Plan::default(), &Consent::All);
+    progress.record_plan_or_end(Plan::default(), &Consent::All);
     assert!(!progress.awaits_restart(at(11)));
 }

@@ -21,7 +21,7 @@ impl Case {
     fn help(&mut self) -> String {
         let problem = self.plan().obstacles.remove(0);
         assert_eq!(problem.code, Code::StaleSecret);
-        problem.help.unwrap().without_options()
+        problem.help.unwrap().text_without_options()
     }
 }
 

@@ -16,9 +16,9 @@ fn accept(plan: &Plan) -> Consent {
 
 fn asks_again(shown_plan: &Plan, plan: &Plan) -> bool {
     let mut state = RunState::default();
-    let ending = state.note_plan(plan.clone(), &accept(shown_plan));
+    let ending = state.record_plan_or_end(plan.clone(), &accept(shown_plan));
     matches!(
-        ending.unwrap_or_else(|| state.timed_out()),
+        ending.unwrap_or_else(|| state.timeout_ending()),
         Ending::Unconfirmed(_)
     )
 }
@@ -71,9 +71,9 @@ fn only_a_channel_that_the_run_starts_needs_no_second_consent() {
     .plan();
     let consent = accept(&blind_plan());
     let mut state = RunState::default();
-    assert!(state.note_plan(creation, &consent).is_none());
-    assert!(state.note_plan(admission(), &consent).is_none());
-    assert!(matches!(state.timed_out(), Ending::TimedOut(..)));
+    assert!(state.record_plan_or_end(creation, &consent).is_none());
+    assert!(state.record_plan_or_end(admission(), &consent).is_none());
+    assert!(matches!(state.timeout_ending(), Ending::TimedOut(..)));
 }
 
 #[test]
@@ -86,7 +86,11 @@ fn a_run_changes_nothing_while_it_waits_for_the_rest_of_a_new_plan() {
     assert!(partial.ready_steps().next().is_some());
 
     let mut state = RunState::default();
-    assert!(state.note_plan(partial, &accept(&blind_plan())).is_none());
+    assert!(
+        state
+            .record_plan_or_end(partial, &accept(&blind_plan()))
+            .is_none()
+    );
     assert!(state.plan.ready_steps().next().is_none());
     assert!(state.ending_if_stuck(Duration::ZERO).is_none());
     let ending = state.ending_if_stuck(Duration::MAX);
@@ -105,7 +109,7 @@ fn new_nodes_do_not_show_the_state_of_a_channel_with_other_consenters() {
     }
 
     for mut case in [empty, fetching] {
-        case.input.desired.channels[0].has_other_consenters = true;
+        case.input.desired.channels[0].has_external_consenters = true;
         let plan = case.plan();
         assert!(plan.unread_channels.contains("one"));
         assert!(!plan.changes().any(|step| step.title.contains("sequence")));
@@ -128,7 +132,7 @@ fn a_channel_is_deleted_only_with_a_record_or_digests() {
     let name = names::digests_config_map(&case.input.desired.name, "one");
     case.observed
         .inventory
-        .digests
+        .channel_digests
         .insert(key(&name), Digests::default());
     assert!(leaves(&case.plan()));
 }
@@ -160,7 +164,7 @@ fn old_blocks_of_a_shared_channel_settle_no_record() {
         world.files.batch_size = 1;
     });
     let channel = &mut case.input.desired.channels[0];
-    channel.has_other_consenters = true;
+    channel.has_external_consenters = true;
     channel.external_msp_ids.insert("x".into());
     case.comparison().membership.consenter_keys = ["old".to_owned()].into();
     for workload in case.observed.workloads.values_mut() {

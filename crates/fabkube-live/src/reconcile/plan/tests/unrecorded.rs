@@ -135,9 +135,9 @@ fn digests_tell_a_new_member_from_an_expelled_one() {
 #[test]
 fn a_chaincode_that_moves_in_after_its_channel_keeps_its_definition() {
     let mut case = Case::new(|world| world.files.version = 2);
-    case.observed.inventory.digests.clear();
+    case.observed.inventory.channel_digests.clear();
     for record in case.observed.inventory.records.values_mut() {
-        record.values.retain(|key, _| key.starts_with('/'));
+        record.value_digests.retain(|key, _| key.starts_with('/'));
         record.approvals.clear();
     }
     assert_eq!(case.decision(), Decision::Keep);

@@ -16,7 +16,10 @@ fn logging(node: &str, line: &str) -> Case {
 fn blames_host(status: &Status) -> bool {
     status.problems.iter().any(|finding| {
         finding.message.contains("`o0.fabric.test`")
-            && finding.help.without_options().contains("coredns --outside")
+            && finding
+                .help
+                .text_without_options()
+                .contains("coredns --outside")
     })
 }
 

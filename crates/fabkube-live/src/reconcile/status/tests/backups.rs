@@ -13,7 +13,7 @@ fn nightly(hours_since_success: i64, states: Vec<JobState>) -> ObservedCronJob {
         is_suspended: false,
         no_success_since: NOW - time::Duration::hours(hours_since_success),
         last_run: Some(NOW),
-        jobs: states.into_iter().map(job).collect(),
+        unresolved_jobs: states.into_iter().map(job).collect(),
     }
 }
 
@@ -37,7 +37,12 @@ fn a_failed_backup_is_one_warning_that_nobody_waits_for() {
         (vec![JobState::Stuck("no claim".into())], "delete job night"),
     ] {
         let status = deployed(nightly(48, states)).expect("Healthy; BackupFailed backup");
-        assert!(status.problems[0].help.without_options().contains(remedy));
+        assert!(
+            status.problems[0]
+                .help
+                .text_without_options()
+                .contains(remedy)
+        );
         assert!(status.problem_worth_waiting_for().is_none());
     }
 }

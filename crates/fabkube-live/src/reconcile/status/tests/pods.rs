@@ -12,7 +12,7 @@ fn an_image_for_another_cpu_leads_to_the_platform_setting() {
     case.pod("a").details = vec!["exec /chaincode: exec format error".into()];
     let help = case.expect("Unhealthy; Crashing a").problems[0]
         .help
-        .without_options();
+        .text_without_options();
     assert!(help.contains("platform: linux/amd64"), "{help}");
 }
 
@@ -27,7 +27,7 @@ fn a_full_volume_needs_more_space_and_no_repair() {
     };
     pod.details = vec!["panic: write 000001.log: no space left on device".into()];
     let status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
-    let help = status.problems[0].help.without_options();
+    let help = status.problems[0].help.text_without_options();
     assert!(help.contains("storage.size") && !help.contains("repair"));
 }
 
@@ -39,7 +39,7 @@ fn an_image_that_was_not_built_ends_the_wait_with_the_command() {
     case.pod("server").state = PodState::NoImage { image };
     case.pod("server").details = vec!["connection refused".into()];
     let status = case.expect("Unhealthy; NoImage server");
-    let help = status.problems[0].help.without_options();
+    let help = status.problems[0].help.text_without_options();
     assert!(status.is_stuck() && help == "run `fabkube chaincode build`");
 }
 
@@ -52,7 +52,12 @@ fn a_chaincode_that_looks_for_a_peer_is_recognized() {
     };
     case.pod("server").details = vec!["flag 'peer.address' must be set".into()];
     let status = case.expect("Unhealthy; Crashing server");
-    assert!(status.problems[0].help.without_options().contains("FK0833"));
+    assert!(
+        status.problems[0]
+            .help
+            .text_without_options()
+            .contains("FK0833")
+    );
 }
 
 #[test]
@@ -65,10 +70,10 @@ fn a_volume_of_root_needs_another_owner_and_no_repair() {
             container: container.into(),
             exit_code: 1,
         };
-        pod.crashing_run_as_user = Some(1234);
+        pod.crashing_container_user_id = Some(1234);
         pod.details = vec![line.into()];
         let status = case.expect("Unhealthy; Crashing a");
-        status.problems[0].help.without_options()
+        status.problems[0].help.text_without_options()
     };
     for (container, line) in [
         (
@@ -99,7 +104,7 @@ fn a_chaincode_on_another_port_is_recognized() {
     let status = case.expect("Unhealthy; NotReady server");
     let finding = &status.problems[0];
     assert!(finding.message.contains("port 9999"));
-    let help = finding.help.without_options();
+    let help = finding.help.text_without_options();
     assert!(help.contains("CHAINCODE_SERVER_ADDRESS"), "{help}");
 }
 
@@ -117,5 +122,10 @@ fn ledgers_in_another_folder_need_a_move_and_no_repair() {
 
     let status = case.expect("Unhealthy; Crashing a");
     assert_eq!(status.problems[0].details, [line]);
-    assert!(!status.problems[0].help.without_options().contains("repair"));
+    assert!(
+        !status.problems[0]
+            .help
+            .text_without_options()
+            .contains("repair")
+    );
 }

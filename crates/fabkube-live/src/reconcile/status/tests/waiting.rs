@@ -16,7 +16,10 @@ fn waiting_lasts_until_the_network_has_the_files() {
         "sample", "trade",
     ));
     let digests = desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
-    case.observed.inventory.digests.insert(record, digests);
+    case.observed
+        .inventory
+        .channel_digests
+        .insert(record, digests);
     case.input
         .channels
         .digests
@@ -94,12 +97,12 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
         .insert("trade".into(), desired::Digests::parse("2 BatchTimeout"));
     let found = desired::Digests::parse("1 BatchTimeout").with_unfinished_mark();
     let name = fabkube_model::network::names::digests_config_map(&case.input.desired.name, "trade");
-    case.observed.inventory.digests = [(key(&name), found)].into();
+    case.observed.inventory.channel_digests = [(key(&name), found)].into();
     let mut status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
     status.check_files_are_deployed(&case.rendered(), &case.observed);
     assert!(status.is_stuck());
     assert_eq!(
-        status.problems[0].help.without_options(),
+        status.problems[0].help.text_without_options(),
         "run `fabkube apply`"
     );
 }
@@ -109,6 +112,6 @@ fn a_removed_channel_is_not_an_unfinished_change() {
     let mut case = healthy();
     let name = fabkube_model::network::names::digests_config_map("sample", "removed");
     let digests = desired::Digests::default().with_unfinished_mark();
-    case.observed.inventory.digests = [(key(&name), digests)].into();
+    case.observed.inventory.channel_digests = [(key(&name), digests)].into();
     case.expect("Healthy");
 }

@@ -161,15 +161,15 @@ impl Rule {
         self.is_endorsed_by(peer_msp_ids) && !(0..peer_msp_ids.len()).any(is_redundant)
     }
 
-    /// The MSP IDs that can add a signature to those of `admins`, which has an MSP ID for each
-    /// administrator. `None` if these satisfy all `rules`.
+    /// The MSP IDs that can add a signature to those of `signer_msp_ids`, which has an MSP ID for
+    /// each administrator. `None` if these satisfy all `rules`.
     pub fn missing_admins<'a>(
         rules: impl IntoIterator<Item = &'a Rule>,
-        admins: &[&str],
+        signer_msp_ids: &[&str],
     ) -> Option<BTreeSet<&'a str>> {
         let missing_per_rule: Vec<_> = rules
             .into_iter()
-            .filter_map(|rule| rule.unsatisfied_principals(PrincipalRole::Admin, admins))
+            .filter_map(|rule| rule.unsatisfied_principals(PrincipalRole::Admin, signer_msp_ids))
             .collect();
         let are_all_rules_satisfied = missing_per_rule.is_empty();
         if are_all_rules_satisfied {

@@ -286,10 +286,14 @@ pub const DESCRIPTION: &str = "description";
 /// the records of channels. They are never rendered or pruned.
 pub const RECORD: &str = "record";
 
-/// The name of the Jobs' ServiceAccount and bundle, and of the ConfigMap that names the current
-/// Job.
+/// The name of the Jobs' ServiceAccount and bundle.
 pub fn job_account(network: &str) -> String {
     format!("{network}-job")
+}
+
+/// The name of the ConfigMap that names the current Job.
+pub fn current_job_config_map(network: &str) -> String {
+    job_account(network)
 }
 
 /// The value of the component label for the operator.
@@ -340,23 +344,29 @@ pub fn history_config_map(network: &str) -> String {
     format!("{network}-history")
 }
 
+/// The common prefix of the ConfigMaps with a network's channel records, signatures and digests.
+pub fn channel_config_map_prefix(network: &str) -> String {
+    format!("{network}-record-")
+}
+
 /// The name of the ConfigMap with a channel's record. It contains a hash of the channel's name,
 /// which can itself be as long as the name of an object.
-pub fn channel_record(network: &str, channel: &str) -> String {
+pub fn record_config_map(network: &str, channel: &str) -> String {
     format!(
-        "{network}-record-{}",
+        "{}{}",
+        channel_config_map_prefix(network),
         hex::encode(&Sha256::digest(channel)[..5])
     )
 }
 
 /// The ConfigMap with an agent's signatures for a channel.
 pub fn signatures_config_map(network: &str, channel: &str) -> String {
-    format!("{}-signatures", channel_record(network, channel))
+    format!("{}-signatures", record_config_map(network, channel))
 }
 
 /// The ConfigMap with the digests of the files that were last carried out in a channel.
 pub fn digests_config_map(network: &str, channel: &str) -> String {
-    format!("{}-digests", channel_record(network, channel))
+    format!("{}-digests", record_config_map(network, channel))
 }
 
 /// The name of a Job, or of the Workflow of a flow: `<network>-<task>-<suffix>`. Its pods have the
@@ -420,12 +430,12 @@ pub fn chaincode_labels(network: &str, org: Option<&str>) -> Labels {
 }
 
 /// The namespace label with the Pod Security level that Kubernetes enforces.
-pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
+pub const POD_SECURITY_ENFORCE_LABEL: &str = "pod-security.kubernetes.io/enforce";
 
 /// The namespace labels that enforce, warn about and audit a Pod Security level. `enforce` only
 /// checks pods; the others also check a workload when it is applied.
 pub const POD_SECURITY_LABELS: [&str; 3] = [
-    POD_SECURITY,
+    POD_SECURITY_ENFORCE_LABEL,
     "pod-security.kubernetes.io/warn",
     "pod-security.kubernetes.io/audit",
 ];

@@ -17,7 +17,11 @@ impl ChaincodeReader<'_> {
         channel_entry: &Spanned<ChaincodeChannelEntry>,
         explicit_installing_orgs: Option<&[OrgId]>,
     ) -> Option<ChaincodeChannel> {
-        let ChaincodeChannelEntry { name, orgs, policy } = &channel_entry.value;
+        let ChaincodeChannelEntry {
+            name,
+            orgs: explicit_org_names,
+            policy,
+        } = &channel_entry.value;
         if let Some(earlier_entry) = self.earlier_entry_for_same_channel(channel_entry) {
             let message = format!(
                 "the chaincode `{}` lists the channel `{}` twice",
@@ -41,7 +45,7 @@ impl ChaincodeReader<'_> {
         let installs_chaincode = |org_id: &OrgId| {
             explicit_installing_orgs.is_none_or(|org_ids| org_ids.contains(org_id))
         };
-        let defining_orgs = match orgs {
+        let defining_orgs = match explicit_org_names {
             Some(org_names) => {
                 let defining_orgs = self.resolve_peer_orgs(org_names);
                 self.check_defining_orgs(
@@ -61,13 +65,11 @@ impl ChaincodeReader<'_> {
         };
 
         let policy = policy.as_ref().or(self.entry.policy.as_ref());
-        let endorsement =
-            policy.and_then(|policy| endorsement::read_policy(self.cx, policy, channel));
-        if let Some(policy) = policy
-            && let Some(endorsement) = &endorsement
-        {
-            self.check_lifecycle_supports(endorsement, policy);
-        }
+        let endorsement = policy.and_then(|policy| {
+            let endorsement = endorsement::read_policy(self.cx, policy, channel)?;
+            self.check_lifecycle_supports(&endorsement, policy);
+            Some(endorsement)
+        });
 
         Some(ChaincodeChannel {
             name: name.value.clone(),
@@ -126,7 +128,7 @@ impl ChaincodeReader<'_> {
             .inputs
             .network
             .iter()
-            .flat_map(|network| &network.content.network.channels)
+            .flat_map(|file| &file.content.network.channels)
             .any(|entry| entry.name.value == name);
         let has_profile = self
             .cx
@@ -138,7 +140,7 @@ impl ChaincodeReader<'_> {
     }
 
     fn report_unknown_channel(&self, channel_entry: &Spanned<ChaincodeChannelEntry>) {
-        let name = &channel_entry.name;
+        let listed_name = &channel_entry.name;
         let channel_names: Vec<&str> = self
             .channels
             .iter()
@@ -146,12 +148,13 @@ impl ChaincodeReader<'_> {
             .collect();
 
         let chaincode = &self.entry.name.value;
-        let (message, place) = if name.is_empty() {
+        let (message, place) = if listed_name.is_empty() {
             let message = format!("a channel of the chaincode `{chaincode}` has no `name`");
             (message, &channel_entry.place)
         } else {
-            let message = format!("the chaincode `{chaincode}` lists the unknown channel `{name}`");
-            (message, &name.place)
+            let message =
+                format!("the chaincode `{chaincode}` lists the unknown channel `{listed_name}`");
+            (message, &listed_name.place)
         };
         let help = list_names_or_fallback(
             "use the name of a channel in network.yaml:",
@@ -169,10 +172,10 @@ impl ChaincodeReader<'_> {
         defining_orgs: &[OrgId],
         explicit_installing_orgs: Option<&[OrgId]>,
         channel: &Channel,
-        org_names: &[Spanned<String>],
+        defining_org_names: &[Spanned<String>],
     ) {
         let chaincode = &self.entry.name.value;
-        let place = org_names
+        let place = defining_org_names
             .first()
             .map_or(&self.entry.place, |name| &name.place);
 
@@ -206,10 +209,10 @@ impl ChaincodeReader<'_> {
     /// The MSP IDs that can hold private data: those of all channels of the chaincode, including
     /// external organizations. Empty if one of the channels is followed, because its members are
     /// not known here.
-    pub(super) fn member_msp_ids(&self, channels: &[ChaincodeChannel]) -> Vec<&str> {
-        let resolved_channels = channels
+    pub(super) fn member_msp_ids(&self, chaincode_channels: &[ChaincodeChannel]) -> Vec<&str> {
+        let resolved_channels = chaincode_channels
             .iter()
-            .filter_map(|definition| self.find_channel(&definition.name));
+            .filter_map(|chaincode_channel| self.find_channel(&chaincode_channel.name));
         // A followed channel's config holds only this project's orgs, so the list would be partial.
         let has_unknown_members = resolved_channels
             .clone()

@@ -70,7 +70,7 @@ fn read_collection(
     let member_only_read = explicit_member_only_read.unwrap_or(false);
     let member_only_write = member_only_write.as_ref().is_some_and(|flag| flag.value);
 
-    let mut fields = vec![
+    let mut config_fields = vec![
         ("name", Value::from(name.value.as_str())),
         ("policy", Value::from(policy.value.as_str())),
         ("requiredPeerCount", Value::from(required_peers)),
@@ -81,13 +81,13 @@ fn read_collection(
     ];
     let mut endorsement = None;
     if let Some(policy_entry) = endorsement_policy
-        && let Some((parsed_endorsement, endorsement_definition)) =
+        && let Some((parsed_endorsement, endorsement_config)) =
             read_endorsement_policy(cx, policy_entry, member_msp_ids)
     {
         endorsement = Some(parsed_endorsement);
-        fields.push(("endorsementPolicy", endorsement_definition));
+        config_fields.push(("endorsementPolicy", endorsement_config));
     }
-    let definition = fields
+    let definition = config_fields
         .into_iter()
         .map(|(key, value)| (Value::from(key), value))
         .collect::<Mapping>();
@@ -100,7 +100,7 @@ fn read_collection(
         name: name.value.clone(),
         definition: Value::Mapping(definition),
         policy: member_policy,
-        required_peers: Spanned::new(
+        required_peer_count: Spanned::new(
             usize::try_from(required_peers).unwrap_or(0),
             required_peers_place.clone(),
         ),
@@ -187,19 +187,23 @@ fn read_endorsement_policy(
         signature_policy,
         channel_config_policy,
     } = &entry.value;
-    let definition_with = |key: &str, text: &str| {
+    let single_entry_map = |key: &str, text: &str| {
         Value::Mapping(Mapping::from_iter([(Value::from(key), Value::from(text))]))
     };
 
     match (signature_policy, channel_config_policy) {
         (Some(signature), None) => {
             let policy = endorsement::read_signature_policy(cx, signature, member_msp_ids)?;
-            let definition = definition_with("signaturePolicy", signature.as_str());
-            Some((Endorsement::Signature(policy), definition))
+            let collections_file_entry = single_entry_map("signaturePolicy", signature.as_str());
+            Some((Endorsement::Signature(policy), collections_file_entry))
         }
         (None, Some(policy_path)) => {
-            let definition = definition_with("channelConfigPolicy", policy_path.as_str());
-            Some((Endorsement::Channel(policy_path.value.clone()), definition))
+            let collections_file_entry =
+                single_entry_map("channelConfigPolicy", policy_path.as_str());
+            Some((
+                Endorsement::Channel(policy_path.value.clone()),
+                collections_file_entry,
+            ))
         }
         (None, None) => None,
         (Some(signature), Some(policy_path)) => {

@@ -36,7 +36,7 @@ pub(crate) fn resolve_dind(
     }
 
     let dind = Dind {
-        image: settings::image(cx, &dind_settings.image, cx.version.docker_tag()),
+        image: settings::resolve_image(cx, &dind_settings.image, cx.version.docker_tag()),
         resources: settings::resources(cx, &dind_settings.resources),
         storage: is_non_empty(&dind_settings.storage.size)
             .then(|| settings::storage(cx, &dind_settings.storage)),
@@ -68,12 +68,13 @@ pub(crate) fn shared_docker_server(
         storage_settings.size.value = String::from(DEFAULT_SHARED_VOLUME_SIZE);
     }
 
-    let labels = names::labels(&cx.network_name, "docker", names::DOCKER, Some(&org.name));
+    let app_name = "docker";
+    let labels = names::labels(&cx.network_name, app_name, names::DOCKER, Some(&org.name));
     let managed_parts = pod::ManagedParts {
         security_level: PodSecurity::Privileged,
         ..pod::ManagedParts::new(
             labels,
-            settings::image(cx, &dind_settings.image, cx.version.docker_tag()),
+            settings::resolve_image(cx, &dind_settings.image, cx.version.docker_tag()),
         )
     };
     let pod_settings = NodeSettings {
@@ -113,6 +114,7 @@ pub(crate) fn resolve_machine_docker(
         group: group_id,
     };
     Docker {
+        // Pods mount the machine's socket at the standard path, whatever `path` is.
         endpoint: format!("unix://{}", Paths::STANDARD.docker_socket),
         host: DockerHost::Machine(machine),
     }

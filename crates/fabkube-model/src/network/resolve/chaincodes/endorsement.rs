@@ -23,7 +23,7 @@ pub(super) fn read_policy(
 
     // The project's files do not list a followed channel's policies and members, so the usual
     // checks cannot apply.
-    let is_followed = channel.followed.is_some();
+    let is_followed = channel.belongs_to_other_party();
     let is_policy_path = text.starts_with('/');
     if is_policy_path {
         if !is_followed {
@@ -51,7 +51,7 @@ pub(super) fn read_policy(
 /// an error: Fabric accepts any MSP ID in a definition, and the channel may have newer members.
 fn check_msp_ids_in_imported_block(
     cx: &Context<'_>,
-    text: &Spanned<String>,
+    policy_text: &Spanned<String>,
     policy: &Policy,
     channel: &Channel,
 ) {
@@ -74,7 +74,12 @@ fn check_msp_ids_in_imported_block(
          config block",
         Vec::from_iter(member_msp_ids).join("`, `")
     );
-    cx.report_at(Code::UnknownFollowedMember, &text.place, message, help);
+    cx.report_at(
+        Code::UnknownFollowedMember,
+        &policy_text.place,
+        message,
+        help,
+    );
 }
 
 /// Reads a signature rule; `None` if it cannot be parsed, which is reported. Also reports MSP IDs
@@ -108,18 +113,21 @@ fn check_msp_ids_are_members(
     policy: &Policy,
     member_msp_ids: &[&str],
 ) {
-    let has_unknown_members = member_msp_ids.is_empty();
-    if has_unknown_members {
+    let are_members_known = !member_msp_ids.is_empty();
+    if !are_members_known {
         return;
     }
 
-    let unknown_ids: Vec<&str> = policy
+    let non_member_ids: Vec<&str> = policy
         .msp_ids()
         .into_iter()
         .filter(|id| !member_msp_ids.contains(id))
         .collect();
-    if !unknown_ids.is_empty() {
-        let message = format!("unknown MSP ID in a policy: `{}`", unknown_ids.join("`, `"));
+    if !non_member_ids.is_empty() {
+        let message = format!(
+            "unknown MSP ID in a policy: `{}`",
+            non_member_ids.join("`, `")
+        );
         let help = format!(
             "the MSP IDs of the channel are `{}`",
             member_msp_ids.join("`, `")
@@ -136,7 +144,7 @@ fn check_channel_policy_exists(cx: &Context<'_>, path: &Spanned<String>, channel
         return;
     };
     let segments: Vec<&str> = path.split('/').collect();
-    let exists = match segments.as_slice() {
+    let may_exist = match segments.as_slice() {
         ["", "Channel", name] => has_policy(&config.policies, name),
         ["", "Channel", "Application", name] => has_policy(&application.policies, name),
         ["", "Channel", "Application", org_name, name] => application
@@ -144,15 +152,15 @@ fn check_channel_policy_exists(cx: &Context<'_>, path: &Spanned<String>, channel
             .iter()
             .find(|org| org.name == *org_name)
             .is_some_and(|org| {
-                let has_unknown_policies = org.is_defined_elsewhere();
-                has_unknown_policies || has_policy(&org.policies, name)
+                // The policies of an org that is defined elsewhere are unknown.
+                org.is_defined_elsewhere() || has_policy(&org.policies, name)
             }),
         // The orderer's policies are not checked.
-        ["", "Channel", "Orderer", ..] => return,
+        ["", "Channel", "Orderer", ..] => true,
         _ => false,
     };
 
-    if !exists {
+    if !may_exist {
         let policy_names: Vec<&str> = application
             .policies
             .iter()

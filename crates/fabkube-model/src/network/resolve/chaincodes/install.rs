@@ -47,7 +47,7 @@ impl ChaincodeReader<'_> {
             LaunchMethod::Source => (default_label, self.source_package(name)?),
         };
         Some(Install {
-            org: org.id,
+            org: org_id,
             label,
             content,
         })
@@ -118,7 +118,12 @@ impl ChaincodeReader<'_> {
             .report_at(Code::MissingRuntime, &runtime_setting.place, message, help);
     }
 
-    fn service_package(&self, org: &OrgDraft, name: &str, version: &str) -> PackageContent {
+    fn service_package(
+        &self,
+        org: &OrgDraft,
+        chaincode_name: &str,
+        version: &str,
+    ) -> PackageContent {
         let chaincode_settings = self.cx.inputs.values.chaincode_settings(&org.domain);
         let has_server_per_peer = chaincode_settings.servers.is(Sharing::Peer);
         let org_or_peer_name = if has_server_per_peer {
@@ -127,7 +132,7 @@ impl ChaincodeReader<'_> {
         } else {
             &org.name
         };
-        let suffix = servers::name_suffix(self.cx, org, name, version);
+        let suffix = servers::name_suffix(self.cx, org, chaincode_name, version);
         let server_name = format!("{org_or_peer_name}{suffix}");
         let host = self.cx.service_fqdn(&server_name, &org.namespace);
 
@@ -150,9 +155,9 @@ impl ChaincodeReader<'_> {
         let image = non_empty_text(&self.entry.image);
         let is_built_from_sources = image.is_none();
         if is_built_from_sources
-            && let Some(read_result) = self.cx.inputs.network.as_ref()?.sources.get(&path.value)
+            && let Some(build_sources) = self.cx.inputs.network.as_ref()?.sources.get(&path.value)
         {
-            let has_indexes = read_result
+            let has_indexes = build_sources
                 .as_ref()
                 .is_ok_and(|sources| sources.has_indexes);
             if !has_indexes {
@@ -225,6 +230,7 @@ impl ChaincodeReader<'_> {
             PackageContent::Job {
                 image: image_name.to_owned(),
                 digest: digest.to_owned(),
+                // The image has the code, so the folder only supplies the CouchDB indexes.
                 indexes: self.configured_folder(),
             },
         ))

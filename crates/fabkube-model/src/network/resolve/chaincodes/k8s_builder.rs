@@ -20,7 +20,6 @@ pub(crate) fn resolve(
 ) -> K8sBuilder {
     check_peer_support(cx, chaincode_settings);
 
-    let account_name = names::k8s_builder_account(&org.name);
     let mut image_settings = chaincode_settings.k8s.image.clone();
     let default_registry = settings::registry(cx);
     // The builder is on ghcr.io, not Docker Hub. Any other registry is assumed to mirror it.
@@ -30,12 +29,12 @@ pub(crate) fn resolve(
     }
 
     K8sBuilder {
-        image: settings::image(cx, &image_settings, settings::NO_DEFAULT_TAG),
+        image: settings::resolve_image(cx, &image_settings, settings::NO_DEFAULT_TAG),
         namespace: job_namespace(cx, org, chaincode_settings),
         labels: names::chaincode_labels(&cx.network_name, Some(&org.name)),
         pull_secrets: settings::pull_secrets(cx),
-        prefix: names::chaincode_job_prefix(&org.name),
-        name: account_name,
+        job_prefix: names::chaincode_job_prefix(&org.name),
+        account_name: names::k8s_builder_account(&org.name),
     }
 }
 
@@ -86,14 +85,13 @@ fn job_namespace(cx: &Context<'_>, org: &OrgDraft, settings: &ChaincodeSettings)
     };
 
     let place = place_or_fallback(namespace_setting, &settings.runtime.place);
+    let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
     if let Err(reason) = names::check_namespace(&name) {
         let message = format!("invalid namespace `{name}` for chaincodes: {reason}");
-        let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
         cx.report_at(Code::InvalidKubernetesName, place, message, help);
     }
     if is_system_namespace(&name) {
         let message = format!("chaincodes would run in `{name}`, a system namespace of Kubernetes");
-        let help = "set another one: `chaincode: {k8s: {namespace: chaincodes}}`";
         cx.report_at(Code::InvalidKubernetesName, place, message, help);
     }
     name

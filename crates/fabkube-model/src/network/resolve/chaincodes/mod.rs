@@ -64,11 +64,11 @@ pub(super) fn build(
     channels: &[Channel],
 ) -> Chaincodes {
     let mut chaincodes = Chaincodes::default();
-    let Some(network) = &cx.inputs.network else {
+    let Some(network_file) = &cx.inputs.network else {
         return chaincodes;
     };
 
-    for entry in &network.content.network.chaincodes {
+    for entry in &network_file.content.network.chaincodes {
         let reader = ChaincodeReader {
             entry,
             channel_entries: channel_entries(entry, channels),
@@ -80,8 +80,8 @@ pub(super) fn build(
         let Some(chaincode) = reader.read_chaincode(&chaincodes.list) else {
             continue;
         };
-        for (org, server) in reader.build_servers(&chaincode) {
-            chaincodes.servers.entry(org).or_default().push(server);
+        for (org_id, server) in reader.build_servers(&chaincode) {
+            chaincodes.servers.entry(org_id).or_default().push(server);
         }
         chaincodes.list.push(chaincode);
     }
@@ -126,7 +126,7 @@ fn upgrade_arguments(entry: &ChaincodeEntry) -> Option<Vec<String>> {
 /// the lock file has none.
 fn locked_revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> &'a str {
     cx.lock
-        .chaincode_server(&org.namespace, &org.crypto_dir(), name, version)
+        .chaincode_server_entry(&org.namespace, &org.crypto_dir(), name, version)
         .map_or("", |(_, server)| &server.revision)
 }
 

@@ -10,8 +10,8 @@ use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
 
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
-pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
-    let runtime_setting = &cx.inputs.values.chaincode_settings(domain).runtime;
+pub(crate) fn warn_of_docker(cx: &Context<'_>, org_domain: &str, host: &DockerHost) {
+    let runtime_setting = &cx.inputs.values.chaincode_settings(org_domain).runtime;
     let mut problem = if cx.inputs.values.settings.openshift.enabled {
         let message = "peers run chaincodes with Docker, which OpenShift refuses";
         Problem::new(Code::DockerOnOpenShift, message)
@@ -94,7 +94,7 @@ fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
     let runtime_setting = &chaincode_settings.runtime;
     let supports_ccaas = cx.version.features().has_ccaas_builder;
     let kind = if runtime_setting.is_set() {
-        // After reporting an unknown runtime, continue with `Ccaas` to avoid follow-on errors.
+        // An unknown runtime is reported, and falls back to `Ccaas` to avoid follow-on errors.
         settings::parse_choice(cx, runtime_setting, "chaincode runtime")
             .unwrap_or(RuntimeKind::Ccaas)
     } else if supports_ccaas {
@@ -103,7 +103,6 @@ fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
         RuntimeKind::Dind
     };
 
-    let is_ccaas_explicit = runtime_setting.is(RuntimeKind::Ccaas);
     match kind {
         RuntimeKind::Dind => {
             ChaincodeRuntime::Docker(docker::resolve_dind(cx, org, &chaincode_settings.dind))
@@ -116,7 +115,8 @@ fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
             ChaincodeRuntime::K8s(k8s_builder::resolve(cx, org, &chaincode_settings))
         }
         RuntimeKind::None => ChaincodeRuntime::None,
-        RuntimeKind::Ccaas if is_ccaas_explicit && !supports_ccaas => {
+        // The fallback for an unknown runtime must not cause a second error.
+        RuntimeKind::Ccaas if runtime_setting.is(RuntimeKind::Ccaas) && !supports_ccaas => {
             report_unsupported_ccaas(cx, &runtime_setting.place);
             ChaincodeRuntime::None
         }

@@ -271,11 +271,12 @@ impl ServerBuilder<'_> {
         let reference = format!("{registry}/{name}:{tag}{platform_suffix}");
 
         let image = Image {
-            reference: settings::with_registry(self.cx, &reference),
+            reference: settings::with_default_registry(self.cx, &reference),
             // A cached image is never stale, because the tag changes with the sources.
             pull_policy: PullPolicy::IfNotPresent,
         };
-        let base_image_prefix = settings::with_registry(self.cx, "");
+        // An empty image name yields only the prefix: `REGISTRY/`, or nothing.
+        let base_image_prefix = settings::with_default_registry(self.cx, "");
         let build = ImageBuild {
             sources,
             platform,
@@ -295,6 +296,7 @@ impl ServerBuilder<'_> {
     ) -> Vec<EnvVar> {
         let mut env = connection_env(tls);
         env.push(EnvVar::plain("CORE_PEER_LOCALMSPID", &org.msp_id));
+        // These variables are only reserved here, so they need no values.
         let package_id_placeholders =
             ChaincodeServer::PACKAGE_ID_VARIABLES.map(|name| EnvVar::plain(name, ""));
         let mut reserved_env = [env.as_slice(), &package_id_placeholders].concat();
@@ -385,6 +387,7 @@ fn server_name_prefixes<'a>(org: &'a OrgDraft, settings: &ChaincodeSettings) -> 
 pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version: &str) -> String {
     let settings = cx.inputs.values.chaincode_settings(&org.domain);
     let max_name_length = if settings.tls.enabled {
+        // With TLS, the name and the org's domain must fit in a certificate's common name.
         let domain_suffix = common_name("", &org.domain);
         COMMON_NAME_LIMIT.saturating_sub(domain_suffix.chars().count())
     } else {
@@ -393,8 +396,9 @@ pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version:
     let max_prefix_length = server_name_prefixes(org, &settings)
         .into_iter()
         .map(str::len)
-        .max();
-    let max_suffix_length = max_name_length.saturating_sub(max_prefix_length.unwrap_or_default());
+        .max()
+        .unwrap_or(0);
+    let max_suffix_length = max_name_length.saturating_sub(max_prefix_length);
     names::server_suffix(
         name,
         version,
@@ -406,9 +410,11 @@ pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version:
 fn unbuildable_sources_problem(error: &sources::Error, path: &Spanned<String>) -> Problem {
     let help = match error {
         sources::Error::Refused(problem) => return problem.clone().at(&path.place),
-        sources::Error::IsProject => "move the chaincode or the project's files into a subfolder",
+        sources::Error::IsProjectFolder => {
+            "move the chaincode or the project's files into a subfolder"
+        }
         sources::Error::Unreadable(_) => "make the file readable, or list it in a `.dockerignore`",
-        sources::Error::NoRecipe => {
+        sources::Error::NoBuildFile => {
             "set `path` to the folder with the chaincode's sources, relative to network.yaml; \
              if Go code has no module yet, run `go mod init NAME` and `go mod tidy` there"
         }

@@ -88,15 +88,15 @@ impl ProfileReader<'_> {
         };
         let required_bft_keys = [
             RequiredKey {
-                name: "an ID above 0",
+                description: "an ID above 0",
                 is_set: id.value != 0,
             },
             RequiredKey {
-                name: "MSPID",
+                description: "MSPID",
                 is_set: is_non_empty(msp_id),
             },
             RequiredKey {
-                name: "Identity",
+                description: "Identity",
                 is_set: is_non_empty(identity),
             },
         ];

@@ -36,6 +36,7 @@ impl ProfileReader<'_> {
                 brokers: self.kafka_brokers(section),
             }),
             "solo" => Some(Consensus::Solo),
+            // `check_orderer_type` has reported the unknown type.
             _ => None,
         }
     }
@@ -64,7 +65,7 @@ impl ProfileReader<'_> {
         let listed_brokers = section
             .kafka
             .as_ref()
-            .and_then(|kafka| self.list_if_set(kafka.brokers.as_deref()));
+            .and_then(|kafka| self.list_as_configtxgen_reads_it(kafka.brokers.as_deref()));
         match listed_brokers {
             Some(brokers) => match self.managed_kafka_address(brokers) {
                 Some(service_address) => vec![service_address],
@@ -82,9 +83,9 @@ impl ProfileReader<'_> {
     /// The Service of a Kafka that fabkube runs, if all listed brokers are in the Domains of our
     /// orgs, as is usual in a docker-compose network.
     fn managed_kafka_address(&self, brokers: &[Spanned<String>]) -> Option<Spanned<String>> {
-        let keeps_brokers =
+        let uses_brokers_as_written =
             self.cx.mimics_configtxgen() || !self.cx.inputs.values.settings.kafka.create;
-        if keeps_brokers {
+        if uses_brokers_as_written {
             return None;
         }
 
@@ -162,36 +163,28 @@ fn read_raft_options(
     place: &Place,
     default_snapshot_size: u32,
 ) -> RaftOptions {
+    const DEFAULT_TICK_INTERVAL: &str = "500ms";
     const DEFAULT_ELECTION_TICK: u32 = 10;
     const DEFAULT_HEARTBEAT_TICK: u32 = 1;
     const DEFAULT_MAX_INFLIGHT_BLOCKS: u32 = 5;
 
+    // Fabric accepts a suffix such as `KB` on any uint32, even on a tick count.
+    let read_number = |setting, default| read_size_or_count(cx, setting, default);
     let options = RaftOptions {
         tick_interval: match non_empty_text(&section.tick_interval) {
-            None => "500ms".to_owned(),
+            None => DEFAULT_TICK_INTERVAL.to_owned(),
             Some(text) => {
                 let example = "`500ms`";
                 read_duration(cx, "TickInterval", text, example)
             }
         },
-        // Fabric accepts a suffix such as `KB` on any uint32, even on a tick count.
-        election_tick: read_size_or_count(
-            cx,
-            section.election_tick.as_ref(),
-            DEFAULT_ELECTION_TICK,
-        ),
-        heartbeat_tick: read_size_or_count(
-            cx,
-            section.heartbeat_tick.as_ref(),
-            DEFAULT_HEARTBEAT_TICK,
-        ),
-        max_inflight_blocks: read_size_or_count(
-            cx,
+        election_tick: read_number(section.election_tick.as_ref(), DEFAULT_ELECTION_TICK),
+        heartbeat_tick: read_number(section.heartbeat_tick.as_ref(), DEFAULT_HEARTBEAT_TICK),
+        max_inflight_blocks: read_number(
             section.max_inflight_blocks.as_ref(),
             DEFAULT_MAX_INFLIGHT_BLOCKS,
         ),
-        snapshot_interval_size: read_size_or_count(
-            cx,
+        snapshot_interval_size: read_number(
             section.snapshot_interval_size.as_ref(),
             default_snapshot_size,
         ),

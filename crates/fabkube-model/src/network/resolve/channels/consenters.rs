@@ -11,17 +11,17 @@ use crate::yaml::Spanned;
 
 /// A key that a consenter must have, by its name in messages.
 pub(super) struct RequiredKey {
-    pub name: &'static str,
+    pub description: &'static str,
     pub is_set: bool,
 }
 
 impl ProfileReader<'_> {
-    /// Reads a Raft or BFT consenter; `None` if a problem was reported. `extra_keys` has the
-    /// additional keys that its type requires, and whether each is set.
+    /// Reads a Raft or BFT consenter; `None` if a problem was reported. `extra_required_keys` has
+    /// the additional keys that its type requires, and whether each is set.
     pub(super) fn read_consenter(
         &self,
         entry: &Spanned<configtx::ConsenterEntry>,
-        extra_keys: &[RequiredKey],
+        extra_required_keys: &[RequiredKey],
     ) -> Option<Consenter> {
         let configtx::ConsenterEntry {
             host,
@@ -29,7 +29,7 @@ impl ProfileReader<'_> {
             client_tls_cert,
             server_tls_cert,
         } = &entry.value;
-        if !self.check_required_keys(entry, extra_keys) {
+        if !self.check_required_keys(entry, extra_required_keys) {
             return None;
         }
         let Ok(port_number) = u16::try_from(port.value) else {
@@ -43,6 +43,7 @@ impl ProfileReader<'_> {
         }
 
         let server_cert_source = self.tls_certificate_source(server_tls_cert);
+        // A CA certificate given by mistake only causes a warning, and the server's replaces it.
         let uses_server_cert_as_client = client_tls_cert.value == server_tls_cert.value
             || self.warn_if_client_cert_is_ca(client_tls_cert, server_tls_cert);
         let client_cert_source = if uses_server_cert_as_client {
@@ -86,37 +87,37 @@ impl ProfileReader<'_> {
     ) -> bool {
         let common_keys = [
             RequiredKey {
-                name: "Host",
+                description: "Host",
                 is_set: is_non_empty(&entry.host),
             },
             RequiredKey {
-                name: "Port",
+                description: "Port",
                 is_set: entry.port.value != 0,
             },
             RequiredKey {
-                name: "ClientTLSCert",
+                description: "ClientTLSCert",
                 is_set: is_non_empty(&entry.client_tls_cert),
             },
             RequiredKey {
-                name: "ServerTLSCert",
+                description: "ServerTLSCert",
                 is_set: is_non_empty(&entry.server_tls_cert),
             },
         ];
-        let keys = common_keys.iter().chain(extra_keys);
+        let required_keys = common_keys.iter().chain(extra_keys);
 
-        let missing_keys: Vec<&str> = keys
+        let missing_names: Vec<&str> = required_keys
             .clone()
             .filter(|key| !key.is_set)
-            .map(|key| key.name)
+            .map(|key| key.description)
             .collect();
-        if !missing_keys.is_empty() {
-            let required_keys: Vec<&str> = keys.map(|key| key.name).collect();
-            let message = format!("a consenter lacks {}", join_with_and(&missing_keys));
-            let help = format!("every consenter needs {}", join_with_and(&required_keys));
+        if !missing_names.is_empty() {
+            let required_names: Vec<&str> = required_keys.map(|key| key.description).collect();
+            let message = format!("a consenter lacks {}", join_with_and(&missing_names));
+            let help = format!("every consenter needs {}", join_with_and(&required_names));
             self.cx
                 .report_at(Code::IncompleteConsenter, &entry.place, message, help);
         }
-        missing_keys.is_empty()
+        missing_names.is_empty()
     }
 
     /// Reports a consenter whose host clearly means another node than its certificate does. The
@@ -158,6 +159,7 @@ impl ProfileReader<'_> {
             return false;
         }
 
+        // The caller has already found that this path is not the TLS certificate of any node.
         let node_name = self.common_name(node);
         let message = format!("`{path}` is not the TLS certificate of `{node_name}`");
         let help = self.certificate_path_help(node, "ServerTLSCert");
@@ -177,11 +179,11 @@ impl ProfileReader<'_> {
         format!("write `…/ordererOrganizations/{domain}/orderers/{name}/{relative_path}`")
     }
 
-    /// Reports a consenter's `ClientTLSCert` or `Identity` (`key`) that does not belong to `node`,
+    /// Reports a consenter's `ClientTLSCert` or `Identity` (`field`) that does not belong to `node`,
     /// the owner of its `ServerTLSCert`.
     pub(super) fn check_certificate_owner(
         &self,
-        key: &str,
+        field: &str,
         source: &CertificateSource,
         node: NodeId,
         place: &Place,
@@ -192,8 +194,8 @@ impl ProfileReader<'_> {
                     let node_name = self.common_name(node);
                     let owner_name = self.common_name(*owner);
                     let message =
-                        format!("the consenter `{node_name}` has the {key} of `{owner_name}`");
-                    let help = format!("{key} and ServerTLSCert must belong to the same node");
+                        format!("the consenter `{node_name}` has the {field} of `{owner_name}`");
+                    let help = format!("{field} and ServerTLSCert must belong to the same node");
                     self.cx
                         .report_at(Code::MixedConsenter, place, message, help);
                 }
@@ -205,8 +207,8 @@ impl ProfileReader<'_> {
                     .is_some();
                 if is_in_crypto_store {
                     let node_name = self.common_name(node);
-                    let message = format!("this {key} is not the one of `{node_name}`");
-                    let help = self.certificate_path_help(node, key);
+                    let message = format!("this {field} is not the one of `{node_name}`");
+                    let help = self.certificate_path_help(node, field);
                     self.cx
                         .report_at(Code::WrongConsenterPath, place, message, help);
                 }
@@ -276,20 +278,20 @@ impl ProfileReader<'_> {
 
     /// Reports each of our consenters whose org is not an ordering org of the channel: the channel
     /// would have no root for its certificate.
-    pub(super) fn check_consenters_orgs(&self, config: &OrdererConfig) {
+    pub(super) fn check_consenters_in_ordering_orgs(&self, config: &OrdererConfig) {
         for consenter in config.consensus.consenters() {
-            let Some(node) = consenter.local_node_id() else {
+            let Some(node_id) = consenter.local_node_id() else {
                 continue;
             };
             let is_in_ordering_org = config
                 .orgs
                 .iter()
-                .any(|member| member.local_org_id() == Some(node.org()));
+                .any(|member| member.local_org_id() == Some(node_id.org()));
             if is_in_ordering_org {
                 continue;
             }
 
-            let org = &self.orgs[node.org().index()];
+            let org = &self.orgs[node_id.org().index()];
             let message = format!(
                 "the consenter `{}` belongs to `{}`, which is not an ordering org of the channel",
                 consenter.address.written, org.domain

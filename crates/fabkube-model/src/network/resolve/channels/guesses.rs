@@ -60,6 +60,7 @@ impl ProfileReader<'_> {
         let is_known_org_msp = self
             .parse_crypto_store_path(msp_dir)
             .is_some_and(|store_path| store_path.is_msp());
+        // An org that was dropped after an earlier problem would seem to be misspelt.
         if is_known_org_msp || self.has_dropped_orgs_or_nodes() {
             return false;
         }
@@ -113,11 +114,12 @@ impl ProfileReader<'_> {
         else {
             return false;
         };
-        let has_orderers = nodes().any(|node| node.role == Role::Orderer);
-        if has_orderers {
+        let network_has_orderers = nodes().any(|node| node.role == Role::Orderer);
+        if network_has_orderers {
             return false;
         }
 
+        // The network has no orderers, so the matching node is a peer.
         let message = format!(
             "`{}` is an orderer in configtx.yaml, but a peer in crypto-config.yaml",
             node.common_name
@@ -136,17 +138,12 @@ impl ProfileReader<'_> {
         org_entries: &[Spanned<OrganizationEntry>],
         role: Role,
     ) -> Option<Vec<&NodeDraft>> {
-        let local_orgs = org_entries
-            .iter()
-            .map(|org| Some(self.parse_crypto_store_path(&org.msp_dir)?.org))
-            .collect::<Option<Vec<&OrgDraft>>>()?;
-        Some(
-            local_orgs
-                .into_iter()
-                .flat_map(|org| &org.nodes)
-                .filter(|node| node.role == role)
-                .collect(),
-        )
+        let mut nodes = Vec::new();
+        for entry in org_entries {
+            let local_org = self.parse_crypto_store_path(&entry.msp_dir)?.org;
+            nodes.extend(local_org.nodes.iter().filter(|node| node.role == role));
+        }
+        Some(nodes)
     }
 
     /// Whether a consenter's `ClientTLSCert` is the `ca.crt` beside the `ServerTLSCert` of one of
@@ -159,43 +156,49 @@ impl ProfileReader<'_> {
         let is_ca_beside_server_cert = client_path
             .strip_suffix("/ca.crt")
             .is_some_and(|dir| server_path.strip_suffix("/server.crt") == Some(dir));
-        let is_ca = is_ca_beside_server_cert && self.node_of_certificate(server_path).is_some();
-        if is_ca {
-            let message =
-                "ClientTLSCert is a CA certificate, so the certificate of the node is used instead";
-            self.cx.report(Problem {
-                severity: Severity::Warning,
-                ..Problem::new(Code::WrongConsenterPath, message)
-                    .at(&client_path.place)
-                    .help(format!("write `ClientTLSCert: {server_path}`"))
-            });
+        if !is_ca_beside_server_cert || self.node_of_certificate(server_path).is_none() {
+            return false;
         }
-        is_ca
+
+        let message =
+            "ClientTLSCert is a CA certificate, so the certificate of the node is used instead";
+        let mut problem = Problem::new(Code::WrongConsenterPath, message)
+            .at(&client_path.place)
+            .help(format!("write `ClientTLSCert: {server_path}`"));
+        problem.severity = Severity::Warning;
+        self.cx.report(problem);
+        true
     }
 
     /// Finds endpoints with another deployment's Service name or a loopback address that can mean
     /// only one orderer: either the profile's orgs have no other, or the name contains its
     /// Hostname.
     pub(super) fn guess_orderer_endpoints(&mut self, channel: &WantedChannel<'_>) {
-        let Some(section) = &channel.profile.orderer else {
+        let Some(orderer_section) = &channel.profile.orderer else {
             return;
         };
         if self.cx.mimics_configtxgen() || self.has_dropped_orgs_or_nodes() {
             return;
         }
-        let Some(nodes) = self.nodes_if_all_orgs_local(&section.organizations, Role::Orderer)
+        let Some(orderers) =
+            self.nodes_if_all_orgs_local(&orderer_section.organizations, Role::Orderer)
         else {
             return;
         };
         let deploys_solo =
             self.cx.stage == Stage::Deployment && channel.orderer_type() == Some("solo");
 
-        let org_endpoints = section
+        let org_endpoints = orderer_section
             .organizations
             .iter()
             .flat_map(|org| &org.orderer_endpoints);
         let mut guesses = Vec::new();
-        for endpoint in section.addresses.iter().flatten().chain(org_endpoints) {
+        for endpoint in orderer_section
+            .addresses
+            .iter()
+            .flatten()
+            .chain(org_endpoints)
+        {
             let Ok(address) = endpoint.parse::<HostPort>() else {
                 continue;
             };
@@ -207,12 +210,12 @@ impl ProfileReader<'_> {
             if !needs_guess {
                 continue;
             }
-            if deploys_solo && nodes.len() > 1 {
+            if deploys_solo && orderers.len() > 1 {
                 // Any orderer will do, because a later check rejects Solo with several orderers.
-                guesses.push((address, nodes[0].id));
+                guesses.push((address, orderers[0].id));
                 continue;
             }
-            let Some(node) = only_matching_node(&nodes, &address.host) else {
+            let Some(node) = only_matching_node(&orderers, &address.host) else {
                 continue;
             };
 
@@ -225,8 +228,8 @@ impl ProfileReader<'_> {
             guesses.push((address, node.id));
         }
 
-        for (address, node) in guesses {
-            self.hosts.record_orderer_address(address, node);
+        for (address, node_id) in guesses {
+            self.hosts.record_orderer_address(address, node_id);
         }
     }
 }

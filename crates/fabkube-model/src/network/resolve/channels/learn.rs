@@ -47,7 +47,7 @@ impl ProfileReader<'_> {
         let Some(consortiums) = &profile.consortiums else {
             return;
         };
-        for (consortium, _) in consortiums.iter() {
+        for consortium in consortiums.keys() {
             self.orderer_msps_by_consortium
                 .entry(consortium.value.clone())
                 .or_default()
@@ -58,14 +58,14 @@ impl ProfileReader<'_> {
     /// Assigns loopback endpoints that no consenter has to the next orderers of their org without
     /// such an address: orderers that follow the channel without being consenters.
     pub(super) fn assign_loopback_endpoints(&mut self, profile: &Profile) {
-        let Some(section) = &profile.orderer else {
+        let Some(orderer_section) = &profile.orderer else {
             return;
         };
-        for org in &section.organizations {
-            let Some(store_path) = self.parse_crypto_store_path(&org.msp_dir) else {
+        for org in &orderer_section.organizations {
+            let Some(msp_path) = self.parse_crypto_store_path(&org.msp_dir) else {
                 continue;
             };
-            let nodes: Vec<(NodeId, String)> = store_path
+            let orderers: Vec<(NodeId, String)> = msp_path
                 .org
                 .nodes
                 .iter()
@@ -79,7 +79,7 @@ impl ProfileReader<'_> {
                 if self.hosts.resolve(&address, Role::Orderer) != ResolvedHost::Loopback {
                     continue;
                 }
-                let Some((node_id, common_name)) = nodes
+                let Some((node_id, common_name)) = orderers
                     .iter()
                     .find(|(node_id, _)| !self.hosts.has_recorded_address(*node_id))
                 else {
@@ -113,10 +113,11 @@ impl ProfileReader<'_> {
         let are_all_orgs_local = orgs
             .iter()
             .all(|org| self.parse_crypto_store_path(&org.msp_dir).is_some());
-        let channel_endpoints = section.addresses.iter().flatten().map(|endpoint| {
-            let declaring_org = None;
-            (endpoint, declaring_org)
-        });
+        let channel_endpoints = section
+            .addresses
+            .iter()
+            .flatten()
+            .map(|endpoint| (endpoint, None));
         let org_endpoints = orgs.iter().flat_map(|org| {
             org.orderer_endpoints
                 .iter()

@@ -1,7 +1,7 @@
 //! The orgs in a channel's configuration: their MSPs, endpoints and anchor peers.
 
 use super::consenters::join_with_and;
-use super::policies::Group;
+use super::policies::PolicyOwner;
 use super::{HostFallback, ProfileReader, keys};
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{self, OrganizationEntry};
@@ -60,12 +60,11 @@ impl ProfileReader<'_> {
         org: &Spanned<OrganizationEntry>,
         section: Section,
     ) -> Option<MemberOrg> {
-        let name_or_id = if is_non_empty(&org.name) {
-            &org.name
+        let place = if is_non_empty(&org.name) {
+            place_or_fallback(&org.name, &org.place)
         } else {
-            &org.id
+            place_or_fallback(&org.id, &org.place)
         };
-        let place = place_or_fallback(name_or_id, &org.place);
         let skip_as_foreign_place = Self::skip_as_foreign_place(org);
         let is_defined_elsewhere = skip_as_foreign_place.is_some();
 
@@ -136,9 +135,9 @@ impl ProfileReader<'_> {
         } else {
             PrincipalRole::Member
         };
-        let group = Group::Org {
+        let group = PolicyOwner::Org {
             msp_id: &org.id,
-            admin: admin_role,
+            admin_role,
         };
         self.read_policies(org.policies.as_ref(), &group_description, group, place)
     }
@@ -166,7 +165,8 @@ impl ProfileReader<'_> {
                 }
             }
         }
-        if self.report_if_misspelt_msp_dir(org) {
+        let is_misspelt = self.report_if_misspelt_msp_dir(org);
+        if is_misspelt {
             return None;
         }
 
@@ -309,7 +309,9 @@ impl ProfileReader<'_> {
         if !is_host_valid {
             return None;
         }
-        if self.report_if_misspelt_host(&entry.host, Role::Peer, std::slice::from_ref(org), place) {
+        let is_misspelt =
+            self.report_if_misspelt_host(&entry.host, Role::Peer, std::slice::from_ref(org), place);
+        if is_misspelt {
             return None;
         }
         Some(HostPort::new(entry.host.value.clone(), port))
@@ -354,17 +356,17 @@ pub(super) fn check_unique_msp_ids(cx: &Context<'_>, config: &ChannelConfig) {
         .filter(|org| !org.is_defined_elsewhere())
         .collect();
 
-    for (index, member) in orgs.iter().enumerate() {
+    for (index, org) in orgs.iter().enumerate() {
         let conflicting_org = orgs[..index]
             .iter()
-            .find(|earlier| earlier.msp_id == member.msp_id && earlier.msp != member.msp);
+            .find(|earlier| earlier.msp_id == org.msp_id && earlier.msp != org.msp);
         if let Some(conflicting_org) = conflicting_org {
             let message = format!(
                 "the MSP ID `{}` belongs to two different MSPs in one channel",
-                member.msp_id
+                org.msp_id
             );
             let help = "give one of the two orgs another ID: otherwise orderers refuse the channel";
-            let places = [&member.place, &conflicting_org.place];
+            let places = [&org.place, &conflicting_org.place];
             cx.report_at_both(Code::DuplicateMspId, places, message, help);
         }
     }

@@ -64,11 +64,11 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
         return Vec::new();
     };
 
-    let channels_with_profile = &cx.wanted_channels.with_profile;
     for problem in cx.wanted_channels.problems.iter() {
         cx.report(problem.clone());
     }
 
+    let channels_with_profile = &cx.wanted_channels.with_profile;
     let required_features = RequiredFeatures::new(
         &configtx.content,
         channels_with_profile,

@@ -3,7 +3,7 @@
 
 use super::ProfileReader;
 use super::members::Section;
-use super::policies::Group;
+use super::policies::PolicyOwner;
 use crate::diag::{Code, Problem};
 use crate::input::{configtx, non_empty_text};
 use crate::network::fabric::units;
@@ -41,7 +41,7 @@ impl ProfileReader<'_> {
             policies: self.read_policies(
                 section.policies.as_ref(),
                 &group_description,
-                Group::Orderer,
+                PolicyOwner::Orderer,
                 &section.place,
             ),
             orgs: self.read_member_orgs(&section.organizations, Section::Orderer),
@@ -49,7 +49,7 @@ impl ProfileReader<'_> {
             consensus: consensus?,
         };
 
-        self.check_consenters_orgs(&config);
+        self.check_consenters_in_ordering_orgs(&config);
         check_size_limits(self.cx, &config, section);
         Some(config)
     }
@@ -60,7 +60,7 @@ impl ProfileReader<'_> {
         &self,
         section: &Spanned<configtx::OrdererSection>,
     ) -> Vec<Spanned<String>> {
-        match self.list_if_set(section.addresses.as_deref()) {
+        match self.list_as_configtxgen_reads_it(section.addresses.as_deref()) {
             Some(addresses) => addresses.to_vec(),
             None if self.cx.mimics_configtxgen() => self
                 .configtxgen_defaults()
@@ -74,7 +74,7 @@ impl ProfileReader<'_> {
 
     /// Returns a list of configtx.yaml, or `None` if this version's configtxgen treats it as
     /// missing: before Fabric 2.2, that includes an empty list.
-    pub(super) fn list_if_set<'a>(
+    pub(super) fn list_as_configtxgen_reads_it<'a>(
         &self,
         list: Option<&'a [Spanned<String>]>,
     ) -> Option<&'a [Spanned<String>]> {
@@ -103,7 +103,9 @@ impl ProfileReader<'_> {
         if !is_host_valid {
             return None;
         }
-        if self.report_if_misspelt_host(&address.host, Role::Orderer, orgs, &text.place) {
+        let is_misspelt =
+            self.report_if_misspelt_host(&address.host, Role::Orderer, orgs, &text.place);
+        if is_misspelt {
             return None;
         }
         Some(self.resolve_address(address, Role::Orderer, &text.place))
@@ -165,7 +167,7 @@ impl ProfileReader<'_> {
     /// Reports channel-wide `Addresses` and ordering orgs without endpoints: the capability `V3_0`
     /// allows neither.
     fn check_v3_endpoints(&self, section: &configtx::OrdererSection, config: &OrdererConfig) {
-        if let Some(address) = section.addresses.as_deref().unwrap_or_default().first() {
+        if let Some(address) = section.addresses.iter().flatten().next() {
             let message = "a channel with the capability `V3_0` cannot have `Addresses`";
             let help = "move them to the `OrdererEndpoints` of the ordering orgs";
             self.cx
@@ -213,6 +215,7 @@ pub(super) fn read_duration(
     example: &str,
 ) -> String {
     let is_positive = units::parse_go_duration(text).is_ok_and(|nanoseconds| nanoseconds > 0);
+    // Fabric would read a number without a unit as nanoseconds.
     let is_bare_number = units::parse_integer(text).is_some();
     if !is_positive || is_bare_number {
         let message = format!("invalid {key} `{text}`");
@@ -292,6 +295,8 @@ fn check_size_limits(
     // The limit cannot be raised: a peer's deliver client ignores `peer.maxRecvMsgSize` (fabric
     // `core/deliverservice/deliveryclient.go`).
     const GRPC_MAX_BYTES: u32 = 100 * MIB;
+    const NO_BFT_LIMIT: u64 = 0;
+
     let max_bytes = config.batch_size.absolute_max_bytes;
     let setting = section.batch_size.absolute_max_bytes.as_ref();
     let place = setting.map_or(&section.place, |text| &text.place);
@@ -307,7 +312,7 @@ fn check_size_limits(
     }
 
     if let Consensus::Bft { options, .. } = &config.consensus
-        && options.request_max_bytes != 0
+        && options.request_max_bytes != NO_BFT_LIMIT
         && options.request_max_bytes != u64::from(max_bytes)
     {
         let message = format!(
@@ -327,6 +332,7 @@ fn read_batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::OrdererSecti
     };
 
     let nanoseconds = match units::parse_go_duration(text) {
+        // configtxgen treats zero as unset.
         Ok(0) => DEFAULT_NANOSECONDS,
         Ok(nanoseconds) if nanoseconds < 0 => {
             let message = format!("the BatchTimeout `{text}` is negative");

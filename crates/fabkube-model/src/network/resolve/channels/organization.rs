@@ -95,8 +95,7 @@ impl ProfileReader<'_> {
     /// if it has no orderer endpoints; up to 1.4 an org without endpoints.
     fn standalone_org(&self, org: &Spanned<OrganizationEntry>) -> Option<StandaloneOrg> {
         let version = self.cx.version;
-        let skip_as_foreign = Self::skip_as_foreign_place(org).is_some();
-        if skip_as_foreign {
+        if Self::skip_as_foreign_place(org).is_some() {
             return Some(StandaloneOrg::Foreign);
         }
 

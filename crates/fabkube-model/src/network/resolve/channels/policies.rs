@@ -11,32 +11,35 @@ use crate::yaml::{OrderedMap, Spanned};
 
 /// The group to which policies belong.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Group<'a> {
+pub(super) enum PolicyOwner<'a> {
     /// `/Channel` and `/Channel/Application`.
     ChannelOrApplication,
     /// `/Channel/Orderer`.
     Orderer,
-    /// An org's group. `admin` is the role in its default `Admins` policy, from `AdminPrincipal`.
+    /// An org's group. `admin_role` is the role in its default `Admins` policy, from
+    /// `AdminPrincipal`.
     Org {
         msp_id: &'a str,
-        admin: PrincipalRole,
+        admin_role: PrincipalRole,
     },
 }
 
-impl Group<'_> {
+impl PolicyOwner<'_> {
     /// The policies that configtxgen 2.x requires (fabric
     /// `internal/configtxgen/encoder/encoder.go`, `AddPolicies`).
     fn required_policies(self) -> &'static [&'static str] {
         match self {
-            Group::ChannelOrApplication | Group::Org { .. } => &["Admins", "Readers", "Writers"],
-            Group::Orderer => &["Admins", "Readers", "Writers", "BlockValidation"],
+            PolicyOwner::ChannelOrApplication | PolicyOwner::Org { .. } => {
+                &["Admins", "Readers", "Writers"]
+            }
+            PolicyOwner::Orderer => &["Admins", "Readers", "Writers", "BlockValidation"],
         }
     }
 
     /// The usual definition of a policy, for the help of a message.
     fn example_policy(self, name: &str) -> String {
         let rule = match (self, name) {
-            (Group::Org { msp_id, .. }, name) => {
+            (PolicyOwner::Org { msp_id, .. }, name) => {
                 let role = example_role(name);
                 return format!("`{name}: {{Type: Signature, Rule: \"OR('{msp_id}.{role}')\"}}`");
             }
@@ -52,13 +55,13 @@ impl Group<'_> {
     /// `common/tools/configtxgen/encoder/encoder.go`).
     fn default_policies(self) -> Vec<(String, Policy)> {
         match self {
-            Group::ChannelOrApplication | Group::Orderer => {
+            PolicyOwner::ChannelOrApplication | PolicyOwner::Orderer => {
                 let mut policies = vec![
                     implicit_meta_policy("Readers", ImplicitRule::Any, "Readers"),
                     implicit_meta_policy("Writers", ImplicitRule::Any, "Writers"),
                     implicit_meta_policy("Admins", ImplicitRule::Majority, "Admins"),
                 ];
-                if let Group::Orderer = self {
+                if let PolicyOwner::Orderer = self {
                     policies.push(implicit_meta_policy(
                         "BlockValidation",
                         ImplicitRule::Any,
@@ -67,10 +70,10 @@ impl Group<'_> {
                 }
                 policies
             }
-            Group::Org { msp_id, admin } => vec![
+            PolicyOwner::Org { msp_id, admin_role } => vec![
                 signature_policy("Readers", msp_id, PrincipalRole::Member),
                 signature_policy("Writers", msp_id, PrincipalRole::Member),
-                signature_policy("Admins", msp_id, admin),
+                signature_policy("Admins", msp_id, admin_role),
             ],
         }
     }
@@ -105,12 +108,13 @@ impl ProfileReader<'_> {
         &self,
         specs: Option<&OrderedMap<PolicySpec>>,
         group_description: &str,
-        group: Group<'_>,
+        group: PolicyOwner<'_>,
         place: &Place,
     ) -> Vec<(String, Policy)> {
         let specs = specs.map(|specs| specs.as_slice()).unwrap_or_default();
-        let adds_defaults = self.configtxgen_defaults().policies == DefaultPolicies::FilledIn;
-        if adds_defaults && specs.is_empty() {
+        let configtxgen_adds_defaults =
+            self.configtxgen_defaults().policies == DefaultPolicies::FilledIn;
+        if configtxgen_adds_defaults && specs.is_empty() {
             return group.default_policies();
         }
 
@@ -133,7 +137,7 @@ impl ProfileReader<'_> {
             }
         }
 
-        if !adds_defaults {
+        if !configtxgen_adds_defaults {
             self.check_required_policies(specs, group_description, group, place);
         }
         policies
@@ -155,7 +159,7 @@ impl ProfileReader<'_> {
         &self,
         specs: &[(Spanned<String>, PolicySpec)],
         group_description: &str,
-        group: Group<'_>,
+        group: PolicyOwner<'_>,
         place: &Place,
     ) {
         let is_defined =

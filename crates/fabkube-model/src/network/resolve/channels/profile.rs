@@ -2,7 +2,7 @@
 //! `orderer` reads the Orderer group, `members` the orgs.
 
 use super::members::{self, Section};
-use super::policies::Group;
+use super::policies::PolicyOwner;
 use super::{ProfileReader, keys};
 use crate::diag::{Code, Place, Problem};
 use crate::input::{configtx, non_empty_text};
@@ -39,7 +39,7 @@ impl ProfileReader<'_> {
         let policies = self.read_policies(
             profile.policies.as_ref(),
             &group_description,
-            Group::ChannelOrApplication,
+            PolicyOwner::ChannelOrApplication,
             &profile.place,
         );
         let orderer = profile
@@ -50,6 +50,7 @@ impl ProfileReader<'_> {
             .application
             .as_ref()
             .map(|section| self.read_application(section, profile_name, created_by));
+        // A transaction creates an application channel, which has no consortiums.
         let consortiums = match &profile.consortiums {
             Some(section) if created_by != CreatedBy::Transaction => {
                 Some(self.read_consortiums(section))
@@ -142,6 +143,7 @@ impl ProfileReader<'_> {
             return true;
         }
 
+        // `Consortium` is a single value, not a section.
         let lacks_only_consortium = missing_keys == ["Consortium"];
         let section_suffix = if lacks_only_consortium {
             ""
@@ -171,10 +173,10 @@ impl ProfileReader<'_> {
         let profile = wanted_channel.profile;
         let report_unsupported = |feature: &str, place: &Place| {
             let message = format!("orderers of Fabric {version} do not support {feature}");
-            let problem = Problem::new(Code::RemovedInFabric3, message).at(place);
-            self.cx.report(self.as_warning_in_configtxgen_mode(
-                problem.help(self.required_features.version_help()),
-            ));
+            let problem = Problem::new(Code::RemovedInFabric3, message)
+                .at(place)
+                .help(self.required_features.version_help());
+            self.cx.report(self.as_warning_in_configtxgen_mode(problem));
         };
 
         let needs_system_channel = wanted_channel.created_by != CreatedBy::Block;
@@ -224,7 +226,7 @@ impl ProfileReader<'_> {
         let policies = self.read_policies(
             application.policies.as_ref(),
             &section_description,
-            Group::ChannelOrApplication,
+            PolicyOwner::ChannelOrApplication,
             &application.place,
         );
 
@@ -266,7 +268,8 @@ impl ProfileReader<'_> {
             .map(|acls| acls.as_slice())
             .unwrap_or_default();
 
-        // This mirrors `ACLs` in fabric `common/capabilities/application.go`.
+        // `V1_1` is the only older application capability (see `ACLs` in fabric
+        // `common/capabilities/application.go`).
         let has_v1_2_or_later = capabilities.iter().flatten().any(|name| name != "V1_1");
         if !has_v1_2_or_later && let Some((resource, _)) = acls.first() {
             let message = "`ACLs` need the application capability `V1_2` or later";
@@ -292,7 +295,7 @@ impl ProfileReader<'_> {
         &self,
         level: CapabilityLevel,
         flags: Option<&OrderedMap<bool>>,
-    ) -> Capabilities {
+    ) -> Option<Vec<String>> {
         let flags = flags.filter(|map| !map.is_empty())?;
         let mut enabled_names = Vec::new();
         for (name, is_enabled) in flags.iter() {
@@ -370,11 +373,11 @@ impl ProfileReader<'_> {
                     .any(|member| member.local_org_id() == Some(*id))
             })
             .collect();
-        let Some(listed_names) = wanted_channel.members else {
+        let Some(listed_names) = wanted_channel.joining_org_names else {
             return peer_orgs_in_profile;
         };
 
-        let channel = &wanted_channel.name;
+        let channel_name = &wanted_channel.name;
         // An invalid org is absent from `application_orgs`; don't also report it as a non-member.
         let are_all_orgs_read = wanted_channel
             .profile
@@ -383,12 +386,12 @@ impl ProfileReader<'_> {
             .is_some_and(|section| section.organizations.len() == application_orgs.len());
         let mut joining_orgs = Vec::new();
         for name in listed_names {
-            let Some(org_id) = self.resolve_peer_org(channel, name) else {
+            let Some(org_id) = self.resolve_peer_org(channel_name, name) else {
                 continue;
             };
             if are_all_orgs_read && !peer_orgs_in_profile.contains(&org_id) {
                 let message = format!(
-                    "the channel `{channel}` lists the org `{name}`, but its profile does not"
+                    "the channel `{channel_name}` lists the org `{name}`, but its profile does not"
                 );
                 let help = "add the org to `Application.Organizations` of the profile, or remove \
                             it here: only members can join";
@@ -401,7 +404,7 @@ impl ProfileReader<'_> {
 
         if let Some(first_name) = listed_names.first() {
             self.check_all_members_join(
-                channel,
+                channel_name,
                 &peer_orgs_in_profile,
                 &joining_orgs,
                 &first_name.place,
@@ -438,6 +441,7 @@ impl ProfileReader<'_> {
     pub(super) fn resolve_peer_org(&self, channel: &str, name: &Spanned<String>) -> Option<OrgId> {
         let peer_orgs = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
         let named_org = peer_orgs.clone().find(|org| org.matches_name(name));
+        // An org that was dropped after an earlier problem would only seem unknown.
         if named_org.is_none() && !self.has_dropped_orgs_or_nodes() {
             let peer_org_names: Vec<&str> = peer_orgs.map(|org| org.short_name.as_str()).collect();
             let message = format!("the channel `{channel}` lists the unknown peer org `{name}`");

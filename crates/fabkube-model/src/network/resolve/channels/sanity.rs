@@ -36,13 +36,13 @@ impl ProfileReader<'_> {
 
         if let (Some(orderer), Some(section)) = (&config.orderer, &profile.orderer) {
             check_consenter_count(self.cx, orderer, &section.place);
-            self.check_consenters_msps(orderer);
+            self.check_consenter_msp_ids(orderer);
         }
     }
 
     /// Reports a BFT consenter whose `MSPID` is not that of its ordering org. BFT identifies a
     /// consenter by its MSP ID and its identity together.
-    fn check_consenters_msps(&self, orderer: &OrdererConfig) {
+    fn check_consenter_msp_ids(&self, orderer: &OrdererConfig) {
         let Consensus::Bft { consenters, .. } = &orderer.consensus else {
             return;
         };
@@ -52,11 +52,11 @@ impl ProfileReader<'_> {
             msp_id, consenter, ..
         } in consenters
         {
-            let owner_org = consenter.local_node_id().and_then(|node| {
+            let owner_org = consenter.local_node_id().and_then(|node_id| {
                 orderer
                     .orgs
                     .iter()
-                    .find(|org| org.local_org_id() == Some(node.org()))
+                    .find(|org| org.local_org_id() == Some(node_id.org()))
             });
 
             let expected_ids = match owner_org {
@@ -168,7 +168,7 @@ struct ParentGroup<'a> {
     description: &'a str,
     subgroup_kind: SubgroupKind,
     policies: &'a [(String, Policy)],
-    specs: &'a Option<OrderedMap<PolicySpec>>,
+    policy_specs: &'a Option<OrderedMap<PolicySpec>>,
     /// The names of the policies of each sub-group.
     policy_names_by_subgroup: Vec<BTreeSet<&'a str>>,
     place: &'a Place,
@@ -215,7 +215,7 @@ fn parent_groups<'a>(
             description: "the channel",
             subgroup_kind: SubgroupKind::Section,
             policies: &config.policies,
-            specs: &profile.policies,
+            policy_specs: &profile.policies,
             policy_names_by_subgroup,
             place: &profile.place,
         });
@@ -226,7 +226,7 @@ fn parent_groups<'a>(
             description: "the Orderer section",
             subgroup_kind: SubgroupKind::Org,
             policies: &orderer.policies,
-            specs: &section.policies,
+            policy_specs: &section.policies,
             policy_names_by_subgroup: policy_names_per_org(&orderer.orgs),
             place: &section.place,
         });
@@ -240,7 +240,7 @@ fn parent_groups<'a>(
             description: "the Application section",
             subgroup_kind: SubgroupKind::Org,
             policies: &application.policies,
-            specs: &section.policies,
+            policy_specs: &section.policies,
             policy_names_by_subgroup: policy_names_per_org(&application.orgs),
             place: &section.place,
         });
@@ -294,7 +294,7 @@ impl ParentGroup<'_> {
             description,
             subgroup_kind,
             policies,
-            specs,
+            policy_specs,
             policy_names_by_subgroup,
             place,
         } = self;
@@ -321,7 +321,7 @@ impl ParentGroup<'_> {
                 continue;
             }
 
-            let spec = specs.as_ref().and_then(|specs| specs.get(name));
+            let spec = policy_specs.as_ref().and_then(|specs| specs.get(name));
             let lacking_count = subgroup_count - defining_count;
             let message = format!(
                 "the policy `{name}` of {description} can never be satisfied: {lacking_count} of \

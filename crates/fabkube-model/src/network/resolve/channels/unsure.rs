@@ -71,16 +71,16 @@ impl ProfileReader<'_> {
         if self.has_genesis_block {
             return;
         }
-        let Some(org) = self
+        let Some(org_domain) = self
             .cx
             .partner_nodes
-            .org_of_undeclared_host(&address.host, role)
+            .org_domain_of_undeclared_host(&address.host, role)
         else {
             return;
         };
 
         let message = format!(
-            "the file from `{org}` contains no address for `{}`, so the channel will use \
+            "the file from `{org_domain}` contains no address for `{}`, so the channel will use \
              `{address}` from configtx.yaml",
             address.host
         );

@@ -35,6 +35,7 @@ fn blocked_partner_warning(
         return None;
     }
 
+    // An empty `clients` list allows everyone.
     let first_client_source = settings.clients.first()?;
     let mut allowed_sources: Vec<_> = settings.clients.iter().collect();
     let has_local_peers = !channel.members.is_empty();
@@ -49,19 +50,20 @@ fn blocked_partner_warning(
         .iter()
         .map(|source| yaml::to_text(&source.to_value()))
         .collect();
-    let any_source_has = |key: &str| source_texts.iter().any(|source| source.contains(key));
-    let may_allow_proxy = any_source_has("namespaceSelector") && network.nodes().any(is_proxied);
-    let may_allow_external_traffic = any_source_has("ipBlock") || may_allow_proxy;
+    let any_source_mentions = |key: &str| source_texts.iter().any(|source| source.contains(key));
+    let may_allow_proxy =
+        any_source_mentions("namespaceSelector") && network.nodes().any(is_proxied);
+    let may_allow_external_traffic = any_source_mentions("ipBlock") || may_allow_proxy;
     if may_allow_external_traffic {
         return None;
     }
 
-    let may_be_allowed = |namespace: Option<&str>| {
+    let may_allow_namespace = |namespace: Option<&str>| {
         namespace.is_some_and(|name| may_select_namespace(&source_texts, name))
     };
     let (partner, namespace) = partners_with_namespaces(network, channel)
         .into_iter()
-        .find(|(_, namespace)| !may_be_allowed(*namespace))?;
+        .find(|(_, namespace)| !may_allow_namespace(*namespace))?;
 
     let suggested_source = match namespace {
         Some(name) => format!(
@@ -96,9 +98,8 @@ fn partners_with_namespaces<'a>(
         }
     }
 
-    // An imported channel's `config` has only local orgs, so the loop above misses its partners.
-    let is_imported = channel.followed.is_some();
-    if is_imported {
+    // A followed channel's `config` has only local orgs, so the loop above misses its partners.
+    if channel.followed.is_some() {
         for msp_id in channel.external_msp_ids() {
             let unknown_namespace = None;
             partners.push((msp_id, unknown_namespace));
@@ -130,7 +131,10 @@ fn may_select_namespace(sources: &[String], namespace: &str) -> bool {
 /// The namespace of a partner whose nodes run in this cluster.
 fn partner_namespace<'a>(network: &Network, partner: &'a MemberOrg) -> Option<&'a str> {
     let anchors = partner.anchor_peers.iter().map(|anchor| &anchor.address);
-    let address = anchors.chain(&partner.orderer_endpoints).next()?.deployed();
+    let address = anchors
+        .chain(&partner.orderer_endpoints)
+        .next()?
+        .deployed_host_port();
     let is_redirected = network
         .external_nodes
         .iter()
@@ -171,6 +175,7 @@ fn bft_halt_warning(channel: &Channel) -> Option<Problem> {
     }
 
     let total = consenters.len();
+    // This is the formula of Fabric's `ComputeBFTQuorum`.
     let tolerated_faults = total.saturating_sub(1) / 3;
     let quorum = (total + tolerated_faults + 1).div_ceil(2);
     let (largest_company, &largest_share) =

@@ -6,8 +6,8 @@ use crate::network::fabric::units::format_go_duration;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::workloads::counterparts::{
     BLOCK_GOSSIP, DIGEST_WAIT_TIME, ENDORSEMENT_TIMEOUT, EXECUTE_TIMEOUT, LEADER_ELECTION,
-    MAX_PEERS, ORG_LEADER, PULL_INTERVAL, REQUIRED_PEERS, RESPONSE_WAIT_TIME, STATE_TRANSFER,
-    TIMER_PAIRS, Timer, TimerPair,
+    MAX_PEER_COUNT_KEY, ORG_LEADER, PULL_INTERVAL, REQUIRED_PEER_COUNT_KEY, RESPONSE_WAIT_TIME,
+    STATE_TRANSFER, TIMER_PAIRS, Timer, TimerPair,
 };
 use crate::network::{
     Chaincode, Network, Node, Org, OrgKind, Overrides, PackageContent, Role, StateDatabase,
@@ -22,7 +22,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
         check_timer_pair(cx, network, pair);
     }
     for org in network.orgs.iter().filter(|org| org.kind == OrgKind::Peer) {
-        check_leaders(cx, org);
+        check_gossip_leaders(cx, org);
     }
 
     for node in network.nodes().filter(|node| !node.overrides.is_empty()) {
@@ -94,16 +94,16 @@ fn timer_values(network: &Network, timer: Timer) -> impl Iterator<Item = TimerVa
 
 fn check_timer_pair(cx: &Context<'_>, network: &Network, pair: &TimerPair) {
     let TimerPair {
-        shorter,
-        longer,
+        shorter: shorter_timer,
+        longer: longer_timer,
         effect,
     } = *pair;
 
     // Nodes can have different values, so the check uses the two that are most likely to conflict.
-    let Some(shorter_value) = timer_values(network, shorter).max() else {
+    let Some(shorter_value) = timer_values(network, shorter_timer).max() else {
         return;
     };
-    let Some(longer_value) = timer_values(network, longer).min() else {
+    let Some(longer_value) = timer_values(network, longer_timer).min() else {
         return;
     };
     if pair.allows(shorter_value.nanos, longer_value.nanos) {
@@ -112,20 +112,20 @@ fn check_timer_pair(cx: &Context<'_>, network: &Network, pair: &TimerPair) {
 
     let message = format!(
         "`{}` ({}) is too short for `{}` ({}), so {effect}",
-        longer.key,
+        longer_timer.key,
         format_go_duration(longer_value.nanos),
-        shorter.key,
+        shorter_timer.key,
         format_go_duration(shorter_value.nanos)
     );
     let help = if shorter_value.is_default() {
-        let suggestion = shorter.duration_in_proportion_to(longer, longer_value.nanos);
-        help_to_set(shorter.role, shorter.key, &suggestion)
+        let suggestion = shorter_timer.duration_in_proportion_to(longer_timer, longer_value.nanos);
+        help_to_set(shorter_timer.role, shorter_timer.key, &suggestion)
     } else {
-        let suggestion = longer.duration_in_proportion_to(shorter, shorter_value.nanos);
+        let suggestion = longer_timer.duration_in_proportion_to(shorter_timer, shorter_value.nanos);
         if longer_value.is_default() {
-            help_to_set(longer.role, longer.key, &suggestion)
+            help_to_set(longer_timer.role, longer_timer.key, &suggestion)
         } else {
-            format!("raise `{}` to {suggestion}", longer.key)
+            format!("raise `{}` to {suggestion}", longer_timer.key)
         }
     };
     let places = [longer_value.places, shorter_value.places].concat();
@@ -154,16 +154,16 @@ fn check_endorsement_timeout(cx: &Context<'_>, overrides: &Overrides) {
 }
 
 fn check_pull_interval(cx: &Context<'_>, overrides: &Overrides) {
-    let pull_round_time = DIGEST_WAIT_TIME
+    let total_wait_time = DIGEST_WAIT_TIME
         .effective_nanos(overrides)
         .saturating_add(RESPONSE_WAIT_TIME.effective_nanos(overrides));
     let pull_interval = PULL_INTERVAL.effective_nanos(overrides);
-    if pull_interval <= pull_round_time {
+    if pull_interval <= total_wait_time {
         let message = format!(
             "`{}` ({}) must be longer than `digestWaitTime` and `responseWaitTime` together ({})",
             PULL_INTERVAL.key,
             format_go_duration(pull_interval),
-            format_go_duration(pull_round_time)
+            format_go_duration(total_wait_time)
         );
         let help = "raise `pullInterval`, or lower the other two";
         let places = overrides.places(&[
@@ -233,6 +233,7 @@ impl GossipSettings {
     fn new(cx: &Context<'_>, overrides: &Overrides) -> Self {
         let features = cx.version.features();
         let all_peers_lead_by_default = features.every_peer_pulls_blocks;
+        let transfers_state_by_default = !features.every_peer_pulls_blocks;
         // `blockGossipEnabled` is off by default in the versions that have the gateway.
         let gossips_blocks_by_default = !features.has_gateway;
         Self {
@@ -247,27 +248,27 @@ impl GossipSettings {
                 .unwrap_or(gossips_blocks_by_default),
             transfers_state: overrides
                 .flag(STATE_TRANSFER)
-                .unwrap_or(!all_peers_lead_by_default),
+                .unwrap_or(transfers_state_by_default),
         }
     }
 }
 
 /// Warns of gossip settings with which a peer crashes, or gets blocks neither from orderers nor
 /// from a leader of its org (fabric `gossip/service/gossip_service.go`, InitializeChannel).
-fn check_leaders(cx: &Context<'_>, org: &Org) {
-    let gossip_of = |node: &Node| GossipSettings::new(cx, &node.overrides);
-    let has_gossiping_leader = org.nodes.iter().map(gossip_of).any(|gossip| {
+fn check_gossip_leaders(cx: &Context<'_>, org: &Org) {
+    let gossip_settings_of = |node: &Node| GossipSettings::new(cx, &node.overrides);
+    let has_gossiping_leader = org.nodes.iter().map(gossip_settings_of).any(|gossip| {
         let can_lead = gossip.is_static_leader || gossip.uses_election;
         can_lead && gossip.gossips_blocks && gossip.transfers_state
     });
     let election_candidate_count = org
         .nodes
         .iter()
-        .filter(|node| gossip_of(node).uses_election)
+        .filter(|node| gossip_settings_of(node).uses_election)
         .count();
 
     for node in &org.nodes {
-        let gossip = gossip_of(node);
+        let gossip = gossip_settings_of(node);
         let is_only_candidate = gossip.uses_election && election_candidate_count == 1;
         let always_leads = gossip.is_static_leader || is_only_candidate;
         let gets_blocks_from_leader = has_gossiping_leader && gossip.transfers_state;
@@ -288,12 +289,12 @@ fn check_leaders(cx: &Context<'_>, org: &Org) {
 }
 
 fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides) {
-    let Some(required_count) = overrides.number(REQUIRED_PEERS) else {
+    let Some(required_count) = overrides.number(REQUIRED_PEER_COUNT_KEY) else {
         return;
     };
 
     let other_peer_count = org.nodes.len().saturating_sub(1);
-    if let Some(max_count) = overrides.number(MAX_PEERS)
+    if let Some(max_count) = overrides.number(MAX_PEER_COUNT_KEY)
         && max_count < required_count
     {
         let message = format!(
@@ -303,7 +304,7 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides)
         let help = "remove `maxPeerCount`: it then follows `requiredPeerCount`";
         warn_of_contradiction(
             cx,
-            overrides.places(&[MAX_PEERS, REQUIRED_PEERS]),
+            overrides.places(&[MAX_PEER_COUNT_KEY, REQUIRED_PEER_COUNT_KEY]),
             &message,
             help,
         );
@@ -314,10 +315,10 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides)
             count(other_peer_count, "other peer")
         );
         let problem = Problem::new(Code::ContradictorySetting, message)
-            .at_places(overrides.places(&[REQUIRED_PEERS]));
+            .at_places(overrides.places(&[REQUIRED_PEER_COUNT_KEY]));
         let help = format!("write `requiredPeerCount: {other_peer_count}`, or add peers");
-        let affected_org = format!("`{}`", org.msp_id);
-        cx.report_grouped(problem.help(help), &affected_org);
+        let quoted_msp_id = format!("`{}`", org.msp_id);
+        cx.report_grouped(problem.help(help), &quoted_msp_id);
     }
 }
 
@@ -349,7 +350,7 @@ fn check_builder(
     content: &PackageContent,
     overrides: &Overrides,
 ) {
-    const BUILDERS: &str = "chaincode.externalBuilders";
+    const BUILDERS_KEY: &str = "chaincode.externalBuilders";
     let chaincode_name = &chaincode.name;
     let needed_builder = match content {
         PackageContent::Service { .. } => "ccaas_builder",
@@ -357,18 +358,18 @@ fn check_builder(
         PackageContent::Source { .. } => return,
     };
 
-    if let Some(configured_builders) = overrides.get(BUILDERS)
+    if let Some(configured_builders) = overrides.get(BUILDERS_KEY)
         && !configured_builders.contains(needed_builder)
     {
         let message = format!(
-            "`{BUILDERS}` replaces the builder `{needed_builder}`, which the chaincode \
+            "`{BUILDERS_KEY}` replaces the builder `{needed_builder}`, which the chaincode \
              `{chaincode_name}` needs"
         );
         let help = advice!(
             "add the entry `{needed_builder}` to your list: {} prints it without this setting",
             command::fabkube("render")
         );
-        warn_of_contradiction(cx, overrides.places(&[BUILDERS]), &message, help);
+        warn_of_contradiction(cx, overrides.places(&[BUILDERS_KEY]), &message, help);
     }
 }
 

@@ -54,6 +54,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             cx,
             max_transaction_bytes,
         };
+        // Kafka refuses a message that does not fit into one segment of its log.
         checker.check_limits_in(&kafka_config, &["log.segment.bytes"]);
     }
 
@@ -119,8 +120,8 @@ impl SizeChecker<'_> {
         }
     }
 
-    fn check_limit(&self, key: &str, text: &str, place: &Place) {
-        let Ok(limit) = units::parse_size(text) else {
+    fn check_limit(&self, key: &str, limit_text: &str, place: &Place) {
+        let Ok(limit) = units::parse_size(limit_text) else {
             return;
         };
 
@@ -154,8 +155,9 @@ fn check_join_request_size(cx: &Context<'_>, network: &Network, node: &Node) {
     let max_block_kb = network
         .channels
         .iter()
-        .map(|Channel { config, .. }| {
-            KB_PER_ORG * config.orgs().count() + KB_PER_CONSENTER * config.consenters().len()
+        .map(|channel| {
+            KB_PER_ORG * channel.config.orgs().count()
+                + KB_PER_CONSENTER * channel.config.consenters().len()
         })
         .max()
         .unwrap_or(0);

@@ -45,10 +45,10 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
     let system_channel = network.system_channel();
     // The help names a profile to add consenters to. A channel that is created by a transaction
     // takes its consenters from the system channel, so its profile does not qualify.
-    let first_block_channel = channels
+    let channel_created_by_block = channels
         .iter()
         .find(|channel| channel.created_by == CreatedBy::Block);
-    let Some(suggested_channel) = system_channel.or(first_block_channel) else {
+    let Some(suggested_channel) = system_channel.or(channel_created_by_block) else {
         return;
     };
 

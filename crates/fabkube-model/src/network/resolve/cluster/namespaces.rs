@@ -10,8 +10,8 @@ use crate::network::resolve::pod::settings;
 use crate::network::resolve::reach::ordering::Genesis;
 use crate::network::resolve::roster::placement::{NamespacePlacement, is_system_namespace};
 use crate::network::{
-    Addressing, Budget, Channel, GenesisSecret, Kafka, LimitRange, Namespace, Org, OrgKind,
-    PodSecurity, PodTemplate, Role, names,
+    Addressing, Channel, DisruptionBudget, GenesisSecret, Kafka, LimitRange, Namespace, Org,
+    OrgKind, PodSecurity, PodTemplate, Role, names,
 };
 use crate::{advice, command};
 use std::cmp::Reverse;
@@ -94,15 +94,17 @@ fn org_namespaces(
             _ => None,
         };
         let pod_security = pod_security_of(name);
-        let hosts_labels = (cx.addressing == Addressing::Domain)
-            .then(|| names::network_wide_labels(&cx.network_name, "fabric", "hosts"));
+        let hosts_config_map_labels = (cx.addressing == Addressing::Domain).then(|| {
+            let (app_name, component) = ("fabric", "hosts");
+            names::network_wide_labels(&cx.network_name, app_name, component)
+        });
 
         let mut namespace = Namespace {
-            hosts: hosts_labels,
+            hosts_config_map_labels,
             labels: names::namespace_labels(&cx.network_name, pod_security, owner_org_name),
             ..empty_namespace(cx, name, pod_security)
         };
-        if count_orderers(&orgs) > 0 {
+        if orderers_per_namespace[index] > 0 {
             namespace.genesis = layout
                 .ordering
                 .genesis
@@ -135,7 +137,7 @@ fn required_pod_security(
     namespace: &str,
     orgs: &[Org],
     kafka: Option<&Kafka>,
-    job_pods: &BTreeMap<String, PodTemplate>,
+    job_templates_by_namespace: &BTreeMap<String, PodTemplate>,
     agents: &AgentConfig,
 ) -> PodSecurity {
     let kafka_workloads = kafka
@@ -153,7 +155,7 @@ fn required_pod_security(
         .filter(|workload| workload.namespace == namespace)
         .map(|workload| workload.pod.security)
         .collect();
-    if let Some(job_template) = job_pods.get(namespace) {
+    if let Some(job_template) = job_templates_by_namespace.get(namespace) {
         levels.push(job_template.pod.security);
     }
 
@@ -235,14 +237,14 @@ pub(crate) fn warn_of_missing_pod_security_labels(cx: &Context<'_>, namespaces: 
             continue;
         }
 
-        let label = names::POD_SECURITY;
+        let label = names::POD_SECURITY_ENFORCE_LABEL;
         let level = namespace.pod_security.as_str();
         let message = format!(
             "fabkube does not create or label the namespace `{}`, but its pods need the Pod \
              Security level `{level}`",
             namespace.name
         );
-        // `--overwrite`, because most existing namespaces already have this label.
+        // `--overwrite` is needed, because most existing namespaces already have this label.
         let help = advice!(
             "if the namespace does not allow this level yet, run {}",
             command::kubectl(format!(
@@ -284,7 +286,7 @@ fn empty_namespace(cx: &Context<'_>, name: &str, pod_security: PodSecurity) -> N
         pod_security,
         orderers_budget: None,
         genesis: None,
-        hosts: None,
+        hosts_config_map_labels: None,
         limits: None,
         network_policies: Vec::new(),
         external_services: Vec::new(),
@@ -313,8 +315,8 @@ fn genesis_secret(cx: &Context<'_>, genesis: &Genesis) -> GenesisSecret {
 }
 
 /// The disruption budget for all orderers of a namespace, whichever org they belong to.
-fn orderers_budget(cx: &Context<'_>, max_unavailable: usize) -> Budget {
-    Budget {
+fn orderers_budget(cx: &Context<'_>, max_unavailable: usize) -> DisruptionBudget {
+    DisruptionBudget {
         name: names::node_group(&cx.network_name, Role::Orderer),
         labels: names::node_labels(&cx.network_name, Role::Orderer, None),
         selector: names::orderers_selector(&cx.network_name),

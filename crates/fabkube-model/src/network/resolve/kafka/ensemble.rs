@@ -6,7 +6,7 @@ use crate::diag::Code;
 use crate::input::values::NodeSettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
-use crate::network::{AffinityNamespaces, Budget, PodSet, names};
+use crate::network::{AffinityNamespaces, DisruptionBudget, PodSet, names};
 use crate::yaml::{FreeForm, Spanned};
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ impl StatefulSetSpec<'_> {
         let selector = names::pod_selector(self.name);
         let app_name = self.component;
         let labels = names::network_wide_labels(&cx.network_name, app_name, self.component);
-        let image = settings::image(cx, &pod_settings.image, settings::NO_DEFAULT_TAG);
+        let image = settings::resolve_image(cx, &pod_settings.image, settings::NO_DEFAULT_TAG);
         let managed_parts = pod::ManagedParts {
             siblings: Some(pod::Siblings {
                 selector: selector.clone(),
@@ -55,7 +55,7 @@ impl StatefulSetSpec<'_> {
             replicas: self.replicas,
             heap: read_heap_size(cx, heap),
             storage: settings::storage(cx, &pod_settings.storage),
-            budget: (self.replicas > 1).then(|| Budget {
+            budget: (self.replicas > 1).then(|| DisruptionBudget {
                 name: self.name.to_owned(),
                 labels,
                 selector,
@@ -132,6 +132,7 @@ pub(super) fn with_user_properties(
 
         let is_managed =
             reserved_keys.contains(&key.as_str()) || properties.contains_key(&key.value);
+        // A value such as `${file:PATH:KEY}` only refers to a secret that is stored elsewhere.
         let is_placeholder = text.starts_with("${");
         if is_managed {
             let message = format!("`{key}` cannot be set in `{component}.config`");

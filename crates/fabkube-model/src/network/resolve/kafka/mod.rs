@@ -86,7 +86,7 @@ pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft])
     let pods = stateful_set.build_pods(cx, &layout, &settings.heap, &pod_settings);
 
     Some(Kafka {
-        services: broker_services(&layout),
+        broker_services: broker_services(&layout),
         properties: with_user_properties(
             cx,
             managed_properties,
@@ -95,7 +95,7 @@ pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft])
             RESERVED_PROPERTIES,
         ),
         pods,
-        service: layout.shared_service,
+        shared_service: layout.shared_service,
         port: layout.port,
         domain: layout.domain,
         replication_factor,

@@ -63,23 +63,25 @@ fn tolerated_failures(server_count: usize) -> usize {
 
 /// The number of servers. Warns if it is even, or too small to tolerate a failure.
 fn resolve_server_count(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
-    let replicas = read_replica_count(cx, setting, "ZooKeeper servers");
-    let user_chose_too_few = replicas < DEFAULT_POD_COUNT && !is_default(setting);
+    let server_count = read_replica_count(cx, setting, "ZooKeeper servers");
+    let user_chose_too_few = server_count < DEFAULT_POD_COUNT && !is_default(setting);
     // An even number of servers tolerates no more failures than one server fewer.
-    let has_useless_server = replicas.is_multiple_of(2);
-    if has_useless_server || user_chose_too_few {
-        let tolerated_failures = tolerated_failures(replicas);
+    let is_even = server_count.is_multiple_of(2);
+    if is_even || user_chose_too_few {
+        let tolerated_failures = tolerated_failures(server_count);
         let message = match tolerated_failures {
             0 => format!(
                 "with {}, ZooKeeper stops if one fails",
-                count(replicas, "server")
+                count(server_count, "server")
             ),
-            _ => format!("with {replicas} ZooKeeper servers, only {tolerated_failures} can fail"),
+            _ => {
+                format!("with {server_count} ZooKeeper servers, only {tolerated_failures} can fail")
+            }
         };
         let help = "use 3 servers, which tolerate one failure, or 5, which tolerate two";
         cx.report_at(Code::TooFewBrokers, &setting.place, message, help);
     }
-    replicas
+    server_count
 }
 
 fn check_name(cx: &Context<'_>, layout: &KafkaLayout, name: &str, limit: usize) {

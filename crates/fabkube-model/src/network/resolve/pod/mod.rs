@@ -203,7 +203,7 @@ fn containers_with_registry(cx: &Context<'_>, list: &[Spanned<FreeMap>]) -> Vec<
     if !is_default(&cx.inputs.values.settings.image.registry) {
         for container in &mut containers {
             if let Some(Value::String(image)) = container.get_mut("image") {
-                *image = settings::with_registry(cx, image);
+                *image = settings::with_default_registry(cx, image);
             }
         }
     }

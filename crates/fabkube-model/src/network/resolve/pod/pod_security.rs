@@ -19,7 +19,7 @@ pub(crate) fn level_for_container(cx: &Context<'_>, container: &Spanned<FreeMap>
     let subject = format!("the container `{}`", name_field(container));
     let help = "set `securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: \
                 [ALL]}}` and no other privileges";
-    report_required_level(cx, &violations, &subject, &container.place, help)
+    check_required_level(cx, &violations, &subject, &container.place, help)
 }
 
 /// The Pod Security level that a pod needs with the user's fields in a `securityContext`. Warns if
@@ -30,7 +30,7 @@ pub(crate) fn level_for_overrides(cx: &Context<'_>, fields: &FreeMap) -> PodSecu
     };
     let violations = pod_security::context_override_violations(fields);
     let help = "remove the fields that the pod does not need: fabkube's own meet `restricted`";
-    report_required_level(
+    check_required_level(
         cx,
         &violations,
         "the security context",
@@ -42,20 +42,20 @@ pub(crate) fn level_for_overrides(cx: &Context<'_>, fields: &FreeMap) -> PodSecu
 /// The Pod Security level that a pod needs without the fields that nulls remove from its
 /// `securityContext`. Warns if it is not `restricted`.
 pub(crate) fn level_for_removed_fields(cx: &Context<'_>, settings: &NodeSettings) -> PodSecurity {
-    let main_container_context = FreeForm::Map(settings.security_context.clone());
-    let mut container_contexts = vec![&main_container_context];
+    let main_security_context = FreeForm::Map(settings.security_context.clone());
+    let mut security_contexts = vec![&main_security_context];
     for container in user_containers(settings) {
-        container_contexts.push(pod_security::security_context_of(container));
+        security_contexts.push(pod_security::security_context_of(container));
     }
 
     let mut loosest_level = PodSecurity::Restricted;
     for (key, field) in settings.pod_security_context.iter() {
         let is_removed = field.value == FreeForm::Null;
         if is_removed {
-            let violations = pod_security::missing_field_violations(key, &container_contexts);
+            let violations = pod_security::missing_field_violations(key, &security_contexts);
             let help = format!("remove `{key}: null`: fabkube's default meets `restricted`");
             let required_level =
-                report_required_level(cx, &violations, "the pod", &key.place, &help);
+                check_required_level(cx, &violations, "the pod", &key.place, &help);
             loosest_level = loosest_level.max(required_level);
         }
     }
@@ -69,14 +69,14 @@ pub(crate) fn level_for_annotations(
     annotations: &OrderedMap<Spanned<String>>,
 ) -> PodSecurity {
     let mut loosest_level = PodSecurity::Restricted;
-    for (key, profile) in annotations.iter() {
+    for (key, apparmor_profile) in annotations.iter() {
         if !key.starts_with(APPARMOR_ANNOTATION_PREFIX) {
             continue;
         }
         let help = "remove it: then the default profile of the container runtime applies";
-        let violations = pod_security::apparmor_violations(profile);
+        let violations = pod_security::apparmor_violations(apparmor_profile);
         let subject = format!("the annotation `{key}`");
-        let required_level = report_required_level(cx, &violations, &subject, &key.place, help);
+        let required_level = check_required_level(cx, &violations, &subject, &key.place, help);
         loosest_level = loosest_level.max(required_level);
     }
     loosest_level
@@ -87,10 +87,10 @@ pub(crate) fn level_for_volume(cx: &Context<'_>, volume: &Spanned<FreeMap>) -> P
     let violations = pod_security::volume_violations(volume);
     let subject = format!("the volume `{}`", name_field(volume));
     let help = pod_security::allowed_volumes_help();
-    report_required_level(cx, &violations, &subject, &volume.place, &help)
+    check_required_level(cx, &violations, &subject, &volume.place, &help)
 }
 
-fn report_required_level(
+fn check_required_level(
     cx: &Context<'_>,
     violations: &PodSecurityViolations,
     subject: &str,

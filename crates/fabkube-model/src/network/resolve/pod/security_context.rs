@@ -112,9 +112,9 @@ fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
 }
 
 /// Reports seccomp and AppArmor profiles whose `type` does not fit their `localhostProfile`.
-fn check_seccomp_and_apparmor(cx: &Context<'_>, context: &FreeMap) {
+fn check_seccomp_and_apparmor(cx: &Context<'_>, security_context: &FreeMap) {
     for key in ["seccompProfile", "appArmorProfile"] {
-        let Some(profile) = context.get(key) else {
+        let Some(profile) = security_context.get(key) else {
             continue;
         };
         let is_map = profile.entries().is_some();

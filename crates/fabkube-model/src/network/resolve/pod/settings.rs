@@ -69,7 +69,7 @@ fn pull_policy(cx: &Context<'_>) -> PullPolicy {
 }
 
 /// Builds an image from its own settings, those of all images, and the default tag.
-pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Image {
+pub(crate) fn resolve_image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> Image {
     let global_settings = &cx.inputs.values.settings.image;
     let registry = if is_non_empty(&image.registry) {
         &image.registry
@@ -155,7 +155,7 @@ pub(crate) fn parse_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
         None => text.value.clone(),
     };
     Image {
-        reference: with_registry(cx, &reference),
+        reference: with_default_registry(cx, &reference),
         pull_policy: pull_policy(cx),
     }
 }
@@ -167,7 +167,7 @@ pub(crate) fn registry<'a>(cx: &Context<'a>) -> &'a str {
 }
 
 /// Prefixes an image reference with `image.registry`, unless the reference names a registry itself.
-pub(crate) fn with_registry(cx: &Context<'_>, image: &str) -> String {
+pub(crate) fn with_default_registry(cx: &Context<'_>, image: &str) -> String {
     let registry = registry(cx);
     if registry.is_empty() || image_reference::has_registry(image) {
         image.to_owned()
@@ -214,7 +214,7 @@ pub(crate) fn check_architecture(
     node_selector: &OrderedMap<Spanned<String>>,
     image: &Image,
 ) {
-    let Some((_, architecture)) = node_selector
+    let Some((_, arm_selector)) = node_selector
         .iter()
         .find(|(key, value)| key.as_str() == "kubernetes.io/arch" && value.as_str() == "arm64")
     else {
@@ -228,7 +228,7 @@ pub(crate) fn check_architecture(
             "use Fabric {} or later, or remove `kubernetes.io/arch: arm64`",
             versions::OLDEST_ON_ARM
         );
-        cx.report_at(Code::NoArmImages, &architecture.place, message, help);
+        cx.report_at(Code::NoArmImages, &arm_selector.place, message, help);
     }
 }
 
@@ -239,7 +239,7 @@ const MIN_VOLUME_BYTES: f64 = 1_048_576.0;
 /// Reads the size, StorageClass and labels of a volume claim, and reports invalid ones.
 pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
     let size = &settings.size;
-    let class = &settings.class_name;
+    let class_name = &settings.class_name;
     match parse_quantity(size) {
         Some(bytes) if bytes >= MIN_VOLUME_BYTES => {}
         Some(bytes) if bytes >= 1.0 => {
@@ -258,10 +258,10 @@ pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
         "{} lists the valid names",
         command::kubectl("get storageclasses")
     );
-    check_name(cx, class, "a StorageClass", help);
+    check_name(cx, class_name, "a StorageClass", help);
     Storage {
         size: size.value.clone(),
-        class: is_non_empty(class).then(|| class.value.clone()),
+        class: is_non_empty(class_name).then(|| class_name.value.clone()),
         labels: metadata::object_labels(cx, &settings.labels),
     }
 }
@@ -290,15 +290,16 @@ pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resour
 
 fn check_request_against_limit(
     cx: &Context<'_>,
-    name: &Spanned<String>,
+    resource: &Spanned<String>,
     request: &Spanned<String>,
     limit: Option<&Spanned<String>>,
 ) {
     let equals_limit = limit.is_some_and(|limit| parse_quantity(limit) == parse_quantity(request));
 
-    if structures::is_extended_resource(name) && !equals_limit {
-        let message = format!("Kubernetes refuses a request for `{name}` without an equal limit");
-        let help = format!("write `limits: {{{name}: {request}}}` next to `requests`");
+    if structures::is_extended_resource(resource) && !equals_limit {
+        let message =
+            format!("Kubernetes refuses a request for `{resource}` without an equal limit");
+        let help = format!("write `limits: {{{resource}: {request}}}` next to `requests`");
         cx.report_at(Code::UnusableSetting, &request.place, message, help);
     } else if let Some(limit) = limit
         && let Some(request_amount) = parse_quantity(request)
@@ -306,10 +307,10 @@ fn check_request_against_limit(
         && request_amount > limit_amount
     {
         let message = format!(
-            "the request of `{request}` for `{name}` is above its limit of `{limit}`, so \
+            "the request of `{request}` for `{resource}` is above its limit of `{limit}`, so \
              Kubernetes refuses the pod"
         );
-        let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
+        let help = format!("raise `limits.{resource}`, or lower `requests.{resource}`");
         let places = [&request.place, &limit.place];
         cx.report_at_both(Code::ContradictorySetting, places, message, help);
     }
@@ -378,7 +379,7 @@ mod tests {
         };
         let inputs = sample::inputs("image: {registry: mirror.example.com/}");
         let reference = |settings: &ImageSettings| {
-            let (image, problems) = in_context(&inputs, |cx| image(cx, settings, "2.5.16"));
+            let (image, problems) = in_context(&inputs, |cx| resolve_image(cx, settings, "2.5.16"));
             assert!(problems.is_empty());
             image.reference
         };

@@ -18,7 +18,7 @@ pub(super) fn resolve(
     let mut tolerations = Vec::new();
     for setting in settings {
         let toleration = &setting.value;
-        let has_valid_fields = check_fields(cx, toleration);
+        let has_valid_fields = check_fields_are_valid(cx, toleration);
         if has_valid_fields {
             check_combination(cx, toleration, &setting.place);
         }
@@ -34,7 +34,7 @@ pub(super) fn resolve(
 }
 
 /// Reports each invalid field, and returns whether all are valid.
-fn check_fields(cx: &Context<'_>, toleration: &TolerationSettings) -> bool {
+fn check_fields_are_valid(cx: &Context<'_>, toleration: &TolerationSettings) -> bool {
     let mut is_valid = true;
     let mut report_invalid = |field: &str, text: &Spanned<String>, help: &str| {
         let message = format!("invalid {field} `{text}` in a toleration");

@@ -61,16 +61,16 @@ impl HostIndex {
                     common_name: node.common_name.clone(),
                 };
                 index.nodes.insert(node.id, indexed_node);
-                index_name(&mut index.nodes_by_common_name, &node.common_name, node.id);
-                index_name(&mut index.nodes_by_service, &node.name, node.id);
+                add_to_index(&mut index.nodes_by_common_name, &node.common_name, node.id);
+                add_to_index(&mut index.nodes_by_service, &node.name, node.id);
                 for name in node_aliases(cx, org, node) {
-                    index_name(&mut index.nodes_by_alias, &name, node.id);
+                    add_to_index(&mut index.nodes_by_alias, &name, node.id);
                 }
             }
         }
 
         for (node, host) in external_hosts {
-            index_name(&mut index.nodes_by_alias, host, *node);
+            add_to_index(&mut index.nodes_by_alias, host, *node);
         }
         index
     }
@@ -103,6 +103,7 @@ impl HostIndex {
             resolved_host,
             ResolvedHost::External | ResolvedHost::OtherNamespace(_) | ResolvedHost::Unknown
         );
+        // Ignore the port: a consenter may be listed with its cluster port and not its gRPC port.
         if is_unresolved && let Some(consenter) = self.only_consenter_at(&address.host) {
             return ResolvedHost::Node(consenter);
         }
@@ -177,10 +178,12 @@ impl HostIndex {
             .or_else(|| host.strip_suffix(".svc"))
             .unwrap_or(host);
         let (service, namespace) = short_host.split_once('.')?;
-        names::check_namespace(namespace).ok()?;
+        if names::check_namespace(namespace).is_err() {
+            return None;
+        }
 
-        // A host in the node's own namespace has already matched an alias, so `namespace` must be
-        // a different one.
+        // The namespaces need no comparison, because a host with the node's own namespace would
+        // have been found among the node's aliases before this call.
         let nodes = self.nodes_by_service.get(service)?;
         match self.nodes_with_role(nodes, role)[..] {
             [node] => Some(node),
@@ -210,7 +213,7 @@ impl HostIndex {
     }
 }
 
-fn index_name(names: &mut BTreeMap<String, BTreeSet<NodeId>>, name: &str, node: NodeId) {
+fn add_to_index(names: &mut BTreeMap<String, BTreeSet<NodeId>>, name: &str, node: NodeId) {
     if !name.is_empty() && !addresses::is_loopback(name) {
         names
             .entry(name.to_ascii_lowercase())

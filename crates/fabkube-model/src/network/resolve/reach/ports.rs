@@ -219,7 +219,10 @@ pub(crate) fn container_and_service_ports(
 
     let container_ports = listeners
         .into_iter()
-        .map(|(name, port)| Port { name, port })
+        .map(|(listener, port)| Port {
+            name: listener,
+            port,
+        })
         .collect();
     (container_ports, service_ports)
 }
@@ -233,7 +236,7 @@ fn is_port_free(service_ports: &[ServicePort], port: u16) -> bool {
 /// Adds the ports at which `addresses` dial a listener, if they differ from the container's.
 fn add_dialled_ports(
     service_ports: &mut Vec<ServicePort>,
-    listeners: &[(Listener, u16)],
+    container_ports: &[(Listener, u16)],
     addresses: &[ListenerAddress<'_>],
 ) {
     // Only a DNS name can resolve to the Service, so an IP address needs no Service port.
@@ -246,7 +249,7 @@ fn add_dialled_ports(
         .collect();
 
     for (dialled_port, listener_name) in dialled_ports {
-        let Some(&(target, container_port)) = listeners
+        let Some(&(target_listener, container_port)) = container_ports
             .iter()
             .find(|(listener, _)| listener.as_str() == listener_name)
         else {
@@ -256,7 +259,7 @@ fn add_dialled_ports(
             service_ports.push(ServicePort {
                 name: format!("{listener_name}-{dialled_port}"),
                 port: dialled_port,
-                target,
+                target: target_listener,
             });
         }
     }
@@ -273,8 +276,8 @@ fn add_auxiliary_ports(
                 .iter()
                 .any(|&(listener, listener_port)| listener != target && listener_port == port)
         };
-        // A dialled port may already use `container_port`, so take the next free number, wrapping
-        // around after 65535.
+        // The Service may already use `container_port` for another listener, so take the next free
+        // number, wrapping around after 65535.
         let port = (container_port..=u16::MAX)
             .chain(1..container_port)
             .find(|&port| is_port_free(service_ports, port) && !belongs_to_other_listener(port))

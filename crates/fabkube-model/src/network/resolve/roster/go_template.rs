@@ -35,11 +35,11 @@ pub(super) fn fill(template: &str, fields: &[(&str, &str)]) -> Result<String, Te
             rest = rest.trim_start();
         }
 
-        let reference = action.trim();
+        let field_reference = action.trim();
         let (_, value) = fields
             .iter()
-            .find(|(name, _)| reference.strip_prefix('.') == Some(*name))
-            .ok_or_else(|| unknown_field_error(template, reference, fields))?;
+            .find(|(name, _)| field_reference.strip_prefix('.') == Some(*name))
+            .ok_or_else(|| unknown_field_error(template, field_reference, fields))?;
         output.push_str(literal);
         output.push_str(value);
     }

@@ -2,7 +2,6 @@
 
 use crate::input::configtx::ConfigTx;
 use crate::input::crypto_config::OrgSpec;
-use crate::input::is_non_empty;
 use crate::network::{OrgKind, names};
 
 /// An org's `Name` in crypto-config.yaml, or else the first label of its Domain.
@@ -41,7 +40,7 @@ pub(super) fn msp_id(
         let msp_dir = msp_dir.trim_end_matches('/');
         let is_same_org =
             msp_dir == cryptogen_msp_dir || msp_dir.ends_with(&format!("/{cryptogen_msp_dir}"));
-        if is_same_org && is_non_empty(&organization.id) {
+        if is_same_org && !organization.id.is_empty() {
             return organization.id.value.clone();
         }
     }

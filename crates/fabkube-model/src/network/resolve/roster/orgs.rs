@@ -214,7 +214,7 @@ impl OrgExpander<'_> {
     fn kubernetes_name(&self, short_name: &str) -> String {
         let domain = &self.spec.domain.value;
         let (mut name, place) = match self.configured_name(self.spec) {
-            Some(setting) => (setting.value.clone(), &setting.place),
+            Some(configured_name) => (configured_name.value.clone(), &configured_name.place),
             None => (default_kubernetes_name(self.spec), self.place()),
         };
         if self.is_ordering_org_named_like_peer_org(&name) {
@@ -240,8 +240,8 @@ impl OrgExpander<'_> {
             return NodeOus::Off;
         }
         let dir = self.kind.dir(&spec.domain);
-        match self.cx.wanted_channels.msp_version(&dir) {
-            Some(MspVersion::V1_0 | MspVersion::V1_1) => NodeOus::Early,
+        match self.cx.wanted_channels.oldest_msp_version(&dir) {
+            Some(MspVersion::V1_0 | MspVersion::V1_1) => NodeOus::ClientsAndPeersOnly,
             Some(MspVersion::V1_4_3) | None => NodeOus::On,
         }
     }
@@ -276,7 +276,7 @@ impl OrgExpander<'_> {
             common_name,
             subject,
             key_algorithm,
-            lifetime: self.cx.certificate_lifetime,
+            issued_cert_lifetime: self.cx.certificate_lifetime,
         })
     }
 
@@ -364,15 +364,16 @@ pub(super) fn report_invalid_template(
 pub(super) fn check_file_name(
     cx: &Context<'_>,
     name: &str,
-    kind: &str,
+    name_kind: &str,
     place: &Place,
 ) -> Result<(), Stop> {
     let has_valid_chars = name
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || "._-@".contains(c));
     if name.is_empty() || name.starts_with('.') || !has_valid_chars {
-        let message =
-            format!("invalid {kind} `{name}`: it is used as a folder name and in certificates");
+        let message = format!(
+            "invalid {name_kind} `{name}`: it is used as a folder name and in certificates"
+        );
         let help = "use letters, digits, `.`, `-` and `_`, and do not begin with a dot; write \
                     names with other letters in Punycode (`xn--…`)";
         cx.report_at(Code::InvalidCommonName, place, message, help);

@@ -119,7 +119,7 @@ impl<'a> NamespacePlacement<'a> {
 
         for org in orgs {
             let mut entries = entries_for_org(namespaces_by_org, &org.short_name, &org.domain);
-            let Some((first_key, namespace)) = entries.next() else {
+            let Some((first_key, first_namespace)) = entries.next() else {
                 // An org may use a system namespace only if `namespaces.of` names it.
                 if is_system_namespace(&org.namespace) {
                     cx.report(system_namespace_problem(org));
@@ -127,11 +127,11 @@ impl<'a> NamespacePlacement<'a> {
                 continue;
             };
 
-            let conflicting_entries =
-                entries.filter(|(_, other_namespace)| other_namespace.value != namespace.value);
+            let conflicting_entries = entries
+                .filter(|(_, other_namespace)| other_namespace.value != first_namespace.value);
             for (other_key, other_namespace) in conflicting_entries {
                 let message = format!(
-                    "`namespaces.of` has two namespaces for the same org: `{namespace}` for \
+                    "`namespaces.of` has two namespaces for the same org: `{first_namespace}` for \
                      `{first_key}`, and `{other_namespace}` for `{other_key}`"
                 );
                 let help =

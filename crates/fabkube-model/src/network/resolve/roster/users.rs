@@ -21,7 +21,7 @@ impl OrgExpander<'_> {
             // `workloads::orgs` sets this, because it depends on the org's nodes.
             needs_tls: false,
             key_algorithm,
-            named: None,
+            settings: None,
         };
 
         // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
@@ -53,7 +53,7 @@ impl OrgExpander<'_> {
             // Keep a user with an invalid name, so that its other settings are checked too.
             let _ = check_file_name(self.cx, name, "user name", &name.place);
             let user = User {
-                named: Some(self.named_user(name, settings, node_ou_mode)),
+                settings: Some(self.named_user(name, settings, node_ou_mode)),
                 ..new_user(name, user_key_algorithm)
             };
             self.check_unique_user(&user, users.iter().chain([&admin]), &name.place);

@@ -4,7 +4,7 @@
 use super::names::{DEFAULT_CHANNEL, DerivedNames, derive_channel_name};
 use super::profiles::{
     WantedChannel, invalid_name_problem, is_application_channel, is_consortium_channel,
-    is_partner_channel, unknown_profile_problem,
+    is_followed_channel, unknown_profile_problem,
 };
 use super::system_channel::{SystemChannel, find_system_channel, wanted_system_channel};
 use crate::diag::{Code, Problem, Problems};
@@ -51,23 +51,23 @@ impl<'a> WantedChannels<'a> {
             .iter()
             .any(|channel| channel.created_by == CreatedBy::SystemBlock);
 
-        let mut partner_channels: Vec<&Spanned<ChannelEntry>> = Vec::new();
+        let mut followed_channels: Vec<&Spanned<ChannelEntry>> = Vec::new();
         for entry in channel_entries(inputs) {
             let name = &entry.name.value;
-            let is_duplicate = partner_channels
+            let is_duplicate = followed_channels
                 .iter()
                 .any(|earlier| earlier.name.value == *name);
             let is_defined_locally = channels.iter().any(|channel| channel.name == *name);
-            if is_partner_channel(entry, &configtx.content, lock)
+            if is_followed_channel(entry, &configtx.content, lock)
                 && !is_duplicate
                 && !is_defined_locally
             {
-                partner_channels.push(entry);
+                followed_channels.push(entry);
             }
         }
 
         Self {
-            followed_channels: partner_channels,
+            followed_channels,
             has_system_channel: system_channel.is_some() || has_system_block,
             with_profile: channels,
             problems,
@@ -77,7 +77,7 @@ impl<'a> WantedChannels<'a> {
     /// The oldest MSP version among the channels of an org; `None` if it is in none. Channels that
     /// are created by a transaction do not count: they have the capabilities of the system
     /// channel.
-    pub(crate) fn msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
+    pub(crate) fn oldest_msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
         let msp_dir = org_dir.join("msp");
         let has_org = |channel: &WantedChannel<'_>| {
             channel
@@ -86,12 +86,13 @@ impl<'a> WantedChannels<'a> {
                 .into_iter()
                 .any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
         };
-        let has_genesis_block =
+        // A channel that a transaction creates has the capabilities of the system channel.
+        let has_own_capabilities =
             |channel: &WantedChannel<'_>| channel.created_by != CreatedBy::Transaction;
 
         self.with_profile
             .iter()
-            .filter(|channel| has_genesis_block(channel) && has_org(channel))
+            .filter(|channel| has_own_capabilities(channel) && has_org(channel))
             .map(|channel| {
                 let channel_capabilities = channel
                     .enabled_capabilities()
@@ -152,7 +153,8 @@ fn channels_with_profile<'a>(
             problems.report_at_both(Code::DuplicateChannel, places, message, help);
             continue;
         }
-        if is_partner_channel(entry, configtx, lock) {
+        if is_followed_channel(entry, configtx, lock) {
+            // Other companies define this channel, so it has no profile.
             continue;
         }
 
@@ -165,7 +167,7 @@ fn channels_with_profile<'a>(
             profile_name: profile_name.value.clone(),
             profile,
             created_by: created_by(profile, system_channel),
-            members: entry.orgs.as_deref(),
+            joining_org_names: entry.orgs.as_deref(),
             place: name.place.clone(),
         });
     }
@@ -260,7 +262,7 @@ fn infer_channels<'a>(
             profile_name: profile_name.value.clone(),
             profile,
             created_by: created_by(profile, system_channel),
-            members: all_local_peer_orgs,
+            joining_org_names: all_local_peer_orgs,
             place: profile_name.place.clone(),
         });
     }

@@ -97,11 +97,12 @@ fn infer_version(inputs: &Inputs, channels: &WantedChannels<'_>) -> InferredVers
 
     if needs_fabric_3(configtx) {
         return InferredVersion {
-            version: versions::WITH_BFT,
+            version: versions::DEFAULT_FABRIC_3_VERSION,
             reason: "configtx.yaml has BFT or the capability `V3_0`",
         };
     }
 
+    // Only a system channel can process the transaction that creates a channel.
     let has_system_channel = channels.with_profile.iter().any(|channel| {
         matches!(
             channel.created_by,

@@ -3,14 +3,11 @@
 use super::WantedChannel;
 use crate::diag::{Code, Problem, help_with_new_network_hint};
 use crate::lock::Lock;
-use crate::network::channel::is_channel_name_char;
+use crate::network::channel::{MAX_CHANNEL_NAME_LENGTH, is_channel_name_char};
 use crate::yaml::Spanned;
 
 /// The name of the channel if a single profile has no valid channel name.
 pub(super) const DEFAULT_CHANNEL: &str = "mychannel";
-
-/// The length of the longest channel name that Fabric accepts.
-const MAX_CHANNEL_NAME_LENGTH: usize = 249;
 
 /// Turns the name of a profile into a valid channel name.
 pub(super) fn derive_channel_name(profile: &str) -> String {

@@ -19,7 +19,7 @@ pub(crate) struct WantedChannel<'a> {
     pub created_by: CreatedBy,
     /// The names of our orgs whose peers join, from the channel's `orgs` in network.yaml; `None`
     /// means all our peer orgs in the profile.
-    pub members: Option<&'a [Spanned<String>]>,
+    pub joining_org_names: Option<&'a [Spanned<String>]>,
     /// Where the channel is named: in network.yaml, or else by its profile in configtx.yaml.
     pub place: Place,
 }
@@ -69,7 +69,7 @@ pub(super) fn orderer_type(profile: &Profile) -> Option<&str> {
 /// Whether a channel of network.yaml is followed: it has an imported block, and neither names a
 /// profile nor has the name of one. A profile that was lost or misspelt must not turn one of our
 /// own channels into a followed one.
-pub(super) fn is_partner_channel(entry: &ChannelEntry, configtx: &ConfigTx, lock: &Lock) -> bool {
+pub(super) fn is_followed_channel(entry: &ChannelEntry, configtx: &ConfigTx, lock: &Lock) -> bool {
     entry.profile.is_none()
         && configtx.profiles.get(&entry.name).is_none()
         && check_channel_name(&entry.name).is_ok()
@@ -128,25 +128,26 @@ pub(super) fn invalid_name_problem(name: &str, reason: &str, place: &Place) -> P
 /// The problem for a channel whose profile is not in configtx.yaml. `profile_key` is the setting
 /// that names the profile.
 pub(super) fn unknown_profile_problem(
-    channel: &Spanned<String>,
+    channel_name: &Spanned<String>,
     profile_key: &str,
-    profile: &Spanned<String>,
+    profile_name: &Spanned<String>,
     configtx: &ConfigTx,
 ) -> Problem {
-    let profile_names: Vec<&str> = configtx
+    let defined_names: Vec<&str> = configtx
         .profiles
         .iter()
         .map(|(name, _)| name.value.as_str())
         .collect();
     let message = format!(
-        "the channel `{channel}` uses the profile `{profile}`, which configtx.yaml does not define"
+        "the channel `{channel_name}` uses the profile `{profile_name}`, which configtx.yaml \
+         does not define"
     );
     let help = list_names_or_fallback(
         &format!("set `{profile_key}` to a profile in configtx.yaml:"),
-        &profile_names,
+        &defined_names,
         "configtx.yaml has no profiles: check whether the file is complete",
     );
     Problem::new(Code::UnknownProfile, message)
-        .at(&profile.place)
+        .at(&profile_name.place)
         .help(help)
 }

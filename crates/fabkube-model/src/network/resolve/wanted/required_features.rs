@@ -90,7 +90,7 @@ impl RequiredFeatures {
         }
 
         // No release supports all features, so name two that exclude each other.
-        let newest_feature = self
+        let newest_feature_phrase = self
             .features
             .iter()
             .max_by_key(|feature| feature.releases.since)
@@ -100,7 +100,7 @@ impl RequiredFeatures {
                 format!("{description}, which needs Fabric {major}.{minor} or later")
             })
             .unwrap_or_default();
-        let first_removed_feature = self
+        let removed_feature_phrase = self
             .features
             .iter()
             .filter_map(|feature| {
@@ -112,7 +112,7 @@ impl RequiredFeatures {
                 format!("{description}, which works only up to Fabric {major}.{minor}")
             })
             .unwrap_or_default();
-        format!("change either {first_removed_feature}, or {newest_feature}")
+        format!("change either {removed_feature_phrase}, or {newest_feature_phrase}")
     }
 }
 
@@ -140,8 +140,8 @@ pub(crate) fn version_dependent_keys(configtx: &ConfigTx) -> Vec<(&'static str, 
     }
 
     for org in configtx.organizations() {
-        if let Some(flag) = &org.skip_as_foreign {
-            keys.push(("SkipAsForeign", &flag.place));
+        if let Some(skip_as_foreign) = &org.skip_as_foreign {
+            keys.push(("SkipAsForeign", &skip_as_foreign.place));
         }
     }
     keys

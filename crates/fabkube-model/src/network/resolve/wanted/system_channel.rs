@@ -2,7 +2,7 @@
 
 use super::WantedChannel;
 use super::profiles::{
-    invalid_name_problem, is_partner_channel, is_standalone_channel, is_system_channel,
+    invalid_name_problem, is_followed_channel, is_standalone_channel, is_system_channel,
     needs_system_channel, orderer_type, unknown_profile_problem,
 };
 use crate::diag::{Code, Problems};
@@ -31,9 +31,10 @@ pub(super) fn find_system_channel<'a>(
     lock: &Lock,
     problems: &mut Problems,
 ) -> Option<SystemChannel<'a>> {
-    let network = inputs.network.as_ref().map(|file| &file.content.network);
-    let name = network.and_then(|network| network.system_channel_id.as_ref());
-    if let Some(profile_name) = network.and_then(|network| network.genesis_profile.as_ref()) {
+    let network_section = inputs.network.as_ref().map(|file| &file.content.network);
+    let name = network_section.and_then(|section| section.system_channel_id.as_ref());
+    if let Some(profile_name) = network_section.and_then(|section| section.genesis_profile.as_ref())
+    {
         return Some(SystemChannel { profile_name, name });
     }
 
@@ -45,10 +46,10 @@ pub(super) fn find_system_channel<'a>(
         .collect();
     let orderer_count = count_orderers(&inputs.crypto_config);
 
-    let channel_entries = network
-        .map(|network| network.channels.as_slice())
+    let channel_entries = network_section
+        .map(|section| section.channels.as_slice())
         .unwrap_or_default();
-    let is_needed = if channel_entries.is_empty() {
+    let needs_system_channel = if channel_entries.is_empty() {
         !profiles
             .iter()
             .any(|(_, profile)| is_standalone_channel(profile))
@@ -58,7 +59,7 @@ pub(super) fn find_system_channel<'a>(
         let has_orderers = orderer_count > 0;
         is_unambiguous && has_orderers && all_need_system_channel(channel_entries, configtx, lock)
     };
-    if !is_needed {
+    if !needs_system_channel {
         return None;
     }
 
@@ -72,9 +73,9 @@ fn all_need_system_channel(
     configtx: &ConfigTx,
     lock: &Lock,
 ) -> bool {
-    let local_entries: Vec<_> = entries
+    let own_channel_entries: Vec<_> = entries
         .iter()
-        .filter(|entry| !is_partner_channel(entry, configtx, lock))
+        .filter(|entry| !is_followed_channel(entry, configtx, lock))
         .collect();
     let implies_system_channel = |entry: &Spanned<ChannelEntry>| {
         // An entry without a line number comes from `--profile`, which asks for only that channel
@@ -84,7 +85,7 @@ fn all_need_system_channel(
         let profile = configtx.profiles.get(profile_name);
         is_from_file && profile.is_some_and(|profile| needs_system_channel(profile))
     };
-    !local_entries.is_empty() && local_entries.into_iter().all(implies_system_channel)
+    !own_channel_entries.is_empty() && own_channel_entries.into_iter().all(implies_system_channel)
 }
 
 /// The name of the first candidate, or of one with Raft if the first cannot run all orderers.
@@ -168,7 +169,7 @@ pub(super) fn wanted_system_channel<'a>(
         profile_name: system_channel.profile_name.value.clone(),
         profile,
         created_by: CreatedBy::SystemBlock,
-        members: None,
+        joining_org_names: None,
         place: name.place,
     })
 }

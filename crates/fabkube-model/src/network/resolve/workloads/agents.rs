@@ -59,7 +59,7 @@ fn job_pod(
     org_domains: &[&str],
     ips_by_host: &BTreeMap<String, String>,
 ) -> PodTemplate {
-    let image = settings::image(
+    let image = settings::resolve_image(
         cx,
         &cx.inputs.values.settings.jobs.image,
         settings::NO_DEFAULT_TAG,
@@ -94,16 +94,17 @@ pub(crate) fn resolve(cx: &Context<'_>, orgs: &[Org]) -> AgentConfig {
     let image_settings = &values.fabkube.image;
     let has_image = is_non_empty(&image_settings.repository)
         && (is_non_empty(&image_settings.tag) || is_non_empty(&image_settings.digest));
-    let image = has_image.then(|| settings::image(cx, image_settings, settings::NO_DEFAULT_TAG));
+    let image =
+        has_image.then(|| settings::resolve_image(cx, image_settings, settings::NO_DEFAULT_TAG));
     let operator_enabled = &values.operator.enabled;
     let schedule = &values.backup.schedule;
     if !has_image && operator_enabled.value {
-        let alternative_command = command::apply();
-        let problem = missing_image_problem("the operator", &alternative_command);
+        let manual_command = command::apply();
+        let problem = missing_image_problem("the operator", &manual_command);
         cx.report(problem.at(&operator_enabled.place));
     } else if !has_image && is_non_empty(schedule) {
-        let alternative_command = command::on_cluster("backup create");
-        let problem = missing_image_problem("`backup.schedule`", &alternative_command);
+        let manual_command = command::on_cluster("backup create");
+        let problem = missing_image_problem("`backup.schedule`", &manual_command);
         cx.report(problem.at(&schedule.place));
     }
 
@@ -152,11 +153,11 @@ fn check_change_id(cx: &Context<'_>, id: &Spanned<String>) {
 
 /// Warns if the key of an org's administrator would leave the machines that the org has chosen.
 fn check_scheduling_constraints(cx: &Context<'_>, orgs: &[Org], component: &str) {
-    for (namespace, domains) in domains_by_namespace(orgs) {
+    for (namespace, org_domains) in domains_by_namespace(orgs) {
         if let Some(place) = cx
             .inputs
             .values
-            .find_ignored_scheduling_constraint(&domains, component)
+            .find_ignored_scheduling_constraint(&org_domains, component)
         {
             let message = format!(
                 "one pod has the administrators' keys of all orgs in `{namespace}`, and can run on \
@@ -216,18 +217,18 @@ fn build_operator(cx: &Context<'_>, orgs: &[Org], image: &Image) -> Operator {
 }
 
 fn read_backup_config(cx: &Context<'_>, backup_settings: &BackupSettings) -> BackupConfig {
-    let store = read_backup_location(cx, backup_settings);
+    let location = read_backup_location(cx, backup_settings);
     let BackupSettings { schedule, keep, .. } = backup_settings;
     if schedule.is_empty() {
         return BackupConfig {
-            store,
+            location,
             schedule: None,
         };
     }
 
     let cron_job_name = names::scheduled_backup(&cx.network_name);
     check_name_length(cx, &cron_job_name, MAX_CRON_JOB_NAME_LENGTH);
-    if matches!(store, BackupLocation::Folder { .. }) {
+    if matches!(location, BackupLocation::Folder { .. }) {
         let message = "scheduled backups cannot be written to a folder on your machine";
         let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
         cx.report_at(Code::InvalidBackupSettings, &schedule.place, message, help);
@@ -245,7 +246,7 @@ fn read_backup_config(cx: &Context<'_>, backup_settings: &BackupSettings) -> Bac
     }
 
     BackupConfig {
-        store,
+        location,
         schedule: Some(Schedule {
             cron: schedule.value.clone(),
             // A negative number is reported above, so its sign does not matter.
@@ -263,9 +264,9 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
         ..
     } = backup_settings;
     settings::check_name(cx, claim, "a PersistentVolumeClaim", EXISTING_OBJECT_HELP);
-    check_store_has_url(cx, &s3.region, &s3.url);
-    check_store_has_url(cx, &s3.secret, &s3.url);
-    check_store_has_url(cx, &azure.secret, &azure.url);
+    check_not_set_without_url(cx, &s3.region, &s3.url);
+    check_not_set_without_url(cx, &s3.secret, &s3.url);
+    check_not_set_without_url(cx, &azure.secret, &azure.url);
 
     if let Err(reason) = names::check_label_value(&s3.region) {
         let message = format!("invalid region `{}`: {reason}", s3.region);
@@ -303,7 +304,7 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
 }
 
 /// Reports a setting of a store whose `url` is not set.
-fn check_store_has_url(cx: &Context<'_>, setting: &Spanned<String>, url: &Spanned<String>) {
+fn check_not_set_without_url(cx: &Context<'_>, setting: &Spanned<String>, url: &Spanned<String>) {
     if is_non_empty(setting) && url.is_empty() {
         let message = "this store for backups has no `url`";
         let help = "add `url`, or remove this setting";
@@ -333,7 +334,7 @@ fn read_store_url(cx: &Context<'_>, url: &Spanned<String>) -> String {
         let has_placeholder_or_space = host_and_path.contains(['{', '<', ' ']);
         has_bucket && !has_credentials_or_query && !has_placeholder_or_space
     });
-    if is_non_empty(url) && !is_valid {
+    if !url.is_empty() && !is_valid {
         let without_query = url.split('?').next().unwrap_or_default();
         let redacted_url = addresses::redact_userinfo(without_query);
         let message = format!("invalid URL `{redacted_url}`");

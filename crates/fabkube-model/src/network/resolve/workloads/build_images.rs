@@ -20,15 +20,15 @@ pub(super) fn chaincode_build_images(
     for BuildImage {
         name,
         config_key,
-        default_image,
+        default_image_suffix,
     } in build_images_for(cx.version)
     {
         let configured_image = overrides
             .get(config_key)
             .filter(|image| is_non_empty(image));
         let Some(configured_image) = configured_image else {
-            let image = settings::with_registry(cx, &format!("hyperledger/fabric-{default_image}"));
-            images.insert(name, image);
+            let image = format!("hyperledger/fabric-{default_image_suffix}");
+            images.insert(name, settings::with_default_registry(cx, &image));
             continue;
         };
 
@@ -39,7 +39,7 @@ pub(super) fn chaincode_build_images(
             .iter()
             .any(|variable| variable.value.as_ref() == Some(&configured_image.value));
         if !is_set_by_env {
-            image = settings::with_registry(cx, &image);
+            image = settings::with_default_registry(cx, &image);
             set_config_value(config, config_key, image.as_str().into());
         }
         images.insert(name, image);
@@ -53,7 +53,7 @@ struct BuildImage {
     /// The key of core.yaml that sets the image.
     config_key: &'static str,
     /// Fabric's own image, without the prefix `hyperledger/fabric-`.
-    default_image: String,
+    default_image_suffix: String,
 }
 
 fn build_images_for(version: FabricVersion) -> [BuildImage; 4] {
@@ -65,8 +65,7 @@ fn build_images_for(version: FabricVersion) -> [BuildImage; 4] {
     } else {
         &release_line
     };
-    let is_fabric_2_or_later = version.features().has_v2_lifecycle;
-    let (go_image, node_image) = if is_fabric_2_or_later {
+    let (go_image, node_image) = if version.is_at_least(2, 0) {
         (
             format!("baseos:{release_line}"),
             format!("nodeenv:{java_and_node_tag}"),
@@ -82,22 +81,22 @@ fn build_images_for(version: FabricVersion) -> [BuildImage; 4] {
         BuildImage {
             name: "builder",
             config_key: "chaincode.builder",
-            default_image: format!("ccenv:{release_line}"),
+            default_image_suffix: format!("ccenv:{release_line}"),
         },
         BuildImage {
             name: "golang",
             config_key: "chaincode.golang.runtime",
-            default_image: go_image,
+            default_image_suffix: go_image,
         },
         BuildImage {
             name: "java",
             config_key: "chaincode.java.runtime",
-            default_image: format!("javaenv:{java_and_node_tag}"),
+            default_image_suffix: format!("javaenv:{java_and_node_tag}"),
         },
         BuildImage {
             name: "node",
             config_key: "chaincode.node.runtime",
-            default_image: node_image,
+            default_image_suffix: node_image,
         },
     ]
 }

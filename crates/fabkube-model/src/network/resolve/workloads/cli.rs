@@ -12,7 +12,7 @@ use crate::network::{
 };
 use std::collections::BTreeMap;
 
-const PATHS: CliPaths = CliPaths::STANDARD;
+const CLI_PATHS: CliPaths = CliPaths::STANDARD;
 
 /// The CLI pod of an org, if it is enabled.
 pub(crate) fn build_pod(
@@ -46,18 +46,18 @@ pub(crate) fn build_pod(
             .collect(),
         env: cli_env(cx, layout, org, &cli_settings),
         endpoints: endpoints_script(layout, org),
-        paths: PATHS,
+        paths: CLI_PATHS,
     })
 }
 
 /// Warns once of CLI pods without `osnadmin`, for which Fabric publishes no image.
 pub(crate) fn warn_of_missing_osnadmin(cx: &Context<'_>, orgs: &[Org]) {
-    let settings_without_image = orgs
+    let settings_with_default_image = orgs
         .iter()
         .filter(|org| org.cli.is_some())
         .map(|org| cx.inputs.values.cli_settings(&org.domain))
         .find(|cli_settings| cli_settings.image.repository.is_empty());
-    let Some(cli_settings) = settings_without_image else {
+    let Some(cli_settings) = settings_with_default_image else {
         return;
     };
     if cx.version.features().has_tools_image {
@@ -90,7 +90,7 @@ fn cli_image(cx: &Context<'_>, cli_settings: &CliSettings) -> Image {
     if has_tools_image {
         settings::check_image_version(cx, &image_settings);
     }
-    settings::image(cx, &image_settings, &cx.version.to_string())
+    settings::resolve_image(cx, &image_settings, &cx.version.to_string())
 }
 
 fn org_root_certificate(org: &OrgDraft) -> OrgRoot {
@@ -98,7 +98,7 @@ fn org_root_certificate(org: &OrgDraft) -> OrgRoot {
 }
 
 fn root_certificate_path(org: &OrgDraft) -> String {
-    format!("{}/{}", PATHS.roots, org_root_certificate(org).file)
+    format!("{}/{}", CLI_PATHS.roots, org_root_certificate(org).file)
 }
 
 /// The variables that Fabric's commands need: the org's identity, its first node, and the first
@@ -110,17 +110,17 @@ fn cli_env(
     cli_settings: &CliSettings,
 ) -> Vec<EnvVar> {
     let mut env: Vec<EnvVar> = [
-        ("FABRIC_CFG_PATH", PATHS.config.to_owned()),
+        ("FABRIC_CFG_PATH", CLI_PATHS.config.to_owned()),
         ("FABRIC_LOGGING_SPEC", cli_settings.log_spec.value.clone()),
-        ("ENDPOINTS", format!("{}/endpoints.sh", PATHS.roots)),
+        ("ENDPOINTS", format!("{}/endpoints.sh", CLI_PATHS.roots)),
         // Bypass any HTTP proxy that the platform injects, because it cannot reach the nodes.
         ("NO_PROXY", "*".to_owned()),
         // Shells and other programs need a writable home for their history.
-        ("HOME", PATHS.work.to_owned()),
+        ("HOME", CLI_PATHS.work.to_owned()),
     ]
     .map(|(name, value)| EnvVar::plain(name, value))
     .into();
-    env.extend(PATHS.admin_identity_env(&org.msp_id, cx.tls));
+    env.extend(CLI_PATHS.admin_identity_env(&org.msp_id, cx.tls));
 
     if org.kind == OrgKind::Peer
         && let Some(bootstrap_peer) = org.bootstrap_node
@@ -134,8 +134,9 @@ fn cli_env(
 
 /// The variables with which an org's CLI pod reaches an orderer.
 fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
-    let bootstrap_endpoint = |org: &OrgDraft| {
-        org.bootstrap_node
+    let bootstrap_endpoint = |any_org: &OrgDraft| {
+        any_org
+            .bootstrap_node
             .map(|node| layout.endpoints.for_node(node))
     };
     let mut env = Vec::new();
@@ -157,7 +158,7 @@ fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
 
     // Orderers only accept administrators of their own org, so use `org`, not `orderer_org`.
     if let Some(address) = bootstrap_endpoint(org).and_then(admin_address) {
-        let tls_dir = PATHS.tls;
+        let tls_dir = CLI_PATHS.tls;
         env.extend([
             EnvVar::plain("ORDERER_ADMIN_ADDRESS", address),
             EnvVar::plain("ORDERER_ADMIN_TLS_SIGN_CERT", format!("{tls_dir}/tls.crt")),
@@ -251,6 +252,6 @@ fn to_variable_case(name: &str) -> String {
 /// The `host:port` of an orderer's admin listener, at which it is told to join channels; `None` if
 /// the node has none.
 fn admin_address(endpoint: &ClusterEndpoint) -> Option<String> {
-    let admin = ServicePort::for_listener(Listener::Admin, &endpoint.service_ports)?;
+    let admin = ServicePort::number_for_listener(Listener::Admin, &endpoint.service_ports)?;
     Some(format!("{}:{admin}", endpoint.host))
 }

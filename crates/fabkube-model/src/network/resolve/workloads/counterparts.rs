@@ -15,10 +15,10 @@ pub(crate) const BLOCK_GOSSIP: &str = "peer.deliveryclient.blockGossipEnabled";
 /// The key in core.yaml that lets a peer fetch missing blocks from other peers.
 pub(crate) const STATE_TRANSFER: &str = "peer.gossip.state.enabled";
 /// The key in core.yaml for how many other peers must receive data of an implicit collection.
-pub(crate) const REQUIRED_PEERS: &str =
+pub(crate) const REQUIRED_PEER_COUNT_KEY: &str =
     "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.requiredPeerCount";
 /// The key in core.yaml for how many other peers are sent data of an implicit collection, at most.
-pub(crate) const MAX_PEERS: &str =
+pub(crate) const MAX_PEER_COUNT_KEY: &str =
     "peer.gossip.pvtData.implicitCollectionDisseminationPolicy.maxPeerCount";
 
 /// A setting of core.yaml or orderer.yaml that is a duration, with its default.
@@ -164,17 +164,14 @@ pub(crate) fn add_implied_settings(
     mut overrides: Overrides,
     config: &mut Value,
 ) -> Overrides {
-    for ImpliedSetting {
-        cause_key,
-        key,
-        value,
-    } in implied_settings(features, &overrides)
-    {
-        let is_already_set = overrides.get(key).is_some();
-        if !is_already_set && let Some(cause) = overrides.get(cause_key) {
-            let text = Spanned::new(value.scalar_text().unwrap_or_default(), cause.place.clone());
-            overrides.set(key, text);
-            set_config_value(config, key, value.to_value());
+    for implied in implied_settings(features, &overrides) {
+        let is_already_set = overrides.get(implied.key).is_some();
+        if !is_already_set && let Some(cause) = overrides.get(implied.cause_key) {
+            let text = implied.value.scalar_text().unwrap_or_default();
+            // Problems with an implied setting should point to the user's setting that caused it.
+            let place = cause.place.clone();
+            overrides.set(implied.key, Spanned::new(text, place));
+            set_config_value(config, implied.key, implied.value.to_value());
         }
     }
     overrides
@@ -201,12 +198,12 @@ fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSe
         });
     };
 
-    if let Some(required_count) = overrides.number(REQUIRED_PEERS)
+    if let Some(required_count) = overrides.number(REQUIRED_PEER_COUNT_KEY)
         && required_count > DEFAULT_MAX_PEERS
     {
         imply(
-            REQUIRED_PEERS,
-            MAX_PEERS,
+            REQUIRED_PEER_COUNT_KEY,
+            MAX_PEER_COUNT_KEY,
             FreeForm::Unsigned(required_count),
         );
     }
@@ -215,6 +212,7 @@ fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSe
         imply(ORG_LEADER, LEADER_ELECTION, FreeForm::Bool(false));
     }
 
+    // fabkube's core.yaml turns block gossip off in the versions that have the gateway.
     let is_block_gossip_off_by_default = features.has_gateway;
     // State transfer is for peers that do not pull blocks from orderers. Those peers also need
     // their leader to gossip new blocks.
@@ -235,11 +233,11 @@ fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSe
 
 /// The timers of a peer that must be scaled because the user has changed a related timer.
 fn implied_timers(features: &Features, overrides: &Overrides) -> Vec<ImpliedSetting> {
-    let nanos = |timer: Timer| timer.effective_nanos(overrides);
+    let effective_nanos = |timer: Timer| timer.effective_nanos(overrides);
     let scale_to_match = |timer: Timer, cause: Timer| ImpliedSetting {
         cause_key: cause.key,
         key: timer.key,
-        value: FreeForm::Text(timer.duration_in_proportion_to(cause, nanos(cause))),
+        value: FreeForm::Text(timer.duration_in_proportion_to(cause, effective_nanos(cause))),
     };
 
     let mut settings = Vec::new();
@@ -247,14 +245,16 @@ fn implied_timers(features: &Features, overrides: &Overrides) -> Vec<ImpliedSett
         .iter()
         .filter(|pair| pair.shorter.role == Role::Peer);
     for pair in peer_timer_pairs {
-        if !pair.allows(nanos(pair.shorter), nanos(pair.longer)) {
+        if !pair.allows(effective_nanos(pair.shorter), effective_nanos(pair.longer)) {
             // The user may have set either timer, so propose both adjustments.
             // `add_implied_settings` only changes the timer that the user has not set.
             settings.push(scale_to_match(pair.longer, pair.shorter));
             settings.push(scale_to_match(pair.shorter, pair.longer));
         }
     }
-    if features.has_gateway && nanos(EXECUTE_TIMEOUT) > nanos(ENDORSEMENT_TIMEOUT) {
+    if features.has_gateway
+        && effective_nanos(EXECUTE_TIMEOUT) > effective_nanos(ENDORSEMENT_TIMEOUT)
+    {
         settings.push(scale_to_match(ENDORSEMENT_TIMEOUT, EXECUTE_TIMEOUT));
     }
     settings

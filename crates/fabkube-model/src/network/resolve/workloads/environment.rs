@@ -130,8 +130,8 @@ fn set_chaincode_runtime(env: &mut Env, node: &NodeInputs<'_>, runtime: &Chainco
     }
     if let ChaincodeRuntime::K8s(builder) = runtime {
         env.set("FABRIC_K8S_BUILDER_NAMESPACE", &builder.namespace);
-        env.set("FABRIC_K8S_BUILDER_SERVICE_ACCOUNT", &builder.name);
-        env.set("FABRIC_K8S_BUILDER_OBJECT_NAME_PREFIX", &builder.prefix);
+        env.set("FABRIC_K8S_BUILDER_SERVICE_ACCOUNT", &builder.account_name);
+        env.set("FABRIC_K8S_BUILDER_OBJECT_NAME_PREFIX", &builder.job_prefix);
     }
 }
 
@@ -180,7 +180,8 @@ fn set_cluster_tls_and_listener(env: &mut Env, cx: &Context<'_>, ordering: &Orde
     let certificate = tls_file("tls.crt");
     let key = tls_file("tls.key");
 
-    let defaults_to_server_certificate = cx.version.features().cluster_shows_server_certificate;
+    let defaults_to_server_certificate =
+        cx.version.features().cluster_client_defaults_to_server_cert;
     let needs_client_certificate = match ordering.cluster_port {
         ClusterPort::Separate => true,
         ClusterPort::Shared => !defaults_to_server_certificate,
@@ -285,7 +286,7 @@ pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, overrides: &Overrides) ->
 /// The variable `NO_PROXY=*`, which bypasses a proxy that the platform injects; `None` if the
 /// user's variables configure a proxy. A list of the network's hosts would restart all nodes
 /// whenever an org joins.
-pub(super) fn no_proxy(user_env: &[EnvVar]) -> Option<EnvVar> {
+pub(super) fn no_proxy_variable(user_env: &[EnvVar]) -> Option<EnvVar> {
     let is_configured = user_env
         .iter()
         .map(|variable| variable.name.to_uppercase())

@@ -107,7 +107,7 @@ pub(super) fn build(
     org.check_object_name(cx, "Fabric CA", &name, names::MAX_STATEFUL_SET_NAME_LENGTH);
 
     let labels = names::labels(&cx.network_name, "fabric-ca", names::CA, Some(&org.name));
-    let image = settings::image(cx, &ca_settings.image, cx.version.fabric_ca_tag());
+    let image = settings::resolve_image(cx, &ca_settings.image, cx.version.fabric_ca_tag());
     let managed_parts = pod::ManagedParts::new(labels, image);
     let host = cx.service_fqdn(&name, &org.namespace);
     let (ports, service_ports) = ca_ports(exposure);

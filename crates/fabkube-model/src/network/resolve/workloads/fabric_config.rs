@@ -27,9 +27,8 @@ pub(super) fn resolve(
 ) -> NodeConfig {
     // Most nodes have no `config`, so avoid loading the long list of valid keys for them.
     if user_config.is_empty() {
-        let config = user_config.to_value();
         return NodeConfig {
-            config,
+            config: user_config.to_value(),
             env: managed_env,
         };
     }
@@ -85,16 +84,16 @@ impl Checker<'_> {
     }
 
     fn check_entry<'v>(&mut self, path: &mut Vec<&'v str>, place: &Place, value: &'v FreeForm) {
-        let variable = self.env_var_name(path);
-        if managed::is_overridable(&variable) {
+        let env_var_name = self.env_var_name(path);
+        if managed::is_overridable(&env_var_name) {
             // Drop fabkube's variable, which would override the user's value in the config file.
             self.managed_env
-                .retain(|managed_variable| managed_variable.name != variable);
+                .retain(|env_var| env_var.name != env_var_name);
             return;
         }
 
-        let remedy = managed::remedy_for_variable(&variable, &self.managed_env)
-            .or_else(|| managed::remedy_for_secret(&variable));
+        let remedy = managed::remedy_for_variable(&env_var_name, &self.managed_env)
+            .or_else(|| managed::remedy_for_secret(&env_var_name));
         if let Some(remedy) = remedy {
             let message = format!(
                 "`{}` of {} cannot be set here",
@@ -151,30 +150,30 @@ impl Checker<'_> {
         let Some(valid_keys) = &self.valid_keys else {
             return;
         };
-        let Some((last_segment, section)) = path.split_last() else {
+        let Some((unknown_key, section)) = path.split_last() else {
             return;
         };
 
         let file = self.file_name();
         let FabricVersion { major, minor, .. } = self.cx.version;
-        let key = path.join(".");
-        let message = format!("unknown key `{key}` for {file} of Fabric {major}.{minor}");
+        let dotted_path = path.join(".");
+        let message = format!("unknown key `{dotted_path}` for {file} of Fabric {major}.{minor}");
 
         let keys_including_managed = valid_keys.names_in_section(section);
         let settable_keys = self.settable_keys(section);
-        let help = if last_segment.contains('.') {
-            let nested_keys = last_segment.replace('.', ": {");
-            let closing_braces = "}".repeat(last_segment.matches('.').count());
+        let help = if unknown_key.contains('.') {
+            let nested_keys = unknown_key.replace('.', ": {");
+            let closing_braces = "}".repeat(unknown_key.matches('.').count());
             format!("write nested maps: `{nested_keys}: …{closing_braces}`")
-        } else if let Some(name) = closest_match(last_segment, &settable_keys) {
+        } else if let Some(name) = closest_match(unknown_key, &settable_keys) {
             format!("did you mean `{name}`?")
-        } else if let Some(managed_key) = closest_match(last_segment, &keys_including_managed) {
+        } else if let Some(managed_key) = closest_match(unknown_key, &keys_including_managed) {
             let managed_path = [section, &[managed_key]].concat();
             let variable = self.env_var_name(&managed_path);
             let remedy =
                 managed::remedy_for_variable(&variable, &self.managed_env).unwrap_or_default();
             format!("if you mean `{managed_key}`, {remedy}")
-        } else if let Some(path_elsewhere) = valid_keys.path_ending_with(last_segment)
+        } else if let Some(path_elsewhere) = valid_keys.path_ending_with(unknown_key)
             && self.is_settable(&path_elsewhere.split('.').collect::<Vec<_>>())
         {
             format!("did you mean `{path_elsewhere}`?")

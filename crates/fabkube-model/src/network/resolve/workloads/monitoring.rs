@@ -6,8 +6,8 @@ use crate::input::choices::MetricsProvider;
 use crate::input::is_non_empty;
 use crate::input::values::{MonitoringSettings, ServiceMonitorSettings};
 use crate::network::monitoring::{
-    Dashboard, MonitoredClaims, MonitoredQuorum, Monitoring, NetworkRule, OrgMonitoring, OrgRule,
-    Relabeling, ScrapeTls, ServiceMonitor,
+    Dashboard, MonitoredClaims, MonitoredQuorum, Monitoring, NetworkRule, OrgMonitoring,
+    OrgPrometheusRule, Relabeling, ScrapeTls, ServiceMonitor,
 };
 use crate::network::names::COMPONENT_LABEL;
 use crate::network::resolve::context::Context;
@@ -21,14 +21,14 @@ use crate::yaml::{OrderedMap, Spanned, VariantName};
 
 /// Pairs of a label of a node's Service and the label of its time series that gets the value.
 const RELABELINGS: [(&str, &str); 4] = [
-    (PART_OF, "network"),
+    (PART_OF_LABEL, "network"),
     ("org", "org"),
     (names::NODE_LABEL, "node"),
     (COMPONENT_LABEL, "role"),
 ];
 /// The label with the network's name. `instance` is not used, because Argo CD can replace it on
 /// Services with the name of its application.
-const PART_OF: &str = "app.kubernetes.io/part-of";
+const PART_OF_LABEL: &str = "app.kubernetes.io/part-of";
 
 /// Grafana's limit for the uid of a dashboard.
 const MAX_DASHBOARD_UID_LENGTH: usize = 40;
@@ -114,15 +114,15 @@ fn check_scrape_times(cx: &Context<'_>, settings: &ServiceMonitorSettings) {
 /// Parses a duration of Prometheus, whose units go from large to small (prometheus/common
 /// `model/time.go`). Empty text gives 0, which stands for the default.
 fn parse_milliseconds(text: &str) -> Option<u64> {
-    const DAY: u64 = 86_400_000;
+    const DAY_MILLIS: u64 = 86_400_000;
     const UNITS: [(&str, u64); 7] = [
         ("ms", 1),
         ("s", 1_000),
         ("m", 60_000),
         ("h", 3_600_000),
-        ("d", DAY),
-        ("w", 7 * DAY),
-        ("y", 365 * DAY),
+        ("d", DAY_MILLIS),
+        ("w", 7 * DAY_MILLIS),
+        ("y", 365 * DAY_MILLIS),
     ];
 
     if text == "0" {
@@ -167,10 +167,11 @@ pub(crate) fn for_network(
     }
     let namespace_matcher = match namespaces.as_slice() {
         [namespace] => format!("namespace=\"{namespace}\""),
-        several => format!("namespace=~\"{}\"", several.join("|")),
+        _ => format!("namespace=~\"{}\"", namespaces.join("|")),
     };
 
-    let base_labels = names::network_wide_labels(&cx.network_name, "fabric", "network");
+    let (app_name, component) = ("fabric", "network");
+    let base_labels = names::network_wide_labels(&cx.network_name, app_name, component);
     let rule_labels = with_user_labels(cx, base_labels.clone(), &prometheus_rule.labels);
     let dashboard_labels = with_user_labels(cx, base_labels, &dashboard.labels);
     let first_namespace = namespaces.first().copied().unwrap_or_default().to_owned();
@@ -231,6 +232,7 @@ fn monitored_quorum(orgs: &[Org], channel: &Channel) -> Option<MonitoredQuorum> 
         return None;
     }
 
+    // The tolerated failures also count external consenters, so they can exceed our orderers.
     let orderer_count = orderer_names.len();
     let quorum_size = orderer_count.saturating_sub(consensus.tolerated_failures(orderer_count));
     Some(MonitoredQuorum {
@@ -262,7 +264,7 @@ pub(crate) fn for_org(
     let base_labels = names::node_labels(&cx.network_name, org.role(), Some(&org.name));
     let name = names::node_group(&org.name, org.role());
     let rule_settings = &cx.inputs.values.settings.monitoring.prometheus_rule;
-    let rule = rule_settings.enabled.value.then(|| OrgRule {
+    let prometheus_rule = rule_settings.enabled.value.then(|| OrgPrometheusRule {
         name: name.clone(),
         labels: with_user_labels(cx, base_labels.clone(), &rule_settings.labels),
         claims: claims_pattern(nodes, fabric_ca),
@@ -275,7 +277,7 @@ pub(crate) fn for_org(
 
     OrgMonitoring {
         service_monitor,
-        rule,
+        rule: prometheus_rule,
     }
 }
 
@@ -330,7 +332,7 @@ fn build_service_monitor(
         return None;
     }
 
-    let selector_keys = ["org", COMPONENT_LABEL, PART_OF];
+    let selector_keys = ["org", COMPONENT_LABEL, PART_OF_LABEL];
     let mut selector = base_labels.clone();
     selector.retain(|key, _| selector_keys.contains(&key.as_str()));
 
@@ -344,8 +346,8 @@ fn build_service_monitor(
         tls,
         relabelings: RELABELINGS
             .iter()
-            .map(|(label, target)| Relabeling {
-                source: source_label(label),
+            .map(|(service_label, target)| Relabeling {
+                source: source_label(service_label),
                 target,
             })
             .collect(),

@@ -163,8 +163,11 @@ impl NodeBuilder<'_> {
                 .as_deref()
                 .unwrap_or(&endpoint.discovery_address),
             bootstrap_host: self.bootstrap_host(),
-            chaincode_port: ServicePort::for_listener(Listener::Chaincode, &endpoint.service_ports)
-                .unwrap_or(addresses::port::PEER_CHAINCODE),
+            chaincode_port: ServicePort::number_for_listener(
+                Listener::Chaincode,
+                &endpoint.service_ports,
+            )
+            .unwrap_or(addresses::port::PEER_CHAINCODE),
             database,
             runtime,
         };
@@ -199,7 +202,7 @@ impl NodeBuilder<'_> {
             _ => BTreeMap::new(),
         };
 
-        env.extend(environment::no_proxy(&user_env));
+        env.extend(environment::no_proxy_variable(&user_env));
         env.extend(user_env);
         MergedSettings {
             env,
@@ -217,7 +220,7 @@ impl NodeBuilder<'_> {
     ) -> Workload {
         settings::check_image_version(self.cx, &node_settings.image);
         let default_tag = self.cx.version.to_string();
-        let image = settings::image(self.cx, &node_settings.image, &default_tag);
+        let image = settings::resolve_image(self.cx, &node_settings.image, &default_tag);
         let labels = names::node_labels(&self.cx.network_name, draft.role, Some(&self.org.name));
         let genesis_secret = self.genesis_secret(draft.role);
         let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
@@ -330,7 +333,8 @@ impl NodeBuilder<'_> {
             is_for_org && chaincode.needs_install(channels)
         });
 
-        let mut folders = vec!["ledgersData/chains/chains"];
+        let block_store_folder = "ledgersData/chains/chains";
+        let mut folders = vec![block_store_folder];
         if installs_chaincode {
             let has_v2_lifecycle = self.cx.version.features().has_v2_lifecycle;
             folders.push(if has_v2_lifecycle {

@@ -96,12 +96,14 @@ pub(super) fn env(operations: &OperationsPort, role: Role, node_name: &str) -> V
             Role::Orderer => [
                 ("CERTIFICATE", certificate),
                 ("PRIVATEKEY", private_key),
+                // An orderer reads a list from a variable in brackets.
                 ("CLIENTROOTCAS", format!("[{client_ca}]")),
             ],
         };
 
         env.extend([
             prefixed_variable("OPERATIONS_TLS_ENABLED", "true"),
+            // The kubelet's probes have no client certificate.
             prefixed_variable("OPERATIONS_TLS_CLIENTAUTHREQUIRED", "false"),
         ]);
         for (key, value) in &tls_files {
@@ -158,9 +160,10 @@ pub(super) fn warn_if_password_is_logged(
             "with the logging specification `{spec}`, peers print the password of their CouchDB \
              to the log"
         );
-        let other_levels = spec.replace(&format!(":{logger}=debug"), "");
-        let help =
-            format!("write `{other_levels}:{logger}=info` to keep the password out of the log");
+        let spec_without_logger = spec.replace(&format!(":{logger}=debug"), "");
+        let help = format!(
+            "write `{spec_without_logger}:{logger}=info` to keep the password out of the log"
+        );
         cx.report_at(Code::PasswordInLog, &spec.place, message, help);
     }
 }

@@ -11,8 +11,8 @@ use crate::network::resolve::reach::gateway;
 use crate::network::resolve::reach::ports::{self, ListenerAddress};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    AdminSecrets, Budget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService, User, agent,
-    names,
+    AdminSecrets, DisruptionBudget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService,
+    User, agent, names,
 };
 
 /// Builds every org of the roster with its nodes and other workloads, and reports invalid settings.
@@ -60,8 +60,8 @@ fn build_org(
         msp_id: draft.msp_id.clone(),
         node_ous: draft.node_ous,
         ca: draft.ca.clone(),
-        users: users_with_needs_tls_set(cx, draft, &nodes),
-        bootstrap: draft.bootstrap_node,
+        users: build_users(cx, draft, &nodes),
+        bootstrap_node: draft.bootstrap_node,
         place: draft.place.clone(),
         labels: names::labels(&cx.network_name, "fabric", "org", Some(&draft.name)),
         secrets: names::org_secrets(&draft.name),
@@ -83,7 +83,7 @@ fn build_org(
 }
 
 /// The users of an org, each with [`User::needs_tls`].
-fn users_with_needs_tls_set(cx: &Context<'_>, draft: &OrgDraft, nodes: &[Node]) -> Vec<User> {
+fn build_users(cx: &Context<'_>, draft: &OrgDraft, nodes: &[Node]) -> Vec<User> {
     let has_admin_ports = cx.version.features().has_channel_participation;
     let admin_needs_tls = nodes.iter().any(|node| {
         node.operations.tls.is_some() || (node.role == Role::Orderer && has_admin_ports)
@@ -149,8 +149,8 @@ fn shared_service(
 
 /// The disruption budget that lets an org's peers be evicted one at a time. `None` for ordering
 /// orgs, and for a single peer, so that its machine can be drained.
-fn peer_disruption_budget(cx: &Context<'_>, org: &OrgDraft) -> Option<Budget> {
-    (org.kind == OrgKind::Peer && org.nodes.len() > 1).then(|| Budget {
+fn peer_disruption_budget(cx: &Context<'_>, org: &OrgDraft) -> Option<DisruptionBudget> {
+    (org.kind == OrgKind::Peer && org.nodes.len() > 1).then(|| DisruptionBudget {
         name: names::node_group(&org.name, Role::Peer),
         labels: names::node_labels(&cx.network_name, Role::Peer, Some(&org.name)),
         selector: names::org_selector(&org.name, Role::Peer.as_str()),

@@ -3,7 +3,6 @@
 
 use crate::diag::Code;
 use crate::input::choices::{CouchDbLogLevel, DatabaseKind};
-use crate::input::is_non_empty;
 use crate::input::values::{CouchDbSettings, NodeSettings};
 use crate::network::addresses::{port, redact_userinfo};
 use crate::network::resolve::context::Context;
@@ -29,7 +28,7 @@ pub(super) fn resolve(
             StateDatabase::External(read_external_couchdb(cx, kind_setting, couchdb))
         }
         DatabaseKind::CouchDb => StateDatabase::CouchDb(CouchDb {
-            image: settings::image(cx, &couchdb.image, settings::NO_DEFAULT_TAG),
+            image: settings::resolve_image(cx, &couchdb.image, settings::NO_DEFAULT_TAG),
             env: couchdb_env(cx, couchdb, credentials_secret),
             user: read_admin_user(cx, &couchdb.user),
             secret: credentials_secret.to_owned(),
@@ -52,7 +51,7 @@ pub(super) fn couchdb_ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String
     // A peer panics if CouchDB refuses a value in a valid block, and private data can be larger
     // than any block. So allow 4 GiB, as CouchDB 2 and `max_http_request_size` do by default.
     ini += "max_document_size = 4294967296\n";
-    // Use one shard: the default of two gains nothing for one peer, and each block writes to both.
+    // Use one shard (`q`): the default of two doesn't help one peer, and each block writes to both.
     ini += "[cluster]\nq = 1\n";
 
     let configured_level = if couchdb.log_level.is_set() {
@@ -70,6 +69,7 @@ pub(super) fn couchdb_ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String
 
 /// The user's `couchdb.config` in the format of an ini file.
 fn user_ini_sections(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
+    // CouchDB reads these as syntax, and its ini files cannot escape them.
     const SPECIAL_IN_SECTION: &[&str] = &["]", ";"];
     const SPECIAL_IN_KEY: &[&str] = &[" [", ";", " = "];
     const SPECIAL_IN_VALUE: &[&str] = &[" ;"];
@@ -197,20 +197,19 @@ fn has_erlang_21_or_later(couchdb: &CouchDbSettings) -> bool {
 /// The administrator of CouchDB. The name must be valid in the section `[admins]` of an ini file,
 /// where the image writes it (`docker-entrypoint.sh` of apache/couchdb-docker), and for basic
 /// authentication.
-fn read_admin_user(cx: &Context<'_>, setting: &Spanned<String>) -> String {
-    let has_invalid_char =
-        setting.contains(|c: char| c.is_control() || matches!(c, ':' | '=' | ';'));
-    let looks_like_ini_section = setting.starts_with('[');
-    let has_outer_spaces = setting.trim() != setting.value;
+fn read_admin_user(cx: &Context<'_>, user: &Spanned<String>) -> String {
+    let has_invalid_char = user.contains(|c: char| c.is_control() || matches!(c, ':' | '=' | ';'));
+    let looks_like_ini_section = user.starts_with('[');
+    let has_outer_spaces = user.trim() != user.value;
     if has_invalid_char || looks_like_ini_section || has_outer_spaces {
         let message = format!(
             "invalid CouchDB user `{}` (`couchdb.user`)",
-            setting.escape_debug()
+            user.escape_debug()
         );
         let help = "use letters, digits, `-`, `_` and `.`";
-        cx.report_at(Code::InvalidSetting, &setting.place, message, help);
+        cx.report_at(Code::InvalidSetting, &user.place, message, help);
     }
-    settings::require_non_empty(cx, setting, "couchdb.user")
+    settings::require_non_empty(cx, user, "couchdb.user")
 }
 
 fn read_external_couchdb(
@@ -231,7 +230,7 @@ fn read_external_couchdb(
         }
     }
 
-    if is_non_empty(address) {
+    if !address.is_empty() {
         check_external_address(cx, address);
     }
 
@@ -251,6 +250,7 @@ fn check_external_address(cx: &Context<'_>, address: &Spanned<String>) {
     let is_url = address.contains("://");
     let has_user = address.contains('@');
     let message = if is_url || has_user {
+        // `reason` can quote the address, which may contain a password.
         format!("`{}` is not `host:port`", redact_userinfo(address))
     } else {
         reason

@@ -13,9 +13,9 @@ impl ChaincodeTrial<'_> {
     /// The reasons why writes to a collection would fail.
     pub(super) fn collection_problems(&self, collection: &Collection) -> Vec<Problem> {
         let mut problems = Vec::new();
-        let action = format!("a write to the collection `{}`", collection.name);
+        let transaction_description = format!("a write to the collection `{}`", collection.name);
         if let Some(policy) = &collection.endorsement
-            && let Err(obstacle) = self.check_endorsement(&action, Some(policy))
+            && let Err(obstacle) = self.check_endorsement(&transaction_description, Some(policy))
         {
             problems.push(
                 self.obstacle_problem(Code::CannotEndorse, "be endorsed", obstacle)
@@ -36,9 +36,9 @@ impl ChaincodeTrial<'_> {
     /// peer does not count itself (fabric `gossip/privdata/distributor.go`).
     fn peer_count_problem(&self, collection: &Collection) -> Option<Problem> {
         let member_peers = self.member_peers(collection, &self.channel.members);
-        let required_peers = &collection.required_peers;
+        let required_count = &collection.required_peer_count;
         // The endorsing peer does not count towards `requiredPeerCount`.
-        let has_enough_peers = member_peers.len() > required_peers.value;
+        let has_enough_peers = member_peers.len() > required_count.value;
         // Peers outside the project cannot be counted, so there may be enough of them.
         let has_external_peers = member_peers.iter().any(|peer| peer.is_assumed());
         if has_enough_peers || has_external_peers {
@@ -61,13 +61,13 @@ impl ChaincodeTrial<'_> {
         let other_peer_count = member_peers.len() - 1;
         let message = format!(
             "writes to the collection `{name}` fail in `{channel}`: `requiredPeerCount` is \
-             {required_peers}, but a member's peer can send the data to {}",
+             {required_count}, but a member's peer can send the data to {}",
             count(other_peer_count, "other peer")
         );
         let help = format!("write `requiredPeerCount: {other_peer_count}`, or add peers");
         Some(
             Problem::new(Code::CollectionLacksPeers, message)
-                .at(&required_peers.place)
+                .at(&required_count.place)
                 .help(help),
         )
     }
@@ -93,11 +93,11 @@ impl ChaincodeTrial<'_> {
 
         let member_peers = self.member_peers(collection, &channel_settings.orgs);
         // Report nothing if the members can endorse without other orgs.
-        let policy = self.unsatisfied_policy(&member_peers, endorsement)?;
+        let unsatisfied_policy = self.unsatisfied_policy(&member_peers, endorsement)?;
 
         let message = format!(
-            "gateways refuse to write transient data to the collection `{}` in `{}`: `{policy}` \
-             needs endorsers that are not members of the collection",
+            "gateways refuse to write transient data to the collection `{}` in `{}`: \
+             `{unsatisfied_policy}` needs endorsers that are not members of the collection",
             collection.name, self.channel.name
         );
         let mut problem = Problem::new(Code::EndorsersOutsideCollection, message)
@@ -131,6 +131,7 @@ fn endorsement_policy_help(member_peers: &[&ChannelSigner]) -> String {
     }
 
     let mut member_msp_ids = msp_ids(member_peers);
+    // The peers of an org are adjacent, so no sorting is needed.
     member_msp_ids.dedup();
     let all_members_rule = Rule::OutOf {
         n: u32::try_from(member_msp_ids.len()).unwrap_or(u32::MAX),
@@ -144,7 +145,9 @@ fn endorsement_policy_help(member_peers: &[&ChannelSigner]) -> String {
         "to let its members endorse without other orgs, write `endorsementPolicy: \
          {{signaturePolicy: \"{all_members_rule}\"}}` in the collection"
     );
-    if !satisfies_signature_policy(member_peers, &signature_policy(&all_members_rule)) {
+    let members_have_peer_role =
+        satisfies_signature_policy(member_peers, &signature_policy(&all_members_rule));
+    if !members_have_peer_role {
         help += "; `.peer` needs `EnableNodeOUs` (`fabkube explain FK0416`)";
     }
     help

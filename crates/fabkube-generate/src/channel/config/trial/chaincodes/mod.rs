@@ -8,7 +8,7 @@ use super::evaluator::{
 };
 use super::references::{absolute_policy_path, acl_policy};
 use super::requirements::{
-    APPLICATION_READERS, APPLICATION_WRITERS, BLOCK_VALIDATION, READERS, WRITERS,
+    APPLICATION_READERS, APPLICATION_WRITERS, BLOCK_VALIDATION, CHANNEL_READERS, CHANNEL_WRITERS,
 };
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::policy::{
@@ -34,8 +34,7 @@ const MAX_LISTED_ORGS: usize = 4;
 pub(crate) fn capability_problems(network: &Network, channel: &Channel) -> Vec<Problem> {
     let mut problems = Vec::new();
     for ChaincodeInChannel { chaincode, .. } in defined_chaincodes(network, channel) {
-        let needs_v2_lifecycle = chaincode.lifecycle == Lifecycle::Definition;
-        if !needs_v2_lifecycle || channel.supports_v2_lifecycle() {
+        if channel.supports_lifecycle(chaincode.lifecycle) {
             continue;
         }
 
@@ -80,10 +79,8 @@ pub(crate) fn chaincode_problems(
     certificates: &OwnCertificates<'_>,
 ) -> Vec<Problem> {
     let mut definitions = defined_chaincodes(network, channel);
-    definitions.retain(|definition| {
-        definition.chaincode.lifecycle == Lifecycle::Instantiation
-            || channel.supports_v2_lifecycle()
-    });
+    // `capability_problems` reports the chaincodes whose lifecycle the channel does not support.
+    definitions.retain(|definition| channel.supports_lifecycle(definition.chaincode.lifecycle));
     if definitions.is_empty() {
         return Vec::new();
     }
@@ -184,7 +181,7 @@ impl ChaincodeTrial<'_> {
 
         if chaincode.lifecycle == Lifecycle::Instantiation {
             let admins = self.project_signers(IdentityKind::Admin, &channel_settings.orgs);
-            return self.check_any_satisfies(&admins, "administrator", WRITERS);
+            return self.check_any_satisfies(&admins, "administrator", CHANNEL_WRITERS);
         }
 
         for collection in &chaincode.collections {
@@ -195,7 +192,8 @@ impl ChaincodeTrial<'_> {
         }
         self.check_commit()?;
         if chaincode.init_required {
-            self.check_acl(&self.channel.members, "peer/Propose", APPLICATION_WRITERS)?;
+            let default_policy = APPLICATION_WRITERS;
+            self.check_acl(&self.channel.members, "peer/Propose", default_policy)?;
             self.check_endorsement("`Init`", channel_settings.endorsement.as_ref())?;
         }
         Ok(())
@@ -222,27 +220,28 @@ impl ChaincodeTrial<'_> {
     /// Checks that a member can approve the definition. Each of the project's orgs approves if its
     /// peers join, even if they do not run the chaincode.
     fn check_approval(&self, member: &MemberOrg) -> Result<(), Obstacle> {
-        let Some(org) = member.local_org_id() else {
+        let Some(org_id) = member.local_org_id() else {
             return Ok(());
         };
-        let joins_channel = self.channel.members.contains(&org);
+        let joins_channel = self.channel.members.contains(&org_id);
         if !joins_channel {
             return Ok(());
         }
-        let peers = self.project_signers(IdentityKind::Peer, &[org]);
+        let peers = self.project_signers(IdentityKind::Peer, &[org_id]);
         if peers.is_empty() {
             return Ok(());
         }
 
-        self.check_any_satisfies(&peers, "peer", READERS)?;
-        let admins = self.project_signers(IdentityKind::Admin, &[org]);
-        self.check_any_satisfies(&admins, "administrator", WRITERS)?;
+        self.check_any_satisfies(&peers, "peer", CHANNEL_READERS)?;
+        let admins = self.project_signers(IdentityKind::Admin, &[org_id]);
+        self.check_any_satisfies(&admins, "administrator", CHANNEL_WRITERS)?;
+        // An administrator first queries the approvals, and then waits for the block with its own.
         self.check_acl(
-            &[org],
+            &[org_id],
             "_lifecycle/CheckCommitReadiness",
             APPLICATION_WRITERS,
         )?;
-        self.check_acl(&[org], "event/FilteredBlock", APPLICATION_READERS)?;
+        self.check_acl(&[org_id], "event/FilteredBlock", APPLICATION_READERS)?;
 
         // If the org has no `Endorsement` policy, any of its members can endorse the approval
         // (fabric `core/chaincode/lifecycle`).
@@ -272,6 +271,7 @@ impl ChaincodeTrial<'_> {
             .collections
             .iter()
             .filter_map(|collection| collection.endorsement.as_ref());
+        // Unlike a collection, a chaincode without a policy refers to the channel's default one.
         let policies = collection_endorsements
             .map(|endorsement| application_policy(Some(endorsement)))
             .chain([application_policy(chaincode_endorsement)]);
@@ -293,6 +293,7 @@ impl ChaincodeTrial<'_> {
 
         let members = &self.channel.members;
         let peers = self.endorsers(members);
+        // An assumed peer belongs to a partner, who may submit the commit instead of us.
         let can_partner_commit = peers.iter().any(|peer| peer.is_assumed());
         if !can_partner_commit {
             self.check_acl(
@@ -327,12 +328,12 @@ impl ChaincodeTrial<'_> {
         action: &str,
         endorsement: Option<&Endorsement>,
     ) -> Result<(), Obstacle> {
-        let peers = self.endorsers(&self.definition.channel_settings.orgs);
-        let Some(policy) = self.unsatisfied_policy(&peers, endorsement) else {
+        let endorsers = self.endorsers(&self.definition.channel_settings.orgs);
+        let Some(policy) = self.unsatisfied_policy(&endorsers, endorsement) else {
             return Ok(());
         };
 
-        let help = if self.names_non_member(endorsement) {
+        let help = if self.mentions_org_outside_channel(endorsement) {
             "correct the MSP IDs in this policy: only members of the channel can endorse"
         } else {
             "add orgs to `orgs` of the chaincode, add peers, or set a policy that these peers \
@@ -340,12 +341,12 @@ impl ChaincodeTrial<'_> {
              FK0416`)"
         };
         Err(Obstacle {
-            reason: unsatisfied_policy_reason(action, &policy, &peers),
+            reason: unsatisfied_policy_reason(action, &policy, &endorsers),
             help: help.to_owned(),
         })
     }
 
-    fn names_non_member(&self, endorsement: Option<&Endorsement>) -> bool {
+    fn mentions_org_outside_channel(&self, endorsement: Option<&Endorsement>) -> bool {
         match endorsement {
             Some(Endorsement::Signature(policy)) => self.first_non_member(policy).is_some(),
             _ => false,
@@ -386,17 +387,16 @@ impl ChaincodeTrial<'_> {
     /// The problems that appear only after the deployment: with endorsements and with private data.
     fn warnings(&self) -> Vec<Problem> {
         let chaincode = self.definition.chaincode;
-        let channel_settings = self.definition.channel_settings;
+        let endorsement = self.definition.channel_settings.endorsement.as_ref();
         let mut problems = Vec::new();
-        if let Err(obstacle) =
-            self.check_endorsement("a transaction", channel_settings.endorsement.as_ref())
-        {
-            let code = if self.names_non_member(channel_settings.endorsement.as_ref()) {
+        if let Err(obstacle) = self.check_endorsement("a transaction", endorsement) {
+            let code = if self.mentions_org_outside_channel(endorsement) {
                 Code::EndorserOutsideChannel
             } else {
                 Code::CannotEndorse
             };
-            problems.push(self.obstacle_problem(code, "be endorsed", obstacle));
+            let failed_task = "be endorsed";
+            problems.push(self.obstacle_problem(code, failed_task, obstacle));
         }
 
         for collection in &chaincode.collections {
@@ -441,10 +441,13 @@ impl ChaincodeTrial<'_> {
             return Ok(());
         }
 
-        let mut orgs = msp_ids(signers);
-        orgs.dedup();
+        let mut signer_msp_ids = msp_ids(signers);
+        signer_msp_ids.dedup();
         Err(Obstacle {
-            reason: format!("no {role} of `{}` satisfies `{policy}`", orgs.join("`, `")),
+            reason: format!(
+                "no {role} of `{}` satisfies `{policy}`",
+                signer_msp_ids.join("`, `")
+            ),
             help: format!(
                 "in configtx.yaml, admit these {role}s in this policy, or in the organization's \
                  policy that it refers to"
@@ -472,7 +475,7 @@ impl ChaincodeTrial<'_> {
 
     /// Stand-ins for the peers that members run outside the project.
     fn assumed_external_peers(&self) -> Vec<&ChannelSigner> {
-        let msps_with_external_peers: Vec<_> = self
+        let msps_with_external_peers: Vec<&str> = self
             .channel
             .config
             .application_orgs()
@@ -482,13 +485,15 @@ impl ChaincodeTrial<'_> {
                 // For an org of the project, only anchor peers show that it has peers elsewhere.
                 is_partner || !member.anchor_peers.is_empty()
             })
-            .map(|member| &member.msp_id)
+            .map(|member| member.msp_id.as_str())
             .collect();
 
         let mut peers = self
             .evaluator
             .signers(&[IdentityKind::Peer], Assumption::ManyOfEachKind);
-        peers.retain(|peer| peer.is_assumed() && msps_with_external_peers.contains(&&peer.msp_id));
+        peers.retain(|peer| {
+            peer.is_assumed() && msps_with_external_peers.contains(&peer.msp_id.as_str())
+        });
         peers
     }
 

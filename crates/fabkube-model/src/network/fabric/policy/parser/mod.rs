@@ -76,7 +76,7 @@ impl Policy {
 #[derive(Clone, Debug, PartialEq)]
 enum Token {
     Word(String),
-    Text(String),
+    QuotedText(String),
     Number(f64),
     Comma,
     OpenParen,
@@ -87,7 +87,7 @@ impl Token {
     fn describe_as_unexpected(&self) -> String {
         match self {
             Token::Word(word) => format!("unrecognized word `{word}`"),
-            Token::Text(text) => format!("unexpected text `'{text}'`"),
+            Token::QuotedText(text) => format!("unexpected text `'{text}'`"),
             Token::Number(number) => format!("unexpected number `{number}`"),
             Token::Comma => "unexpected `,`".into(),
             Token::OpenParen => "unexpected `(`".into(),
@@ -131,13 +131,13 @@ fn tokenize(text: &str) -> Result<Vec<Token>, String> {
 }
 
 /// The text up to a quote, and the rest; a backslash escapes the next character.
-fn lex_quoted_text(text: &str) -> Result<(Token, &str), String> {
+fn lex_quoted_text(after_quote: &str) -> Result<(Token, &str), String> {
     let mut content = String::new();
-    let mut chars = text.char_indices();
+    let mut chars = after_quote.char_indices();
     while let Some((index, c)) = chars.next() {
         match c {
             // As in Fabric's parser, the closing quote need not match the opening one.
-            '\'' | '"' => return Ok((Token::Text(content), &text[index + 1..])),
+            '\'' | '"' => return Ok((Token::QuotedText(content), &after_quote[index + 1..])),
             '\\' => {
                 if let Some((_, escaped_char)) = chars.next() {
                     content.push(escaped_char);
@@ -219,7 +219,7 @@ impl Parser {
         }
 
         match self.next_token() {
-            Some(Token::Text(text)) => parse_principal(&text).map(Rule::SignedBy),
+            Some(Token::QuotedText(text)) => parse_principal(&text).map(Rule::SignedBy),
             Some(Token::OpenParen) => {
                 let rule = self.parse_rule(depth + 1)?;
                 self.expect(&Token::CloseParen, "`)`")?;
@@ -288,7 +288,7 @@ impl Parser {
     fn parse_threshold(&mut self) -> Result<f64, String> {
         let token = match self.next_token() {
             // The number may be in quotes.
-            Some(Token::Text(text)) => match tokenize(&text)?.as_slice() {
+            Some(Token::QuotedText(text)) => match tokenize(&text)?.as_slice() {
                 [unquoted_token] => Some(unquoted_token.clone()),
                 _ => return Err(format!("`OutOf` needs a number first, not `'{text}'`")),
             },

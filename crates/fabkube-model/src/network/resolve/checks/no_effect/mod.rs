@@ -22,11 +22,18 @@ struct IgnoredSettings {
     places: BTreeSet<Place>,
 }
 
+/// A rule by which a setting is ignored.
+struct RuleMatch {
+    rule: Rule,
+    /// The path in the rule that covers the setting.
+    path: &'static str,
+}
+
 /// Reports the settings without effect, in one warning for each reason.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     let mut ignored_by_reason = BTreeMap::<_, IgnoredSettings>::new();
     for setting in cx.inputs.values.changed_settings() {
-        let Some((rule, path)) = find_ignoring_rule(cx, network, &setting) else {
+        let Some(RuleMatch { rule, path }) = find_ignoring_rule(cx, network, &setting) else {
             continue;
         };
         let ignored = ignored_by_reason
@@ -34,6 +41,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             .or_default();
         ignored.places.insert(setting.place.clone());
         let quoted_name = match setting.section {
+            // A node's settings are below its hostname, so `nodes.{path}` would be no real key.
             "nodes" => format!("`{path}`"),
             section => format!("`{section}.{path}`"),
         };
@@ -60,7 +68,7 @@ fn find_ignoring_rule(
     cx: &Context<'_>,
     network: &Network,
     setting: &ChangedSetting<'_>,
-) -> Option<(Rule, &'static str)> {
+) -> Option<RuleMatch> {
     let nodes = affected_nodes(network, setting);
     match setting.section {
         "nodes" => {
@@ -96,11 +104,11 @@ fn find_anti_affinity_rule(
     cx: &Context<'_>,
     network: &Network,
     setting: &ChangedSetting<'_>,
-) -> Option<(Rule, &'static str)> {
+) -> Option<RuleMatch> {
     let values = &cx.inputs.values;
-    let node_pods = affected_nodes(network, setting)
+    let node_settings = affected_nodes(network, setting)
         .map(|(org, node)| values.node_settings(node.role.as_str(), &org.domain, &node.hostname));
-    let chaincode_pods = affected_orgs(network, setting)
+    let chaincode_settings = affected_orgs(network, setting)
         .filter(|org| !org.chaincode_servers.is_empty())
         .map(|org| values.org_pod_settings(&org.domain, "chaincode"));
 
@@ -110,14 +118,14 @@ fn find_anti_affinity_rule(
     } else {
         &[]
     };
-    let kafka_pods = kafka_components
+    let kafka_settings = kafka_components
         .iter()
         .map(|component| values.pod_settings(component));
 
-    let rules_per_pod = node_pods
-        .chain(chaincode_pods)
-        .chain(kafka_pods)
-        .map(|pod| vec![rules::for_anti_affinity(&pod)]);
+    let rules_per_pod = node_settings
+        .chain(chaincode_settings)
+        .chain(kafka_settings)
+        .map(|pod_settings| vec![rules::anti_affinity_rule(&pod_settings)]);
     rule_if_ignored_by_all(setting, rules_per_pod)
 }
 
@@ -148,19 +156,19 @@ fn affected_nodes<'a>(
 fn rule_if_ignored_by_all(
     setting: &ChangedSetting<'_>,
     mut rules_by_component: impl Iterator<Item = Vec<Rule>>,
-) -> Option<(Rule, &'static str)> {
+) -> Option<RuleMatch> {
     let first_match = matching_rule(setting, &rules_by_component.next()?)?;
     rules_by_component
         .all(|rules| matching_rule(setting, &rules).is_some())
         .then_some(first_match)
 }
 
-fn matching_rule(setting: &ChangedSetting<'_>, rules: &[Rule]) -> Option<(Rule, &'static str)> {
+fn matching_rule(setting: &ChangedSetting<'_>, rules: &[Rule]) -> Option<RuleMatch> {
     rules
         .iter()
         .filter(|rule| rule.is_ignored)
         .find_map(|rule| {
             let path = rule.paths.iter().find(|path| setting.is_under(path))?;
-            Some((*rule, *path))
+            Some(RuleMatch { rule: *rule, path })
         })
 }

@@ -50,7 +50,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
                 help: "for one namespace per org, add `mode: per-org` to `namespaces`",
             },
         ],
-        "networkPolicies" => for_network_policies(cx, network),
+        "networkPolicies" => network_policy_rules(cx, network),
         "operations" => vec![Rule {
             paths: &["tls.clientSecret"],
             is_ignored: !settings.operations.tls.enabled,
@@ -70,7 +70,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
                 reason: "without both a `repository` and a `tag` or `digest`",
                 help: "complete the image's name (`fabkube explain operator`), or remove it",
             },
-            for_image_tag(&["image.tag"], &settings.fabkube.image),
+            tag_overridden_by_digest_rule(&["image.tag"], &settings.fabkube.image),
         ],
         "jobs" if agents.has_jobs => vec![
             Rule {
@@ -79,28 +79,28 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
                 reason: "because the Jobs run `fabkube.image`",
                 help: "remove `jobs.image`",
             },
-            for_image_tag(&["image.tag"], &settings.jobs.image),
-            for_user_and_group_ids(cx),
+            tag_overridden_by_digest_rule(&["image.tag"], &settings.jobs.image),
+            user_and_group_ids_rule(cx),
         ],
         "kafka" | "zookeeper" if network.kafka.is_some() => {
             let pod = cx.inputs.values.pod_settings(section);
-            let mut rules = for_pod(cx, &pod.image);
-            rules.push(for_anti_affinity(&pod));
+            let mut rules = pod_rules(cx, &pod.image);
+            rules.push(anti_affinity_rule(&pod));
             rules
         }
-        "operator" if agents.operator.is_some() => vec![for_user_and_group_ids(cx)],
+        "operator" if agents.operator.is_some() => vec![user_and_group_ids_rule(cx)],
         "operator" => vec![Rule {
             paths: &["allow"],
             is_ignored: agents.has_jobs && !has_fabkube_image,
             reason: "on Jobs without `fabkube.image`",
             help: "remove it, and make destructive changes yourself (`fabkube explain apply`)",
         }],
-        "defaults" => vec![for_user_and_group_ids(cx)],
+        "defaults" => vec![user_and_group_ids_rule(cx)],
         _ => Vec::new(),
     }
 }
 
-fn for_network_policies(cx: &Context<'_>, network: &Network) -> Vec<Rule> {
+fn network_policy_rules(cx: &Context<'_>, network: &Network) -> Vec<Rule> {
     let enabled = &cx.inputs.values.settings.network_policies.enabled;
     let has_admin_port = network
         .nodes()
@@ -135,7 +135,7 @@ pub(super) fn for_org(
     match setting.section {
         "gateway" if org.has_peers() => {
             let gateway = values.gateway_settings(&org.domain);
-            let mut rules = for_exposure(&gateway.expose);
+            let mut rules = exposure_rules(&gateway.expose);
             rules.push(Rule {
                 paths: &["sessionAffinityTimeoutSeconds"],
                 is_ignored: !gateway.session_affinity.is(SessionAffinityKind::ClientIp),
@@ -147,18 +147,18 @@ pub(super) fn for_org(
         "chaincode" => {
             let runtime = org.chaincode_runtime()?.kind();
             let runs_chaincodes = runtime != RuntimeKind::None;
-            runs_chaincodes.then(|| for_chaincode(cx, org, runtime, setting))
+            runs_chaincodes.then(|| chaincode_rules(cx, org, runtime, setting))
         }
         "ca" if org.fabric_ca.is_some() => {
             let ca = values.ca_settings(&org.domain);
-            Some([for_pod(cx, &ca.image), for_exposure(&ca.expose)].concat())
+            Some([pod_rules(cx, &ca.image), exposure_rules(&ca.expose)].concat())
         }
-        "cli" if org.cli.is_some() => Some(for_pod(cx, &values.cli_settings(&org.domain).image)),
+        "cli" if org.cli.is_some() => Some(pod_rules(cx, &values.cli_settings(&org.domain).image)),
         _ => None,
     }
 }
 
-fn for_chaincode(
+fn chaincode_rules(
     cx: &Context<'_>,
     org: &Org,
     runtime: RuntimeKind,
@@ -172,7 +172,7 @@ fn for_chaincode(
     // only the network-wide value is used.
     let is_network_wide = changed_setting.domain.is_none();
     let applies_to_limit_range = runtime == RuntimeKind::K8s && is_network_wide;
-    let has_docker_pod = org.docker.is_some();
+    let has_shared_docker_pod = org.docker.is_some();
 
     vec![
         Rule {
@@ -209,7 +209,7 @@ fn for_chaincode(
                 "podAnnotations",
                 "serviceAccount",
             ],
-            is_ignored: !uses_ccaas && !has_docker_pod,
+            is_ignored: !uses_ccaas && !has_shared_docker_pod,
             reason: "without `runtime: ccaas`",
             help: CHANGE_RUNTIME_HELP,
         },
@@ -240,15 +240,15 @@ fn for_chaincode(
         },
         Rule {
             paths: &["dind.storage"],
-            is_ignored: !has_docker_pod && settings.dind.storage.size.is_empty(),
+            is_ignored: !has_shared_docker_pod && settings.dind.storage.size.is_empty(),
             reason: "without a `size`",
             help: "if the peers have never run, add `size: 10Gi`; otherwise remove the \
                    setting",
         },
-        for_image_tag(&["k8s.image.tag"], &settings.k8s.image),
-        for_image_tag(&["dind.image.tag"], &settings.dind.image),
-        for_anti_affinity(&cx.inputs.values.org_pod_settings(&org.domain, "chaincode")),
-        for_user_and_group_ids(cx),
+        tag_overridden_by_digest_rule(&["k8s.image.tag"], &settings.k8s.image),
+        tag_overridden_by_digest_rule(&["dind.image.tag"], &settings.dind.image),
+        anti_affinity_rule(&cx.inputs.values.org_pod_settings(&org.domain, "chaincode")),
+        user_and_group_ids_rule(cx),
     ]
 }
 
@@ -262,7 +262,7 @@ fn any_chaincode_has_path(cx: &Context<'_>) -> bool {
 }
 
 /// The rule for a pod that is kept apart from its siblings.
-pub(super) fn for_anti_affinity(settings: &NodeSettings) -> Rule {
+pub(super) fn anti_affinity_rule(settings: &NodeSettings) -> Rule {
     Rule {
         paths: &["podAntiAffinity"],
         is_ignored: settings.affinity.get("podAntiAffinity").is_some(),
@@ -278,7 +278,7 @@ pub(super) fn for_node(cx: &Context<'_>, org: &Org, node: &Node) -> Vec<Rule> {
         .values
         .node_settings(node.role.as_str(), &org.domain, &node.hostname);
     let node_rules = vec![
-        for_anti_affinity(&settings),
+        anti_affinity_rule(&settings),
         Rule {
             paths: &["metrics.statsd"],
             is_ignored: settings.metrics.provider.is(MetricsProvider::Prometheus),
@@ -300,8 +300,8 @@ pub(super) fn for_node(cx: &Context<'_>, org: &Org, node: &Node) -> Vec<Rule> {
     ];
     [
         node_rules,
-        for_pod(cx, &settings.image),
-        for_exposure(&settings.expose),
+        pod_rules(cx, &settings.image),
+        exposure_rules(&settings.expose),
     ]
     .concat()
 }
@@ -337,18 +337,22 @@ pub(super) fn for_couchdb(cx: &Context<'_>, org: &Org, peer: &Node) -> Vec<Rule>
             .inputs
             .values
             .couchdb_settings(&org.domain, &peer.hostname);
-        rules.push(for_image_tag(&["image.tag"], &settings.image));
+        rules.push(tag_overridden_by_digest_rule(
+            &["image.tag"],
+            &settings.image,
+        ));
     }
     rules
 }
 
-fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
+fn exposure_rules(settings: &ExposureSettings) -> Vec<Rule> {
     let expose_type = &settings.kind;
     if expose_type.is(ExposeType::None) {
         // No warning with an explicit `type: none`, which turns the exposure off on purpose.
+        let is_type_omitted = is_default(expose_type);
         return vec![Rule {
             paths: &["expose"],
-            is_ignored: is_default(expose_type),
+            is_ignored: is_type_omitted,
             reason: "without a `type`",
             help: "add a type, such as `type: loadBalancer` (`fabkube explain exposure`), or \
                    `type: none` to keep these settings for later",
@@ -396,14 +400,14 @@ fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
     ]
 }
 
-fn for_pod(cx: &Context<'_>, image: &ImageSettings) -> Vec<Rule> {
+fn pod_rules(cx: &Context<'_>, image: &ImageSettings) -> Vec<Rule> {
     vec![
-        for_image_tag(&["image.tag"], image),
-        for_user_and_group_ids(cx),
+        tag_overridden_by_digest_rule(&["image.tag"], image),
+        user_and_group_ids_rule(cx),
     ]
 }
 
-fn for_image_tag(paths: &'static [&'static str], image: &ImageSettings) -> Rule {
+fn tag_overridden_by_digest_rule(paths: &'static [&'static str], image: &ImageSettings) -> Rule {
     Rule {
         paths,
         is_ignored: is_non_empty(&image.digest),
@@ -412,7 +416,7 @@ fn for_image_tag(paths: &'static [&'static str], image: &ImageSettings) -> Rule 
     }
 }
 
-fn for_user_and_group_ids(cx: &Context<'_>) -> Rule {
+fn user_and_group_ids_rule(cx: &Context<'_>) -> Rule {
     Rule {
         paths: &[
             "podSecurityContext.runAsUser",

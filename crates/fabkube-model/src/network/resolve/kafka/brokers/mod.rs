@@ -208,15 +208,15 @@ fn listed_services(brokers: &[(&Spanned<String>, LocalBroker)]) -> Vec<String> {
 
 /// The name of the StatefulSet behind Services: `kafka` for `kafka0` and `kafka1`.
 fn stateful_set_name(services: &[String]) -> String {
-    let Some((first, rest)) = services.split_first() else {
+    let Some((first_service, other_services)) = services.split_first() else {
         return String::new();
     };
-    if rest.is_empty() {
-        return first.clone();
+    if other_services.is_empty() {
+        return first_service.clone();
     }
 
-    let mut common_prefix = first.clone();
-    for service in rest {
+    let mut common_prefix = first_service.clone();
+    for service in other_services {
         while !service.starts_with(&common_prefix) {
             common_prefix.pop();
         }
@@ -384,16 +384,19 @@ fn cluster_mismatch(first: &LocalBroker, second: &LocalBroker) -> Option<Mismatc
         });
     }
 
-    let differing_part = match (&first.pod, &second.pod) {
-        (Some(first_pod), Some(second_pod))
-            if first_pod.stateful_set != second_pod.stateful_set =>
-        {
-            "StatefulSet"
-        }
-        (Some(_), Some(_)) if first.service != second.service => "Service",
-        _ if first.namespace != second.namespace => "namespace",
-        _ if first.port != second.port => "port",
-        _ => return None,
+    let are_pods = first.pod.is_some() && second.pod.is_some();
+    let differing_part = if let (Some(first_pod), Some(second_pod)) = (&first.pod, &second.pod)
+        && first_pod.stateful_set != second_pod.stateful_set
+    {
+        "StatefulSet"
+    } else if are_pods && first.service != second.service {
+        "Service"
+    } else if first.namespace != second.namespace {
+        "namespace"
+    } else if first.port != second.port {
+        "port"
+    } else {
+        return None;
     };
     let help = format!(
         "use the same {differing_part} for all brokers, in every channel: a network has one Kafka \
@@ -460,6 +463,8 @@ fn warn_if_namespace_unknown(
         || layout.domain.ends_with(cluster_dns.cluster_domain);
     let lists_each_broker = layout.listed_broker_count.is_some();
     let is_known_namespace = namespace == "default" || cluster_dns.namespaces.contains(namespace);
+
+    // A host such as `kafka-0.example.com` reads as `pod.service.namespace`, but may be external.
     if lists_each_broker && !is_fully_qualified && !is_known_namespace {
         let message = format!(
             "`{address}` is treated as a pod, so Kafka is rendered in the namespace `{namespace}`"

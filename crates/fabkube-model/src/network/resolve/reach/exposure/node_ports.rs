@@ -73,13 +73,13 @@ pub(super) fn allocate<'a>(
         // The invalid range is already reported.
         return (assigned_ports, Vec::new());
     };
-    let reserved_ports: BTreeSet<u16> = locked_ports
+    let ports_in_lock_file: BTreeSet<u16> = locked_ports
         .values()
         .flat_map(|ports| ports.values())
         .copied()
         .collect();
-    let mut free_ports =
-        range.filter(|port| !reserved_ports.contains(port) && !requests_by_port.contains_key(port));
+    let mut free_ports = range
+        .filter(|port| !ports_in_lock_file.contains(port) && !requests_by_port.contains_key(port));
     let mut new_allocations = Vec::new();
     for request in unassigned_requests {
         let Some(port) = free_ports.next() else {
@@ -117,6 +117,7 @@ fn claim_port<'a>(
         Some(_) => {
             advice!("change the `nodePort` of one of them, or remove it to let fabkube choose")
         }
+        // A port that the user has not declared comes from the lock file.
         None => help_with_new_network_hint(format!(
             "set another `nodePort` for `{}`: fabkube.lock reserves {port} for `{}`",
             earlier_request.service_name, request.service_name

@@ -15,9 +15,9 @@ pub(super) fn check_hosts_and_addresses(
     exposures: &Exposures,
     orgs: &[OrgDraft],
 ) {
-    check_names(cx, exposures, orgs);
+    check_hosts_not_taken(cx, exposures, orgs);
     check_addresses(cx, exposures);
-    check_controllers(cx, exposures);
+    check_unique_hosts_per_controller(cx, exposures);
 }
 
 /// The owner of a name, and how messages call it.
@@ -89,7 +89,7 @@ fn add_claim<'a>(claims_by_name: &mut ClaimsByName<'a>, name: &str, claim: NameC
 
 /// Reports an external host that is a name of another node. The host is added to the certificate of
 /// one node, or of all peers behind a gateway, which could then impersonate that other node.
-fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
+fn check_hosts_not_taken(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
     let claims_by_name = LazyCell::new(|| collect_name_claims(cx, orgs));
     for (owner, exposure) in &exposures.by_owner {
         let Some(host) = exposure.host.as_deref() else {
@@ -148,7 +148,8 @@ fn is_shared_san(host: &str, claims: &[NameClaim<'_>], exposures: &Exposures) ->
 
 /// Reports two exposures with the same external host and port.
 fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
-    let mut exposures_by_address: BTreeMap<HostPort, (&Exposure, Option<u16>)> = BTreeMap::new();
+    let mut exposure_and_node_port_by_address: BTreeMap<HostPort, (&Exposure, Option<u16>)> =
+        BTreeMap::new();
     let exposed_ports = exposures
         .by_owner
         .values()
@@ -165,8 +166,8 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
 
         let normalized_address =
             HostPort::new(addresses::normalize_host(&address.host), address.port);
-        let Some((earlier_exposure, earlier_node_port)) =
-            exposures_by_address.insert(normalized_address, (exposure, port.node_port))
+        let Some((earlier_exposure, earlier_node_port)) = exposure_and_node_port_by_address
+            .insert(normalized_address, (exposure, port.node_port))
         else {
             continue;
         };
@@ -180,7 +181,7 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
 
 /// Reports two exposures with the same host at one Ingress controller or Gateway, which selects
 /// nodes only by their host, not by the port.
-fn check_controllers(cx: &Context<'_>, exposures: &Exposures) {
+fn check_unique_hosts_per_controller(cx: &Context<'_>, exposures: &Exposures) {
     let mut exposures_by_route: BTreeMap<(String, String), &Exposure> = BTreeMap::new();
     for exposure in exposures.by_owner.values() {
         let (Some(controller), Some(host)) = (controller_key(exposure), &exposure.host) else {

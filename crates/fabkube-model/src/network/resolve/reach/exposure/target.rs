@@ -61,7 +61,10 @@ impl ExposureTarget {
         node: &NodeDraft,
         ordering: &OrderingService,
     ) -> Self {
-        let role = node.role.as_str();
+        let nodes_folder = match node.role {
+            Role::Peer => "peers",
+            Role::Orderer => "orderers",
+        };
         let selector = names::pod_selector(&node.name);
         let mut labels = names::node_labels(&cx.network_name, node.role, Some(&org.name));
         labels.extend(selector.clone());
@@ -71,7 +74,7 @@ impl ExposureTarget {
             .collect();
 
         Self {
-            crypto_dir: format!("{}/{role}s/{}", org.crypto_dir(), node.common_name),
+            crypto_dir: format!("{}/{nodes_folder}/{}", org.crypto_dir(), node.common_name),
             service: node.name.clone(),
             namespace: node.namespace.clone(),
             common_name: Some(node.common_name.clone()),
@@ -79,6 +82,7 @@ impl ExposureTarget {
             selector,
             listeners: exposable_listeners,
             selected_pods: match node.role {
+                // A peer becomes ready only after it has joined a channel.
                 Role::Peer => SelectedPods::All,
                 Role::Orderer => SelectedPods::Ready,
             },
@@ -125,6 +129,7 @@ impl ExposureTarget {
     fn exposed_by(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<ExposedBy> {
         let type_setting = &settings.kind;
         let expose_type = settings::parse_choice(cx, type_setting, "expose type");
+        // An invalid traffic policy is reported even if the type is invalid too.
         let traffic_policy = checks::read_traffic_policy(cx, &settings.external_traffic_policy);
         let selected_pods = self.selected_pods;
         let session_affinity = self.session_affinity;
