@@ -294,7 +294,10 @@ fn every_way_in_names_each_right_over_our_organization() {
         let update = update(&admission.block, block).encode_to_vec();
         let update = SignableUpdate::from_bytes(&update, Place::default(), &mut Problems::new());
         match running(&admission.block).review(&update.unwrap(), Some(files)) {
-            ProposalState::Open(review) => review.hazards.into_iter().collect::<String>(),
+            ProposalState::Open(review) => {
+                assert!(review.deviations.is_none(), "the files do not define it");
+                review.hazards.into_iter().collect::<String>()
+            }
             other => panic!("{other:?}"),
         }
     };

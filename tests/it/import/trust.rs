@@ -377,8 +377,11 @@ fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
     let ProposalState::Open(review) = current.review(&proposal(update), files) else {
         panic!()
     };
-    let mut deviations = review.deviations.iter();
-    deviations.any(|deviation| deviation.to_string().contains("ConsensusType"))
+    review
+        .deviations
+        .unwrap()
+        .iter()
+        .any(|deviation| deviation.to_string().contains("ConsensusType"))
 }
 
 #[test]

@@ -41,12 +41,13 @@ pub(crate) fn review_text(proposal: &SignableUpdate, review: &Review) -> String 
         proposal.place, proposal.channel
     )];
     lines.extend(review.changes.iter().map(change_line));
-    match &review.deviations[..] {
-        [] => lines.push("  your files have the same changes".to_owned()),
-        deviations if deviations == review.changes => {
+    match review.deviations.as_deref() {
+        None => {}
+        Some([]) => lines.push("  your files have the same changes".to_owned()),
+        Some(deviations) if deviations == review.changes => {
             lines.push("  your files have none of these changes".to_owned());
         }
-        deviations => {
+        Some(deviations) => {
             lines.push("  compared with your files:".to_owned());
             lines.extend(deviations.iter().map(change_line));
         }

@@ -37,9 +37,9 @@ pub struct Review {
     /// What the update changes in the running configuration.
     pub changes: Vec<ConfigChange>,
     /// How the result differs from the files, in the elements that the update changes. Without
-    /// files, it is compared with the running configuration. Empty for a channel of other
+    /// files, it is compared with the running configuration. `None` for a channel of other
     /// companies.
-    pub deviations: Vec<ConfigChange>,
+    pub deviations: Option<Vec<ConfigChange>>,
     /// The reasons why signing the update needs the user's consent. Empty if it needs none.
     pub hazards: BTreeSet<String>,
     /// Why the update would break the channel and must not be signed; `None` if there is no such
@@ -107,13 +107,13 @@ impl RunningConfig {
                 );
             }
             // The files do not define another company's channel, so nothing deviates from them.
-            Vec::new()
+            None
         } else {
-            differences_from_files
+            if !differences_from_files.is_empty() {
+                hazards.insert("differs from your files".to_owned());
+            }
+            Some(differences_from_files)
         };
-        if !deviations.is_empty() {
-            hazards.insert("differs from your files".to_owned());
-        }
         if let Some(wanted_config) = wanted_config {
             hazards.extend(self.hazards_of_added_foreign_rights(wanted_config, &updated_config));
         }
@@ -404,7 +404,7 @@ mod tests {
             (hidden.host, hidden.port) = (list[1].host.clone(), list[1].port);
             list.insert(1, hidden);
         });
-        let deviations = review(&base, &after).deviations;
+        let deviations = review(&base, &after).deviations.unwrap();
         assert!(
             deviations
                 .iter()
@@ -418,7 +418,7 @@ mod tests {
         let mut after = base.clone();
         edit_consenters(&mut after, |list| list.reverse());
         assert_eq!(
-            review(&base, &after).deviations[0].kind,
+            review(&base, &after).deviations.unwrap()[0].kind,
             ChangeKind::DetailsNotShown
         );
     }
