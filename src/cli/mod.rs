@@ -490,8 +490,8 @@ fn append_help_sections(text: &mut String, command_path: &str, command: clap::Co
             .clone()
             .bin_name(&subcommand_path)
             .mut_args(|arg| {
-                let is_global = arg.is_global_set();
-                arg.hide(is_global)
+                let is_hidden = arg.is_hide_set() || arg.is_global_set();
+                arg.hide(is_hidden)
             });
         append_help_sections(text, &subcommand_path, without_global_args);
     }
