@@ -69,10 +69,10 @@ impl Args {
     ) -> Result<ExternalAccess, Stop> {
         let services = match &self.services {
             Some(file) => {
-                let stdin_limit = u64::MAX;
+                let no_size_limit = u64::MAX;
                 let json_file = given_file::read(
                     &project_args.user_path(file),
-                    stdin_limit,
+                    no_size_limit,
                     Services::LIST_COMMAND,
                     problems,
                 )?;

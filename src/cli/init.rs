@@ -372,11 +372,10 @@ fn missing_files(
         return Err(Stop::Reported);
     }
 
-    let default_database = DatabaseKind::CouchDb;
     let has_custom_values = choices.namespace.is_some()
         || choices.fabric_version.is_some()
         || choices.registry.is_some()
-        || choices.database != default_database;
+        || choices.database != DatabaseKind::CouchDb;
 
     // A locked network keeps its name and namespace, because keys and volumes may depend on them.
     let mut choices = choices.clone();

@@ -474,10 +474,10 @@ pub fn reference() -> String {
 }
 
 /// Appends the help of a command, followed by that of its visible subcommands.
-fn append_help_sections(text: &mut String, command_path: &str, command: clap::Command) {
+fn append_help_sections(text: &mut String, name: &str, command: clap::Command) {
     let mut command = command.term_width(100);
     text.push_str(&format!(
-        "\n## `{command_path}`\n\n```text\n{}\n```\n",
+        "\n## `{name}`\n\n```text\n{}\n```\n",
         command.render_long_help().to_string().trim_end()
     ));
 
@@ -485,7 +485,7 @@ fn append_help_sections(text: &mut String, command_path: &str, command: clap::Co
         if subcommand.get_name() == "help" || subcommand.is_hide_set() {
             continue;
         }
-        let subcommand_path = format!("{command_path} {}", subcommand.get_name());
+        let subcommand_path = format!("{name} {}", subcommand.get_name());
         let without_global_args = subcommand
             .clone()
             .bin_name(&subcommand_path)

@@ -159,8 +159,8 @@ pub(super) fn format_problems(problems: &Problems, reporter: &Reporter) -> Text 
         .collect();
     // Ignored YAML documents come before the errors that they cause.
     visible_problems.sort_by_key(|problem| {
-        let is_other_problem = problem.code != Code::SeveralDocuments;
-        (is_other_problem, problem.severity)
+        let comes_first = problem.code == Code::SeveralDocuments;
+        (!comes_first, problem.severity)
     });
 
     let mut counts_by_severity = BTreeMap::<Severity, usize>::new();

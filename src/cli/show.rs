@@ -249,10 +249,7 @@ fn kafka_line(kafka: &Kafka) -> String {
     } = kafka;
     let address = match service {
         Some(service) => format!("{service}:{port}"),
-        None => {
-            let first_pod = format!("{}-0", brokers.name);
-            format!("{first_pod}.{domain}:{port}")
-        }
+        None => format!("{}-0.{domain}:{port}", brokers.name),
     };
     let broker_count = brokers.replicas;
     let zookeeper_count = zookeeper.pods.replicas;

@@ -65,12 +65,12 @@ impl Text {
         let marked_text = marked_text.replace('\t', "    ");
         let max_mark_length = width.saturating_sub(EXCERPT_MARGIN);
         let mark_length = ceil_char_boundary(&marked_text, max_mark_length);
-        let mark_byte_range = before_mark.len()..before_mark.len() + mark_length;
+        let mark_bytes = before_mark.len()..before_mark.len() + mark_length;
 
         let snippet = Snippet::source([before_mark, marked_text, after_mark].concat())
             .path(one_line(place.source_name()))
             .line_start(place.line().unwrap_or(1) as usize)
-            .annotation(AnnotationKind::Primary.span(mark_byte_range));
+            .annotation(AnnotationKind::Primary.span(mark_bytes));
         let renderer = Renderer::styled()
             .term_width(width.max(EXCERPT_MARGIN))
             .line_num(AnsiColor::Blue.on_default())
@@ -147,7 +147,7 @@ fn continuation_indent(line: &str) -> usize {
     // Continuation lines begin after a label or a bullet, and the space that follows it.
     if is_label || is_list_number || is_bullet {
         let max_label_width = "help:".len();
-        line_indent + visible_width(&first_word).min(max_label_width) + " ".len()
+        line_indent + visible_width(&first_word).min(max_label_width) + 1
     } else {
         line_indent
     }

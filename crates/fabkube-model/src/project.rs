@@ -33,7 +33,8 @@ pub struct Project {
     /// The folder of keys and certificates (`--crypto-dir`); `None` for the project's
     /// `crypto-config`.
     pub crypto_dir_override: Option<PathBuf>,
-    /// Whether `crypto_dir` was found by [`crate::input::find::guess_crypto_dir`], not named by the user.
+    /// Whether `crypto_dir` was found by [`crate::input::find::guess_crypto_dir`], not named by
+    /// the user.
     pub is_crypto_dir_guessed: bool,
     /// The folder of genesis blocks (`--artifacts-dir`); `None` for the project's
     /// `channel-artifacts`.

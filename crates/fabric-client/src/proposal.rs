@@ -23,6 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The chaincodes that are built into a peer, and that clients can call.
 const SYSTEM_CHAINCODES: [&str; 4] = ["_lifecycle", "cscc", "lscc", "qscc"];
+
 /// A call of a chaincode. It cannot be printed, because transient data is secret.
 #[derive(Clone, Default)]
 pub struct Invocation {

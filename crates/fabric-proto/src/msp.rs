@@ -151,6 +151,7 @@ impl FabricMspConfig {
             .iter()
             .chain(role_ous.flatten())
     }
+
     /// All organizational units, including those of roles.
     pub fn ou_identifiers_mut(&mut self) -> impl Iterator<Item = &mut FabricOuIdentifier> {
         let role_ous = self.fabric_node_ous.iter_mut().flat_map(|node_ous| {

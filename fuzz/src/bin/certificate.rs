@@ -27,7 +27,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         );
         let _ = (
             msp.trusted_keys(),
-            Revocations::from_msp(&msp).cert_names().count(),
+            Revocations::from_msp(&msp).revoked_cert_names().count(),
         );
         let _ =
             Certificate::parse(certificate.as_bytes()).map(|parsed| parsed.has_signed(b"", bytes));

@@ -10,7 +10,7 @@ use fabkube_model::store::Store;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let file = PartyFile {
-        file: "export.yaml".into(),
+        path: "export.yaml".into(),
         bytes: bytes.to_vec(),
         domain: Some("far.example.org".into()),
     };
@@ -20,8 +20,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
             network: &sample.generated.network,
             lock: &Lock::default(),
             key_store: &Store::open(&project().crypto_dir()).expect("a folder without links"),
-            block_store: &Store::open(&project().artifacts_store())
-                .expect("a folder without links"),
+            block_store: &Store::open(&project().blocks_dir()).expect("a folder without links"),
             trusted_fingerprints: &[],
         };
         if let Ok(mut import) = fabkube_generate::party::read(&[file], local, &mut Problems::new())

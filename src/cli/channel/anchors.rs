@@ -40,10 +40,8 @@ impl Anchors {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<Vec<String>, Stop> {
-        let Output {
-            output: output_path,
-        } = &self.output;
-        let explicit_output = output_path.as_ref().map(|path| project.user_path(path));
+        let Output { output } = &self.output;
+        let explicit_output = output.as_ref().map(|path| project.user_path(path));
         if let Some(output) = &explicit_output {
             check_output_is_new(output, "a transaction", problems)?;
         }

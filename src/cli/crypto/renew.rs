@@ -224,9 +224,9 @@ fn replace_cas(
     })?;
 
     for ReplacedCa { name, member_count } in &replaced_cas {
-        let key_count_text = count(*member_count, "key");
+        let keys = count(*member_count, "key");
         report::line(format!(
-            "replaced `{name}`, and {key_count_text} that it had certified"
+            "replaced `{name}`, and {keys} that it had certified"
         ));
     }
     project_args.reporter.print_next_steps(&[advice!(

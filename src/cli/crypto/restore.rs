@@ -19,7 +19,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
-        let archive_dir = project_args.run_and_report(|_problems| {
+        let archive_dir = project_args.run_and_report(|_| {
             commands::restore(&project, &self.folder, &TerminalProgress::new())
         })?;
 

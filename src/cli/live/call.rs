@@ -113,12 +113,12 @@ impl Call {
             let print_note = |text: &str| report::line(one_line(text));
             let TransactionOutcome {
                 transaction,
-                commit: commit_result,
+                commit,
             } = caller.invoke(invocation, self.timeout, print_note).await?;
             let tx_id = &transaction.id;
             let lookup_command =
                 command::on_cluster(format!("ledger tx {tx_id} --channel {}", caller.channel));
-            let Commit { block, code } = commit_result.map_err(|failure| {
+            let Commit { block, code } = commit.map_err(|failure| {
                 ErrorWithAdvice(advice!(
                     "transaction {tx_id} was sent, but its commit was not seen: {}\n  \
                      help: it may still be committed, so run {} before you repeat the call; {} \
@@ -191,7 +191,7 @@ impl Call {
         caller: &Caller,
         invocation: &Invocation,
     ) -> anyhow::Result<()> {
-        let Some(node_failure) = error.downcast_ref::<NodeFailure>() else {
+        let Some(failure) = error.downcast_ref::<NodeFailure>() else {
             return Err(error);
         };
 
@@ -201,7 +201,7 @@ impl Call {
             .desired
             .chaincodes()
             .any(|chaincode| chaincode.name == self.name);
-        match &node_failure.error {
+        match &failure.error {
             Error::Disagreement(_) => {
                 Err(
                     failure::report_disagreement(caller, invocation, self.timeout, project_args)
@@ -209,7 +209,7 @@ impl Call {
                 )
             }
             Error::Crashed(_) => Err(failure::report_crash(caller, &self.name, project_args).await),
-            Error::Chaincode(_) if node_failure.error.is_unknown_function() => {
+            Error::Chaincode(_) if failure.error.is_unknown_function() => {
                 let functions = caller.chaincode_functions(&self.name, self.timeout).await;
                 failure::check_function_exists(&self.name, &self.function, &functions)?;
                 Err(error)
@@ -228,12 +228,12 @@ impl Call {
                     .run_and_report(|problems| self.check_chaincode_name(caller, problems))?;
                 Err(error)
             }
-            _ if node_failure.error.is_too_large() => {
+            _ if failure.error.is_too_large() => {
                 bail!(ErrorWithAdvice(advice!(
                     "{}\n  \
                      help: write less data in one transaction; or raise \
                      `BatchSize.AbsoluteMaxBytes` in configtx.yaml, and run {}",
-                    one_line(&node_failure.to_string()),
+                    one_line(&failure.to_string()),
                     command::apply()
                 )))
             }
@@ -245,7 +245,7 @@ impl Call {
                 bail!(ErrorWithAdvice(advice!(
                     "{}\n  \
                      help: run {} to find the cause; if the network is healthy, run {}",
-                    one_line(&node_failure.to_string()),
+                    one_line(&failure.to_string()),
                     command::status(),
                     logs_command
                 )))

@@ -48,7 +48,6 @@ impl Events {
 
     /// The chaincode's events in the valid transactions of a block, as one JSON object per line.
     fn event_lines(&self, block: &Block) -> String {
-        let chaincode_name = self.name.as_str();
         let mut lines = String::new();
         for transaction in block.transactions() {
             if transaction.is_unreadable {
@@ -60,7 +59,7 @@ impl Events {
             }
 
             if transaction.code == ValidationCode::VALID
-                && transaction.chaincode == chaincode_name
+                && transaction.chaincode == self.name
                 && let Some(event) = transaction.event
             {
                 let (payload_field, payload) = match String::from_utf8(event.payload) {

@@ -53,6 +53,7 @@ pub(super) async fn report_disagreement(
     project_args: &ProjectArgs,
 ) -> anyhow::Error {
     const MAX_LISTED_PEERS: usize = 4;
+
     let comparison = caller.compare_peer_answers(invocation, timeout).await;
     let mut text =
         "error: the endorsers computed different results, so nothing was sent\n".to_owned();
@@ -126,8 +127,7 @@ pub(super) fn check_function_exists(
     const MAX_LISTED_FUNCTIONS: usize = 50;
 
     let function_names: Vec<_> = function_names.iter().map(String::as_str).collect();
-    let has_function_list = !function_names.is_empty();
-    if !has_function_list || function_names.contains(&function) {
+    if function_names.is_empty() || function_names.contains(&function) {
         return Ok(());
     }
 

@@ -54,14 +54,13 @@ impl Fetch {
                     return Ok(());
                 }
 
-                let fabric_version = Some(caller.live.desired.version);
-                let message_type = Some("common.Block");
+                let version = Some(caller.live.desired.version);
                 let inspection = project_args.run_and_report(|problems| {
                     Inspection::from_bytes(
                         &block.to_bytes(),
                         &Place::cli_option(&block_label),
-                        message_type,
-                        fabric_version,
+                        Some("common.Block"),
+                        version,
                         problems,
                     )
                 })?;

@@ -32,8 +32,7 @@ impl Args {
             .access(&network)
             .run(project_args, async |cluster| {
                 let runs = fetch_runs(&desired, &cluster).await?;
-                let max_runs = self.max;
-                let omitted_count = runs.len().saturating_sub(max_runs);
+                let omitted_count = runs.len().saturating_sub(self.max);
                 let newest_runs = &runs[omitted_count..];
 
                 match self.output {

@@ -224,8 +224,7 @@ fn unknown_name_problem(network: &Network, name: &str) -> Problem {
     valid_names.extend(network.nodes().map(|node| node.name.as_str()));
 
     let message = format!("no node, organization or installed chaincode is called `{name}`");
-    let help_if_none = "";
-    let help = list_names_or_fallback("use one of", &valid_names, help_if_none);
+    let help = list_names_or_fallback("use one of", &valid_names, "");
     Problem::new(Code::UnknownName, message)
         .at(&Place::cli_option(name))
         .help(help)

@@ -176,8 +176,7 @@ impl NetworkMonitor for Session<'_> {
                 )));
             }
         };
-        let (plan, _chaincodes_to_build) =
-            target.plan().await.map_err(|error| error.to_string())?;
+        let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;
 
         let diff = apply::text::diff_lines(&plan, &self.project_args.reporter);
         Ok(PlanText {
@@ -225,7 +224,6 @@ impl Session<'_> {
 /// Starts a browser with a private file that leads to the page, because other users can see the
 /// browser's arguments. The file exists until the result is dropped. `None` if that fails.
 fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
-    // The browser gets a private file, not the URL, because other users can see its arguments.
     let dir = tempfile::tempdir().ok()?;
     let file = UserPath::without_project(dir.path()).join("fabkube.html");
     fs::named::write_new(&file, server.launcher_html().as_bytes(), FileMode::Secret).ok()?;
@@ -242,7 +240,6 @@ fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
         .stderr(Stdio::null())
         .spawn()
         .ok()?;
-    // The caller keeps the folder, because dropping it deletes the file.
     Some(dir)
 }
 

@@ -118,7 +118,6 @@ impl CallerOptions<'_> {
             .iter()
             .filter(|channel| !is_system_channel(channel))
             .collect();
-        // Prefer the channels on which the chaincode runs.
         if candidates.iter().any(has_chaincode) {
             candidates.retain(has_chaincode);
         }

@@ -82,8 +82,7 @@ pub fn verify_keys(
 
     crypto::warn_of_committable_keys(&key_store, problems);
     crypto::warn_of_unsealed_keys(&key_store, problems)?;
-    let certificate_count = crypto::verify(&request, problems)?;
-    Ok(certificate_count)
+    crypto::verify(&request, problems)
 }
 
 /// Renews certificates with their existing keys. The lock file stays unchanged, because it lists

@@ -182,11 +182,8 @@ impl Digests {
             &packages_and_sequence.to_string(),
         );
 
-        let definition_for_scripts = definition_json(definition, chaincode.lifecycle);
-        self.add(
-            &script_value_subject(&subject),
-            &definition_for_scripts.to_string(),
-        );
+        let value = definition_json(definition, chaincode.lifecycle);
+        self.add(&script_value_subject(&subject), &value.to_string());
         self.add_unhashed(
             version_subject(name, &definition.version),
             VERSION_HAS_RUN.to_owned(),
@@ -259,8 +256,8 @@ impl Digests {
                 .contains_key(&sanitize_subject(&script_value_subject(subject)))
     }
 
-    /// Whether [`Self::with_unfinished_mark`] has marked these digests: the channel may be between two
-    /// versions of the files.
+    /// Whether [`Self::with_unfinished_mark`] has marked these digests: the channel may be between
+    /// two versions of the files.
     pub fn is_unfinished(&self) -> bool {
         self.0.contains_key(UNFINISHED)
     }

@@ -86,8 +86,8 @@ pub struct DesiredOrg {
     #[serde(rename = "users")]
     pub users_of_retired_cas: Vec<String>,
     /// The certificates that the org's present CAs have revoked, as
-    /// [`crate::crypto::Revocations::revoked_cert_names`] names them. [`PlanFacts::revocations`] also has those
-    /// of retired CAs.
+    /// [`crate::crypto::Revocations::revoked_cert_names`] names them. [`PlanFacts::revocations`]
+    /// also has those of retired CAs.
     pub current_revocations: BTreeSet<String>,
 }
 

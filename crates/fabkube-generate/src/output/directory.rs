@@ -125,7 +125,7 @@ pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Erro
         };
         let text = yaml_document(object);
         if !has_changed {
-            has_changed = read_text(dir, path).ok().as_ref() != Some(&text);
+            has_changed = !read_text(dir, path).is_ok_and(|old_text| old_text == text);
         }
         dir.write(path, text.as_bytes(), mode)?;
     }

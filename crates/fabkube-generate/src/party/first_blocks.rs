@@ -164,11 +164,11 @@ fn claimed_and_archived_cas(
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
 ) -> Result<Vec<String>, Stop> {
-    let claimed_cas = imported_orgs
+    let mut fingerprints: Vec<_> = imported_orgs
         .iter()
         .filter(|org| org.msp_id == msp_id)
-        .flat_map(|org| org.former_cas.clone());
-    let mut fingerprints: Vec<_> = claimed_cas.collect();
+        .flat_map(|org| org.former_cas.clone())
+        .collect();
 
     for own_org in local.network.orgs.iter().filter(|org| org.msp_id == msp_id) {
         let former_msps = archived_msps(local.key_store, own_org)?;

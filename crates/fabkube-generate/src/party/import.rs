@@ -258,12 +258,10 @@ impl Import {
             let lookalike_warnings =
                 lookalike_msp_id_warnings(block_msp_ids, known_msp_ids.iter().copied());
             // Another company's orderers may have the same MSP ID as ours, such as `OrdererMSP`.
-            let comparable_content = first_blocks::disambiguate_orderer_msp_ids(content, local)?;
+            let disambiguated = first_blocks::disambiguate_orderer_msp_ids(content, local)?;
 
             problems.extend(lookalike_warnings.into_iter().map(at_block));
-            if let Some(problem) =
-                first_blocks::missing_own_orgs_problem(&comparable_content, local)
-            {
+            if let Some(problem) = first_blocks::missing_own_orgs_problem(&disambiguated, local) {
                 problems.push(at_block(problem));
             }
             problems.extend(self.trust_problems(block, local)?.into_iter().map(at_block));

@@ -171,7 +171,7 @@ fn ou_config_yaml(msp: &Value, files: &BTreeMap<String, String>) -> Result<Optio
 }
 
 /// An OU as `config.yaml` has it, which names its CA by a path among `files`.
-fn ou_entry(ou: &Value, pems_by_path: &BTreeMap<String, String>) -> Result<Value, String> {
+fn ou_entry(ou: &Value, files: &BTreeMap<String, String>) -> Result<Value, String> {
     let ou_name = str_or_empty(&ou["organizational_unit_identifier"]);
     let mut entry = json!({ "OrganizationalUnitIdentifier": ou_name });
 
@@ -180,7 +180,7 @@ fn ou_entry(ou: &Value, pems_by_path: &BTreeMap<String, String>) -> Result<Value
         let is_ca_path = |path: &str| {
             path.starts_with("msp/cacerts/") || path.starts_with("msp/intermediatecerts/")
         };
-        let (ca_path, _) = pems_by_path
+        let (ca_path, _) = files
             .iter()
             .find(|(path, pem)| is_ca_path(path) && pem.trim() == ca_pem.trim())
             .ok_or_else(|| format!("its unit {ou_name:?} does not name one of its CAs"))?;

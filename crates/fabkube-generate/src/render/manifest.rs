@@ -82,7 +82,8 @@ impl Manifest {
         .concat();
     }
 
-    /// The byte range of a top-level map in the text: `header_line` and the indented lines below it.
+    /// The byte range of a top-level map in the text: `header_line` and the indented lines below
+    /// it.
     fn section_range(&self, header_line: &str) -> Range<usize> {
         let mut lines = self.text.split_inclusive('\n');
         // `take_while` also consumes `header_line`, so `lines` continues with the body.

@@ -161,8 +161,7 @@ pub(crate) fn check_unique(objects: &[Object], problems: &mut Problems) {
 
 fn duplicate_object_problem(object: &Manifest, earlier_object: &Manifest) -> Problem {
     let Manifest { kind, name, .. } = object;
-    let are_from_different_templates = object.place != earlier_object.place;
-    if are_from_different_templates {
+    if object.place != earlier_object.place {
         let message = format!("two templates render the {kind} `{name}`");
         let help = "rename one of them, or the second replaces the first";
         return Problem::new(Code::DuplicateObject, message).help(help);

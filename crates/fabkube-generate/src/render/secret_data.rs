@@ -121,7 +121,6 @@ impl SecretValue {
         supplied: &SuppliedValues,
         salt: &[u8],
     ) -> Result<Self, String> {
-        // A Secret's `data` is in base64, but its `stringData` is not.
         let is_base64 = field == DATA;
         let decoded_text = if is_base64 {
             decode_base64_text(raw_text)

@@ -319,9 +319,8 @@ fn batch_wait_seconds(tally: &Tally, evidence: &Evidence) -> f64 {
     let gaps_between_blocks = tally.calls_by_block.len() as f64 - 1.0;
     // If blocks come faster than the timeout allows, orderers cut them by their size in bytes.
     let seconds_if_cut_by_timeout = gaps_between_blocks * timeout_seconds;
-    let tolerance_factor = 1.1;
-    let is_cut_by_bytes =
-        seconds_if_cut_by_timeout > tally.elapsed.as_secs_f64() * tolerance_factor;
+    let tolerance = 1.1;
+    let is_cut_by_bytes = seconds_if_cut_by_timeout > tally.elapsed.as_secs_f64() * tolerance;
     if is_cut_by_bytes {
         return 0.0;
     }

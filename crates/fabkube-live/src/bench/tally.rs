@@ -160,6 +160,7 @@ impl Tally {
     pub(super) fn completed_calls(&self) -> u64 {
         self.total_latency.len()
     }
+
     /// The number of calls that failed, or ended as invalid transactions.
     pub fn failed_calls(&self) -> u64 {
         self.failures.values().map(|failures| failures.calls).sum()

@@ -41,10 +41,8 @@ impl Dialer for PortForwardDialer {
             let description = format!("forwarding {}:{}", self.pod, self.port);
             let ports = [self.port];
             let request = self.pods.portforward(&self.pod, &ports);
-            let pending_forwarder = self.cluster.with_deadline(&description, request);
-            // Give up before the call's own deadline, which would blame the node for a stalled API
-            // server.
-            let Ok(forwarder_result) = tokio::time::timeout(DIAL_DEADLINE, pending_forwarder).await
+            let open_forwarder = self.cluster.with_deadline(&description, request);
+            let Ok(forwarder_result) = tokio::time::timeout(DIAL_DEADLINE, open_forwarder).await
             else {
                 let reason = "a port-forward gets no answer".to_owned();
                 return Err(self.no_route_error(self.cluster.unreachable_error(reason)));

@@ -45,9 +45,8 @@ impl Cluster {
         let stored_entries = self.history_entry_texts(network, namespace).await?;
         let is_config_map_missing = stored_entries.is_none();
         if is_config_map_missing {
-            // The merge patch below needs an existing ConfigMap.
-            let dummy_key = "network";
-            self.write_bookkeeping_config_map(network, &config_map, dummy_key, &network)
+            // The merge patch below needs an existing ConfigMap, so create it with a dummy key.
+            self.write_bookkeeping_config_map(network, &config_map, "network", &network)
                 .await?;
         }
 

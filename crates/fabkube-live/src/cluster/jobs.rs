@@ -74,7 +74,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Returns whether `this_job` belongs to the manifests that were applied last. If so,
+    /// Finds out whether `this_job` belongs to the manifests that were applied last. If so,
     /// deletes the network's other Jobs in its namespace, and an operator that kubectl has left
     /// behind. Otherwise, deletes `this_job`.
     pub async fn try_become_only_agent(

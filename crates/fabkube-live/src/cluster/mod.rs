@@ -68,10 +68,10 @@ use tracing::debug;
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The time limit for a kubeconfig's exec plug-in without a terminal.
-const LOGIN_DEADLINE: Duration = Duration::from_secs(20);
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The time limit for a kubeconfig's exec plug-in at a terminal.
-const INTERACTIVE_LOGIN_DEADLINE: Duration = Duration::from_secs(300);
+const INTERACTIVE_LOGIN_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The maximum number of concurrent requests to the cluster, its pods or Fabric nodes.
 pub const CONCURRENCY: usize = 16;
@@ -484,9 +484,9 @@ async fn log_in(config: Config) -> Result<Client, Error> {
     let is_interactive = std::io::stdin().is_terminal();
     // At a terminal, the exec plug-in may wait for the user to log in.
     let time_limit = if is_interactive {
-        INTERACTIVE_LOGIN_DEADLINE
+        INTERACTIVE_LOGIN_TIMEOUT
     } else {
-        LOGIN_DEADLINE
+        LOGIN_TIMEOUT
     };
     let login_task = tokio::task::spawn_blocking(|| {
         Client::try_from(config).map_err(|error| match &error {

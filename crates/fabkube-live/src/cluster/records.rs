@@ -52,8 +52,8 @@ pub struct Bookkeeping {
     /// The StatefulSets that a backup has stopped, each with its revision after the stop. An entry
     /// has no meaning for any other revision.
     pub stopped_by_backup: BTreeMap<Key, Revision>,
-    /// The value of [`GENESIS_FINGERPRINTS_FILE`] in each ConfigMap that has one, by the ConfigMap's
-    /// name.
+    /// The value of [`GENESIS_FINGERPRINTS_FILE`] in each ConfigMap that has one, by the
+    /// ConfigMap's name.
     fingerprints_by_config_map: BTreeMap<String, String>,
 }
 
@@ -210,7 +210,10 @@ impl Cluster {
         key: &Key,
         digests: &Digests,
     ) -> Result<(), Error> {
-        let data = json!({DIGESTS_FILE: digests.to_string(), GENESIS_FINGERPRINTS_FILE: joined_fingerprints(desired)});
+        let data = json!({
+            DIGESTS_FILE: digests.to_string(),
+            GENESIS_FINGERPRINTS_FILE: joined_fingerprints(desired),
+        });
         self.write_bookkeeping_data(&desired.name, key, data).await
     }
 
@@ -272,8 +275,7 @@ impl Cluster {
         mut data: Value,
     ) -> Result<(), Error> {
         data["format"] = FORMAT_VERSION.into();
-        let app_name = "fabkube";
-        let labels = names::network_wide_labels(network, app_name, BOOKKEEPING_COMPONENT);
+        let labels = names::network_wide_labels(network, "fabkube", BOOKKEEPING_COMPONENT);
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",

@@ -36,10 +36,10 @@ pub(super) fn controlled_secret_state(
         return Some(ObjectState::Same);
     }
 
-    let secret_ref = &object.key;
+    let secret = &object.key;
     let readers = manifests.by_key.iter().filter(|(candidate, manifest)| {
-        candidate.key.namespace == secret_ref.namespace
-            && refers_to_secret(&manifest["spec"], &secret_ref.name)
+        candidate.key.namespace == secret.namespace
+            && refers_to_secret(&manifest["spec"], &secret.name)
     });
     Some(ObjectState::Stale(StaleSecret {
         controller,
@@ -62,7 +62,7 @@ fn decoded_data(secret: &Value) -> BTreeMap<&str, Vec<u8>> {
         // Kubernetes accepts line breaks in base64.
         let bytes = BASE64_STANDARD
             .decode(text.replace(['\r', '\n'], ""))
-            .unwrap_or_else(|_invalid_base64| text.as_bytes().to_vec());
+            .unwrap_or_else(|_| text.as_bytes().to_vec());
         values.insert(key, bytes);
     }
     for (key, text) in text_entries("stringData") {

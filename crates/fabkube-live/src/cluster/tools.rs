@@ -23,8 +23,9 @@ pub(super) fn applying_tool(live: &Value) -> Option<&'static str> {
 }
 
 /// The two label values that can be the name of an object's network, the more reliable one first.
-/// An overlay can replace [`PART_OF_LABEL`]. If Argo CD tracks by label, [`NETWORK_LABEL`] is the name of
-/// its application, which can be that of another network, so both values are [`PART_OF_LABEL`].
+/// An overlay can replace [`PART_OF_LABEL`]. If Argo CD tracks by label, [`NETWORK_LABEL`] is the
+/// name of its application, which can be that of another network, so both values are
+/// [`PART_OF_LABEL`].
 pub(super) fn candidate_network_names(live_object: &Value) -> [&str; 2] {
     let is_tracked_by_argo_label = field_managers(live_object)
         .any(|entry| entry["manager"] == "argocd-controller")

@@ -190,42 +190,34 @@ impl Cluster {
         &self,
         namespace: &str,
         live_pod: &objects::Pod,
-        observed_pod: &mut ObservedPod,
+        pod: &mut ObservedPod,
     ) {
-        if let PodState::Crashing { container, .. } = &observed_pod.state {
-            let key = Key::new(namespace, &observed_pod.name);
-            observed_pod
-                .details
-                .extend(self.crash_lines(&key, container).await);
+        if let PodState::Crashing { container, .. } = &pod.state {
+            let key = Key::new(namespace, &pod.name);
+            pod.details.extend(self.crash_lines(&key, container).await);
         }
 
         // Before Kubernetes 1.32, `ImagePullBackOff` omits the pull error, so read it from Events.
-        if matches!(observed_pod.state, PodState::NoImage { .. }) {
-            let selector = format!("involvedObject.uid={},reason=Failed", observed_pod.uid);
-            let events = self
-                .list_events(namespace, &observed_pod.name, &selector)
-                .await;
+        if matches!(pod.state, PodState::NoImage { .. }) {
+            let selector = format!("involvedObject.uid={},reason=Failed", pod.uid);
+            let events = self.list_events(namespace, &pod.name, &selector).await;
             let pull_failure = events
                 .into_iter()
                 .rfind(|event| event.message.starts_with("Failed to pull"));
             if let Some(event) = pull_failure {
-                observed_pod.details = vec![event.message];
+                pod.details = vec![event.message];
             }
         }
 
-        if matches!(observed_pod.state, PodState::Starting | PodState::NotReady)
-            && observed_pod.details.is_empty()
-            && let Some(warning) = self.last_warning_event(namespace, &observed_pod.name).await
+        if matches!(pod.state, PodState::Starting | PodState::NotReady)
+            && pod.details.is_empty()
+            && let Some(warning) = self.last_warning_event(namespace, &pod.name).await
         {
-            observed_pod.details.push(warning);
+            pod.details.push(warning);
         }
 
-        if matches!(
-            observed_pod.state,
-            PodState::Unschedulable | PodState::Starting
-        ) {
-            self.add_claim_details(namespace, live_pod, observed_pod)
-                .await;
+        if matches!(pod.state, PodState::Unschedulable | PodState::Starting) {
+            self.add_claim_details(namespace, live_pod, pod).await;
         }
     }
 
@@ -235,12 +227,12 @@ impl Cluster {
         &self,
         namespace: &str,
         live_pod: &objects::Pod,
-        observed_pod: &mut ObservedPod,
+        pod: &mut ObservedPod,
     ) {
         // The scheduler's message can be stale, so discard it and check the claims themselves.
-        if observed_pod.details_mention_any(&["unbound immediate PersistentVolumeClaims"]) {
-            observed_pod.state = PodState::Starting;
-            observed_pod.details = Vec::new();
+        if pod.details_mention_any(&["unbound immediate PersistentVolumeClaims"]) {
+            pod.state = PodState::Starting;
+            pod.details = Vec::new();
         }
 
         let mut unbound_claims = Vec::new();
@@ -263,14 +255,14 @@ impl Cluster {
             };
             if is_permanent_claim_failure(event) {
                 unbound_claims.push(claim_name.to_owned());
-                observed_pod.details = vec![event.message.clone()];
-            } else if observed_pod.details.is_empty() {
-                observed_pod.details.push(event.message.clone());
+                pod.details = vec![event.message.clone()];
+            } else if pod.details.is_empty() {
+                pod.details.push(event.message.clone());
             }
         }
 
         if !unbound_claims.is_empty() {
-            observed_pod.state = PodState::UnboundClaims {
+            pod.state = PodState::UnboundClaims {
                 claims: unbound_claims,
             };
         }

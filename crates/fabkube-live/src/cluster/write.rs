@@ -31,9 +31,7 @@ impl Cluster {
             return Ok(());
         };
         let live_object = self.get_object(manifests, key).await?.unwrap_or_default();
-        let is_secret_of_other_controller =
-            secrets::controller_of_secret(key, &live_object).is_some();
-        if is_secret_of_other_controller {
+        if secrets::controller_of_secret(key, &live_object).is_some() {
             return Ok(());
         }
 

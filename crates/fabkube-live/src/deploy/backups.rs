@@ -347,7 +347,7 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
         .unwrap_or_default();
     let Some(previous_public_key) = latest_key_by_channel
         .values()
-        .find(|previous_public_key| **previous_public_key != current_public_key)
+        .find(|key| **key != current_public_key)
     else {
         return Ok(());
     };
@@ -474,11 +474,10 @@ async fn prune_backups(
         user.note(&format!("deleted `{name}`"));
     }
     if !pruned.other_series.is_empty() {
-        let max_listed = 3;
         user.show(Message::Advice(&advice!(
             "note: `keep` counts only the current series of backups; the others ({}) stay until you \
              run {}",
-            list_at_most(max_listed, pruned.other_series.iter()),
+            list_at_most(3, pruned.other_series.iter()),
             command::on_cluster("backup delete NAME")
         )));
     }

@@ -225,13 +225,13 @@ fn prepare_from_build(
         ),
     };
 
-    let mut signing_msp_ids = signer_msp_ids(network, &wallets, selected_org);
+    let mut signer_msp_ids = signer_msp_ids(network, &wallets, selected_org);
     let mut administrators = crypto::read_administrators(&key_request, problems)?;
     administrators.extend(crypto::former_administrators(network, key_store)?);
     if selected_org.is_none() {
         // An org that the files no longer have may have to sign its own removal.
         let removed_org_admins = crypto::administrators_of_removed_orgs(&key_request);
-        signing_msp_ids.extend(
+        signer_msp_ids.extend(
             removed_org_admins
                 .iter()
                 .map(|admin| admin.msp_id().to_owned()),
@@ -239,12 +239,12 @@ fn prepare_from_build(
         administrators.extend(removed_org_admins);
     }
 
-    let additional_admins = valid_additional_admins(network, &wallets, &signing_msp_ids);
+    let additional_admins = valid_additional_admins(network, &wallets, &signer_msp_ids);
     let selected_org_name = selected_org.map(|org| desired.orgs[org.id.index()].name.clone());
     let limits = RunLimits {
         mode,
         orgs: selected_org_name.map(|name| BTreeSet::from([name])),
-        signer_msp_ids: signing_msp_ids,
+        signer_msp_ids,
         additional_admins: additional_admins
             .iter()
             .map(|admin| admin.identity().mspid)

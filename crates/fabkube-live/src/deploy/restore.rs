@@ -40,9 +40,8 @@ impl BackupSession {
         }
         let adjustments = index.restore_adjustments(input, &retired_keys)?;
 
-        let progress_display = user.copy_progress();
-        let new_volume_run =
-            || VolumeRun::new(live, &self.store, user.timeout(), &progress_display);
+        let progress = user.copy_progress();
+        let new_volume_run = || VolumeRun::new(live, &self.store, user.timeout(), &progress);
         let observed = new_volume_run().observe_objects().await?;
         let nodes_added_later = backup::nodes_added_since(&input.desired, &observed, &index);
         let targets = backup::restore_targets(input, &index, &nodes_added_later)?;
@@ -114,7 +113,7 @@ impl BackupSession {
         let restored_subset = new_volume_run()
             .restore(&restoration, &journal, user.interrupted())
             .await?;
-        drop(progress_display);
+        drop(progress);
         user.note(&format!("restored `{name}`"));
         warn_of_forgotten_revocations(&index, &restored_subset.targets, user);
 
@@ -123,8 +122,8 @@ impl BackupSession {
         {
             // The project may hold an old backup key just for this restore, so don't record it.
             full_build.input.facts.backup_key = None;
-            let deploy_target = DeployTarget::new(full_build, live.cluster.clone());
-            return replace_old_keys(&deploy_target, user).await;
+            let target = DeployTarget::new(full_build, live.cluster.clone());
+            return replace_old_keys(&target, user).await;
         }
 
         self.wait_for_catch_up(live, &restored_subset, user).await?;

@@ -90,7 +90,6 @@ impl ChannelActivity {
     /// Adds up `groups`, which are in ledger order. Senders choose the time of their transactions,
     /// so times after `now`, in seconds since 1970, count as `now`.
     pub(super) fn new(groups: &[TransactionGroup], now: i64) -> Self {
-        // Clients choose the timestamps of their transactions, which can thus have any value.
         let clamped_time = |group: &TransactionGroup| group.time.clamp(0, now.max(0));
         let start_time = groups.first().map_or(0, clamped_time);
         let end_time = groups.iter().map(clamped_time).max().unwrap_or(0);

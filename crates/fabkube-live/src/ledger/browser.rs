@@ -241,20 +241,17 @@ impl<S: BlockSource> LedgerBrowser<S> {
     async fn explain_conflict(
         &self,
         block: Block,
-        invalid_transaction: &BlockTransaction,
+        loser: &BlockTransaction,
     ) -> Result<Explanation, Error> {
-        let mut search = ConflictSearch::new(invalid_transaction);
+        let mut search = ConflictSearch::new(loser);
         let transactions = run_blocking(move || block.transactions()).await;
         if let Some(explanation) = search.search_block(&transactions) {
             return Ok(explanation);
         }
 
-        let oldest_number = invalid_transaction
-            .height
-            .block
-            .saturating_sub(MAX_SEARCHED_BLOCKS);
+        let oldest_block = loser.height.block.saturating_sub(MAX_SEARCHED_BLOCKS);
         let mut searched_block_count = 0;
-        for number in (oldest_number..invalid_transaction.height.block).rev() {
+        for number in (oldest_block..loser.height.block).rev() {
             if search.has_ruled_out_all_reads() {
                 break;
             }
@@ -405,22 +402,21 @@ impl<S: BlockSource> LedgerBrowser<S> {
         indexed_blocks: &Range<u64>,
         height: u64,
     ) -> Result<(), Error> {
-        let last_common_block_number = indexed_blocks.end.min(height).saturating_sub(1);
-        let last_common_block = self.source.block(last_common_block_number).await?;
-        // An index can only grow at its end, so older blocks need the rebuild that `BrokenChain`
-        // triggers.
+        let last_common_number = indexed_blocks.end.min(height).saturating_sub(1);
+        let last_common_block = self.source.block(last_common_number).await?;
+        // An index can only grow at its end, so it must be rebuilt to include older blocks.
         let peers_have_older_blocks = indexed_blocks.start > 0
             && matches!(
                 self.source.block(indexed_blocks.start - 1).await,
                 Ok(Some(_))
             );
         if peers_have_older_blocks {
-            return Err(Error::BrokenChain(last_common_block_number));
+            return Err(Error::BrokenChain(last_common_number));
         }
 
         match last_common_block {
             Some(block) if index.has_block(&block)? => Ok(()),
-            _ => Err(Error::BrokenChain(last_common_block_number)),
+            _ => Err(Error::BrokenChain(last_common_number)),
         }
     }
 

@@ -17,24 +17,24 @@ const MAX_SEARCHED_RANGES: usize = 100;
 
 /// A search for the cause of `MVCC_READ_CONFLICT` or `PHANTOM_READ_CONFLICT`.
 pub(super) struct ConflictSearch<'a> {
-    invalidated_transaction: &'a BlockTransaction,
+    loser: &'a BlockTransaction,
     /// The reads that can still be the cause, with their versions.
     suspect_reads: BTreeMap<&'a StateKey, Option<Height>>,
     suspect_ranges: &'a [RangeRead],
 }
 
 impl<'a> ConflictSearch<'a> {
-    /// Starts a search for the write that has invalidated a transaction.
-    pub(super) fn new(invalidated_transaction: &'a BlockTransaction) -> Self {
+    /// Starts a search for the write that has invalidated the transaction `loser`.
+    pub(super) fn new(loser: &'a BlockTransaction) -> Self {
         let mut search = Self {
-            invalidated_transaction,
+            loser,
             suspect_reads: BTreeMap::new(),
             suspect_ranges: &[],
         };
-        if invalidated_transaction.code == ValidationCode::PHANTOM_READ_CONFLICT {
-            search.suspect_ranges = &invalidated_transaction.effects.ranges;
+        if loser.code == ValidationCode::PHANTOM_READ_CONFLICT {
+            search.suspect_ranges = &loser.effects.ranges;
         } else {
-            for read in &invalidated_transaction.effects.reads {
+            for read in &loser.effects.reads {
                 search.suspect_reads.insert(&read.key, read.version);
             }
         }
@@ -55,8 +55,8 @@ impl<'a> ConflictSearch<'a> {
     ) -> Option<Explanation> {
         for transaction in transactions.iter().rev() {
             let is_valid = transaction.code == ValidationCode::VALID;
-            let is_earlier = transaction.height < self.invalidated_transaction.height;
-            if !is_valid || !is_earlier {
+            let precedes_loser = transaction.height < self.loser.height;
+            if !is_valid || !precedes_loser {
                 continue;
             }
             for write in &transaction.effects.writes {
@@ -82,9 +82,7 @@ impl<'a> ConflictSearch<'a> {
             (Some(read_version), _) => read_version < write_height,
             (None, ValueUpdate::Put(_)) => true,
             // Within a block, even the deletion of a missing key is a conflict.
-            (None, ValueUpdate::Delete) => {
-                write_height.block == self.invalidated_transaction.height.block
-            }
+            (None, ValueUpdate::Delete) => write_height.block == self.loser.height.block,
             // A metadata write does not show whether the key exists, so check older writes.
             (None, ValueUpdate::MetadataOnly) => return None,
         };
@@ -99,8 +97,7 @@ impl<'a> ConflictSearch<'a> {
             (None, _) => "created",
             (Some(_), _) => "changed",
         };
-        let key_name =
-            LedgerKey::new(&write.key).name_relative_to(&self.invalidated_transaction.chaincode);
+        let key_name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
         Some(Explanation::new(
             format!(
                 "it read `{key_name}`, and another transaction {verb} that key before the commit"
@@ -135,8 +132,7 @@ impl<'a> ConflictSearch<'a> {
             "wrote"
         };
 
-        let key_name =
-            LedgerKey::new(&write.key).name_relative_to(&self.invalidated_transaction.chaincode);
+        let key_name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
         Some(Explanation::new(
             format!(
                 "it read {}, and another transaction {verb} `{key_name}` before the commit",

@@ -136,7 +136,6 @@ impl Observed {
 
         let mut desired_with_cas = desired.clone();
         for org in &mut desired_with_cas.orgs {
-            // An org has no CA yet after an edit of its `Domain`.
             if org.ca_fingerprints.is_empty() {
                 org.ca_fingerprints.extend(cas_from_marks.clone());
             }

@@ -95,6 +95,7 @@ pub(super) fn url_encode(text: &str) -> String {
 fn split_at_backticks(text: &str) -> Vec<String> {
     text.split('`').map(str::to_owned).collect()
 }
+
 /// Formats a number with thousands separators, such as `1,234,567`.
 fn format_number(number: u64) -> String {
     match number {

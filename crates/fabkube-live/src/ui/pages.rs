@@ -183,17 +183,12 @@ impl<S: BlockSource> Pages<'_, S> {
     }
 
     /// The pages below `/channels/NAME`.
-    async fn route_channel(
-        &self,
-        channel_name: &str,
-        path: &[&str],
-        query: &Query,
-    ) -> Result<Page, Error> {
+    async fn route_channel(&self, name: &str, path: &[&str], query: &Query) -> Result<Page, Error> {
         let Some(ledger) = self
             .site
             .ledgers
             .iter()
-            .find(|ledger| ledger.channel == channel_name)
+            .find(|ledger| ledger.channel == name)
         else {
             return Err(page_not_found());
         };

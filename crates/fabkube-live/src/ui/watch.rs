@@ -193,17 +193,17 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     }
 
     async fn build_index_on_request(&self, ledger: &LedgerBrowser<S>) {
-        let build_state = &self.index_builds[&*ledger.channel];
+        let build = &self.index_builds[&*ledger.channel];
         loop {
-            build_state.requested.notified().await;
+            build.requested.notified().await;
             // Opening the index builds it, so nothing needs to be read.
-            let result = ledger.with_index(&build_state.progress, |_| Ok(())).await;
+            let result = ledger.with_index(&build.progress, |_| Ok(())).await;
             let failure = result.err().map(|error| error.to_string());
-            let is_repeated_failure = failure.is_some() && *build_state.failure.borrow() == failure;
+            let is_repeated_failure = failure.is_some() && *build.failure.borrow() == failure;
 
-            build_state.failure.replace(failure);
-            build_state.is_running.set(false);
-            build_state.ended.notify_waiters();
+            build.failure.replace(failure);
+            build.is_running.set(false);
+            build.ended.notify_waiters();
             if !is_repeated_failure {
                 self.notify_pages();
             }
@@ -216,25 +216,25 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
         ledger: &LedgerBrowser<S>,
         read: impl Fn(&LedgerIndex) -> Result<T, Error>,
     ) -> Result<IndexRead<T>, Error> {
-        let index_build = &self.index_builds[ledger.channel.as_str()];
+        let build = &self.index_builds[&*ledger.channel];
         // Listen before the first `await`, so that the end of a build cannot be missed.
-        let build_ended = index_build.ended.notified();
-        let needs_background_build = index_build.is_running.get()
+        let build_ended = build.ended.notified();
+        let needs_background_build = build.is_running.get()
             || ledger.unindexed_blocks(ledger.source.height().await?) > MAX_FOREGROUND_BLOCKS;
         if needs_background_build {
-            let was_running = index_build.is_running.replace(true);
+            let was_running = build.is_running.replace(true);
             if !was_running {
-                index_build.requested.notify_one();
+                build.requested.notify_one();
             }
 
             if timeout(INDEX_WAIT_TIMEOUT, build_ended).await.is_err() {
-                let indexed_blocks = index_build.progress.done.load(Relaxed);
-                let total_blocks = index_build.progress.total.load(Relaxed);
+                let indexed_blocks = build.progress.done.load(Relaxed);
+                let total_blocks = build.progress.total.load(Relaxed);
                 return Ok(IndexRead::NotReady(
                     json!({"done": indexed_blocks, "total": total_blocks.max(indexed_blocks)}),
                 ));
             }
-            if let Some(error) = &*index_build.failure.borrow() {
+            if let Some(error) = &*build.failure.borrow() {
                 return Ok(IndexRead::NotReady(json!({"error": error})));
             }
         }

@@ -28,10 +28,9 @@ const EXTENSION_HEADER_LENGTH: usize = 8;
 /// default format: version 2 or 3, with SHA-1.
 pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
     let (header, mut rest) = index.split_at_checked(HEADER_LENGTH)?;
-    let signature = &header[..4];
     let version = read_big_endian(&header[4..8]);
     let entry_count = read_big_endian(&header[8..]);
-    if signature != SIGNATURE || !matches!(version, 2 | 3) {
+    if !header.starts_with(SIGNATURE) || !matches!(version, 2 | 3) {
         return None;
     }
 

@@ -41,9 +41,9 @@ impl Dir {
         self.writable_path(Dir::itself())?;
 
         // Links outside a work tree or project are trusted: only the user can have added them.
-        let is_in_work_tree_or_project =
+        let is_in_shared_tree =
             links::work_tree_or_project(self.real_path(), self.project.as_deref()).is_some();
-        if !is_in_work_tree_or_project {
+        if !is_in_shared_tree {
             return Ok(());
         }
 

@@ -20,7 +20,6 @@ const PROJECT_FILES: [&str; 5] = [
 pub fn path_to_enclosing_project() -> Option<PathBuf> {
     let current_dir = fs::canonicalize(".").ok()?;
     let mut stop_markers = PROJECT_FILES.to_vec();
-    // The search must not leave the work tree, nor skip a folder with settings of its own.
     stop_markers.extend(["values.yaml", ".git"]);
     let project_dir = current_dir
         .ancestors()
@@ -33,7 +32,6 @@ pub fn path_to_enclosing_project() -> Option<PathBuf> {
         .into_iter()
         .find_map(|name| project_dir.join(name).symlink_metadata().ok())?;
     let current_dir_metadata = current_dir.metadata().ok()?;
-    // Another user could have planted the project in a shared folder such as `/tmp`.
     if !has_same_owner(&project_file_metadata, &current_dir_metadata) {
         return None;
     }
@@ -163,7 +161,6 @@ pub(super) fn check_not_disguised_by_link(
     let target_name = normalized_name(target);
     let has_same_type = match link_name.rsplit_once('.') {
         Some((_, link_extension)) => {
-            // Any of the target's extensions may match, as in `values.yaml.dev`.
             let mut target_extensions = target_name.split('.').skip(1);
             target_extensions.any(|extension| extension == link_extension)
         }

@@ -115,7 +115,6 @@ impl Dir {
                 if error.kind() == io::ErrorKind::CrossesDevices
                     && staging == Staging::ScratchDir =>
             {
-                // A file cannot be renamed from one file system to another.
                 self.write_file(file, if_exists, Staging::SameDir)
             }
             Err(error) => Err(Error::io("write", path, error)),

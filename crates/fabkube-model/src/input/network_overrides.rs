@@ -48,7 +48,6 @@ impl NetworkOverrides {
 
         for mut file in self.files {
             if file.is_shared_by_environments {
-                // PIVT's values.yaml has defaults, which must not override network.yaml.
                 pivt::remove_overridden_values(&mut file.tree, tree, problems);
             }
             if file.tree.entries().is_empty() {

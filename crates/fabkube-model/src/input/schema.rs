@@ -214,7 +214,6 @@ impl SchemaWriter {
     /// The levels that describe the items of the list or map at `path`. An org has the settings of
     /// the whole file, and a node has the settings of its component.
     fn default_levels_for_items(&self, path: &str) -> DefaultLevels<'_> {
-        // An org can override any top-level setting, and a node also those of its component.
         let fallback_levels = match path {
             "orgs" => vec![&self.defaults_tree],
             "orgs.nodes" => ["peer", "orderer", "defaults"]

@@ -73,8 +73,8 @@ impl InputWatcher {
         self.stamps = self.read_stamps();
     }
 
-    /// A file that was changed, added or removed since the last [`Self::record_baseline`]; `None` if there
-    /// is none.
+    /// A file that was changed, added or removed since the last [`Self::record_baseline`]; `None`
+    /// if there is none.
     pub fn changed_file(&self) -> Option<PathBuf> {
         let current_stamps = self.read_stamps();
         current_stamps
@@ -87,12 +87,12 @@ impl InputWatcher {
     fn read_stamps(&self) -> BTreeMap<PathBuf, Stamp> {
         let mut files = self.files.clone();
         for folder in &self.source_folders {
-            if let Ok(build_context) = BuildContext::list(folder) {
+            if let Ok(context) = BuildContext::list(folder) {
                 files.extend(
-                    build_context
+                    context
                         .files
                         .iter()
-                        .map(|file| build_context.dir.display_path(file)),
+                        .map(|file| context.dir.display_path(file)),
                 );
             }
         }

@@ -48,8 +48,7 @@ impl LockRevision {
             Tree::Map(OrderedMap(entries)) => {
                 let mut seen_keys = BTreeSet::new();
                 for (Spanned { value: key, .. }, subtree) in entries {
-                    let is_new_key = seen_keys.insert(key.clone());
-                    if !is_new_key {
+                    if !seen_keys.insert(key.clone()) {
                         self.has_duplicate_keys = true;
                     }
                     let mut child_path = path.clone();
@@ -162,8 +161,8 @@ impl Merge {
             }
         }
 
-        let first_value = values.first()?;
-        if first_value.is_array() {
+        let is_list = values.first()?.is_array();
+        if is_list {
             let items = self.distinct_list_items_at(path);
             return Some(items.into_iter().cloned().collect());
         }

@@ -56,14 +56,10 @@ impl Network {
     pub fn forwarded_ports(&self) -> Vec<PortForward> {
         let (peer_orgs, orderer_orgs): (Vec<_>, Vec<_>) =
             self.orgs.iter().partition(|org| org.kind == OrgKind::Peer);
-        let orgs_in_port_order = [peer_orgs, orderer_orgs].concat();
+        let orgs = [peer_orgs, orderer_orgs].concat();
 
         let mut forwards = Vec::new();
-        for (index, org) in orgs_in_port_order
-            .iter()
-            .filter(|org| org.has_peers())
-            .enumerate()
-        {
+        for (index, org) in orgs.iter().filter(|org| org.has_peers()).enumerate() {
             let gateway_name = match &org.service {
                 Some(service) => &service.name,
                 None => &org.name,
@@ -88,7 +84,7 @@ impl Network {
             });
         }
 
-        for (index, org) in orgs_in_port_order.iter().enumerate() {
+        for (index, org) in orgs.iter().enumerate() {
             let Some(ca) = &org.fabric_ca else { continue };
             forwards.push(PortForward {
                 name: ca.name.clone(),

@@ -497,7 +497,6 @@ impl Network {
             if org.kind == OrgKind::Peer {
                 org.nodes.clear();
             }
-            // Blocks contain the certificates of users only as `admincerts`.
             if !org.node_ous.uses_admincerts() {
                 org.users.clear();
             }

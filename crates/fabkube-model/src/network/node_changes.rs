@@ -135,7 +135,7 @@ fn check_volume_owners(
 ) {
     let org_dir = lock::folder_key(&org.dir());
     let mut new_names = Vec::new();
-    let mut first_node_before_renaming = None;
+    let mut first_renamed_node = None;
     let mut reused_names = Vec::new();
     for node in &org.nodes {
         let is_same_node = |previous_node: &&PreviousNode<'_>| {
@@ -148,11 +148,11 @@ fn check_volume_owners(
             }
         } else if let Some(previous_node) = previous_by_name.values().copied().find(is_same_node) {
             new_names.push(node.name.as_str());
-            first_node_before_renaming.get_or_insert(previous_node);
+            first_renamed_node.get_or_insert(previous_node);
         }
     }
 
-    if let Some(previous_node) = first_node_before_renaming {
+    if let Some(previous_node) = first_renamed_node {
         problems.push(renamed_nodes_problem(org, &new_names, previous_node));
     }
     if !reused_names.is_empty() {

@@ -18,7 +18,7 @@ pub(super) struct Staged {
     changes: Vec<Change>,
     /// What was at each path before its first change; `None` for nothing.
     original_contents: BTreeMap<PathBuf, Option<SecretBytes>>,
-    /// The paths on disk that [`Store::treat_as_missing`] treats as missing. None of them is below another.
+    /// The paths passed to [`Store::treat_as_missing`]. None of them is below another.
     hidden: BTreeSet<PathBuf>,
 }
 

@@ -203,8 +203,7 @@ impl NodeDeserializer<'_> {
         );
         // configtxgen panics on a non-string key, except at the root and inside lists.
         let is_root = matches!(self.path, Path::Root);
-        let mimics_configtxgen = self.is_weakly_typed();
-        let must_be_string = mimics_configtxgen && !is_root && !self.path.is_in_list();
+        let must_be_string = self.is_weakly_typed() && !is_root && !self.path.is_in_list();
         if must_be_string && !is_string {
             self.context
                 .report_non_string_key(key, Path::Key(&self.path, &scalar.text));

@@ -111,17 +111,12 @@ impl Args {
             report::line("nothing to delete");
             return Ok(());
         }
-        match volume_fate {
-            VolumeFate::Delete => {
-                self.confirm_volume_deletion(&teardown, network_name, project_args)?;
-            }
-            VolumeFate::Keep => {
-                if !self.yes {
-                    confirm_action(&format!(
-                        "delete {objects}, and keep the ledgers in {volumes}"
-                    ))?;
-                }
-            }
+        if volume_fate == VolumeFate::Delete {
+            self.confirm_volume_deletion(&teardown, network_name, project_args)?;
+        } else if !self.yes {
+            confirm_action(&format!(
+                "delete {objects}, and keep the ledgers in {volumes}"
+            ))?;
         }
 
         self.destroy_unless_interrupted(live, &teardown, volume_fate)

@@ -80,18 +80,13 @@ pub(crate) fn review_text(proposal: &SignableUpdate, review: &Review) -> String 
 
 /// The advice that says to whom to send each proposal file, and how they sign it.
 pub(crate) fn signing_advice(proposals: &[WaitingProposal]) -> Vec<Advice> {
-    const MAX_LISTED_RECIPIENTS: usize = 10;
-
     let mut lines = Vec::new();
     for proposal in proposals {
         let file_name = proposal.file.file_name().unwrap_or_default().display();
         let path = proposal.file.display();
-        let missing_external_signers = &proposal.missing_signers - &proposal.missing_own_signers;
-        if !missing_external_signers.is_empty() {
-            let recipients = one_line(&list_at_most(
-                MAX_LISTED_RECIPIENTS,
-                missing_external_signers.iter(),
-            ));
+        let external_signers = &proposal.missing_signers - &proposal.missing_own_signers;
+        if !external_signers.is_empty() {
+            let recipients = one_line(&list_at_most(MAX_LISTED_SIGNERS, external_signers.iter()));
             lines.push(advice!(
                 "send `{path}` to {recipients}, who sign it with `fabkube apply --proposal \
                  {file_name}`"

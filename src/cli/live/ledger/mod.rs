@@ -93,13 +93,6 @@ pub(crate) struct KeyArgs {
     common: CommonArgs,
 }
 
-/// Whether a listing of blocks waits for new ones.
-#[derive(Clone, Copy)]
-enum TailMode {
-    StopAtNewest,
-    Follow,
-}
-
 impl Command {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         match self {
@@ -112,15 +105,24 @@ impl Command {
                 tail,
                 follow,
                 common,
-                invalid: false,
-            } => {
-                let mode = if *follow {
-                    TailMode::Follow
-                } else {
-                    TailMode::StopAtNewest
-                };
-                common.print_blocks(*tail, mode, project_args)
-            }
+                ..
+            } => common
+                .caller_args
+                .run_on_channel(project_args, async |caller| {
+                    let height = caller.height().await?;
+                    let first_block = height.saturating_sub(*tail);
+                    let end_block = if *follow { u64::MAX } else { height };
+
+                    print(common.output.blocks_heading())?;
+                    let print_block = async |block: Block| {
+                        common
+                            .output
+                            .print_transactions(block.transactions().iter().map(Summary::new))
+                    };
+                    caller
+                        .follow_blocks(first_block..end_block, print_block)
+                        .await
+                }),
             Self::Tx { id, common } => common.print_transaction(id, project_args),
             Self::State { keys, prefix } => {
                 keys.print_state(prefix.as_deref().unwrap_or(""), project_args)
@@ -131,33 +133,6 @@ impl Command {
 }
 
 impl CommonArgs {
-    /// Prints the newest `block_count` blocks, and then new ones if `mode` says so.
-    fn print_blocks(
-        &self,
-        block_count: u64,
-        mode: TailMode,
-        project_args: &ProjectArgs,
-    ) -> anyhow::Result<()> {
-        self.caller_args
-            .run_on_channel(project_args, async |caller| {
-                let height = caller.height().await?;
-                let first_block = height.saturating_sub(block_count);
-                let end_block = match mode {
-                    TailMode::StopAtNewest => height,
-                    TailMode::Follow => u64::MAX,
-                };
-
-                print(self.output.blocks_heading())?;
-                let print_block = async |block: Block| {
-                    self.output
-                        .print_transactions(block.transactions().iter().map(Summary::new))
-                };
-                caller
-                    .follow_blocks(first_block..end_block, print_block)
-                    .await
-            })
-    }
-
     fn print_invalid_transactions(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         self.caller_args
             .run_on_channel(project_args, async |caller| {
@@ -235,7 +210,7 @@ impl KeyArgs {
         }
     }
 
-    /// Prints what `read` finds for `key_or_prefix`, with `format_table` or as a JSON array.
+    /// Prints what `read_rows` finds for `key_or_prefix`, with `format_table` or as a JSON array.
     fn print_rows<T: Serialize>(
         &self,
         key_or_prefix: &str,

@@ -131,17 +131,11 @@ pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter)
     const MAX_LISTED_ENDORSERS: usize = 10;
 
     let mut lines = vec![explanation.message.clone()];
-    if let Some(conflicting_transaction) = &explanation.invalidated_by {
-        lines.push(format!(
-            "the other transaction: {}",
-            conflicting_transaction.id
-        ));
-        let position = format_height(conflicting_transaction.height);
-        let function = &conflicting_transaction.function;
-        lines.push(format!(
-            "  `{function}` by {}, {position}",
-            conflicting_transaction.sender
-        ));
+    if let Some(other) = &explanation.invalidated_by {
+        lines.push(format!("the other transaction: {}", other.id));
+        let position = format_height(other.height);
+        let function = &other.function;
+        lines.push(format!("  `{function}` by {}, {position}", other.sender));
     }
     if let Some(policy) = &explanation.policy {
         lines.push(format!("the policy: {policy}"));

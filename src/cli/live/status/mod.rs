@@ -224,8 +224,7 @@ impl Monitor {
                     );
                 }
             }
-            let on_warning = report::print_error_or_warning;
-            status = self.next_status(on_warning).await;
+            status = self.next_status(report::print_error_or_warning).await;
         }
     }
 

@@ -39,7 +39,6 @@ impl WaitProgress {
         }
 
         let summary = progress_summary(status);
-        // Without a visible spinner, each new summary is printed as a line.
         if !self.spinner.is_hidden() {
             self.spinner.set_message(summary);
         } else if summary != self.last_summary {

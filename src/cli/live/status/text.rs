@@ -22,6 +22,7 @@ const MAX_LISTED_CHANNELS: usize = 4;
 /// chaincodes. `kube_context` is the kubeconfig context, for the first line.
 pub(super) fn status_text(status: &Status, kube_context: &str, reporter: &Reporter) -> Text {
     const MAX_LISTED_NAMESPACES: usize = 3;
+
     let health = match status.health {
         Health::Healthy => bold_text(AnsiColor::Green, "healthy"),
         Health::Unhealthy => bold_text(AnsiColor::Red, "not healthy"),

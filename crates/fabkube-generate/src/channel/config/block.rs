@@ -252,8 +252,7 @@ pub(crate) fn read_config(bytes: &[u8]) -> Result<ConfigBlock, String> {
     if header.data_hash != Sha256::digest(envelope_bytes)[..] {
         return Err("its hash does not match its data".into());
     }
-    let metadata_entries = block.metadata.unwrap_or_default().metadata;
-    if metadata_entries.is_empty() {
+    if block.metadata.unwrap_or_default().metadata.is_empty() {
         return Err("it has no metadata".into());
     }
 

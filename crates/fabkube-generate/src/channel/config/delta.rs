@@ -92,8 +92,7 @@ fn elements_with_new_versions<T: Element>(
     let mut elements = BTreeMap::new();
     for (key, element) in updated {
         let has_same_content = |original_element: &T| {
-            let at_original_version = element.with_version(original_element.version());
-            at_original_version == *original_element
+            element.with_version(original_element.version()) == *original_element
         };
         let version = match original.get(key) {
             Some(original_element) if has_same_content(original_element) => {

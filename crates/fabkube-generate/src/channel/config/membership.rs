@@ -17,8 +17,8 @@ pub struct Membership {
     pub consenter_keys: Vec<String>,
     /// The number of anchor peers, by the name of the organization.
     pub anchor_peer_counts: BTreeMap<String, usize>,
-    /// The certificates that each member has revoked, as [`Revocations::revoked_cert_names`] names them, by MSP
-    /// ID.
+    /// The certificates that each member has revoked, as [`Revocations::revoked_cert_names`] names
+    /// them, by MSP ID.
     pub revoked_certs: BTreeMap<String, BTreeSet<String>>,
 }
 

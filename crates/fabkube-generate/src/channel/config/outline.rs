@@ -76,11 +76,11 @@ impl Outline {
 
 /// The rules of the policies of `/Channel` and its sections as text, by their paths.
 fn describe_top_level_policies(root: &ConfigGroup) -> BTreeMap<String, String> {
-    let mut groups_by_prefix = Vec::new();
-    for (name, section) in &root.groups {
-        groups_by_prefix.push((format!("{name}/"), section));
-    }
-    groups_by_prefix.push((String::new(), root));
+    let groups_by_prefix = root
+        .groups
+        .iter()
+        .map(|(name, group)| (format!("{name}/"), group))
+        .chain([(String::new(), root)]);
 
     let mut rules_by_path = BTreeMap::new();
     for (path_prefix, group) in groups_by_prefix {

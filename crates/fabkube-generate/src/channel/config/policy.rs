@@ -235,11 +235,7 @@ pub(crate) fn resolve_policy<P>(
     if policy.r#type != POLICY_IMPLICIT_META {
         return leaf_policy_to_rule(policy);
     }
-    let Some(network::Policy::ImplicitMeta {
-        rule: meta_rule,
-        sub_policy,
-    }) = decode_policy(policy)
-    else {
+    let Some(network::Policy::ImplicitMeta { rule, sub_policy }) = decode_policy(policy) else {
         return leaf_policy_to_rule(policy);
     };
 
@@ -256,7 +252,7 @@ pub(crate) fn resolve_policy<P>(
             resolve_policy(root, &subgroup_path, &sub_policy, leaf_policy_to_rule)
         })
         .collect();
-    Rule::from_sub_policies(meta_rule.threshold(subgroup_rules.len()), subgroup_rules)
+    Rule::from_sub_policies(rule.threshold(subgroup_rules.len()), subgroup_rules)
 }
 
 /// The signatures that satisfy the endorsement policy of a chaincode or a collection. `None` if it

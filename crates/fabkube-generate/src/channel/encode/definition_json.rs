@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 /// `templates/job/_compare.jq` computes from the output of `peer`. For Fabric 1.4, `peer` shows
 /// only the version.
 pub(crate) fn definition_json(definition: &Definition, lifecycle: Lifecycle) -> Value {
-    // The Job compares this with the output of `peer`, which has only the version in Fabric 1.4.
     if lifecycle == Lifecycle::Instantiation {
         return json!({"version": definition.version});
     }

@@ -60,7 +60,6 @@ fn org_identities(org: &Org, encoding: EncodingInput<'_>) -> Vec<Identity> {
     for (_, material) in admins {
         identities.push(new_identity(IdentityKind::Admin, &material.signing_cert));
     }
-    // Policies seldom tell clients apart, and an org can have thousands.
     for (_, material) in clients.into_iter().take(MAX_CLIENTS) {
         identities.push(new_identity(IdentityKind::Client, &material.signing_cert));
     }

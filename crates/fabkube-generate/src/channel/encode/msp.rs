@@ -305,7 +305,6 @@ impl MspEncoder<'_> {
                 "set `Certificate` to a file that exists in the MSP folder, such as \
                  `cacerts/FILE.pem`",
             );
-        // For an MSP in the store, the checks of the store have already reported this.
         self.report_if_outside_store(problem, problems);
     }
 

@@ -69,31 +69,16 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
             }
         };
 
-    let default_for_group = default_group_mod_policy(path);
-    note_if_unusual(
-        &path_text,
-        group.version,
-        &group.mod_policy,
-        default_for_group,
-    );
+    let group_default = default_group_mod_policy(path);
+    note_if_unusual(&path_text, group.version, &group.mod_policy, group_default);
     for (name, policy) in &group.policies {
         let element = format!("{path_text} policy {name}");
-        note_if_unusual(
-            &element,
-            policy.version,
-            &policy.mod_policy,
-            default_for_group,
-        );
+        note_if_unusual(&element, policy.version, &policy.mod_policy, group_default);
     }
     for (key, value) in &group.values {
         let element = format!("{path_text} {key}");
-        let default_for_value = default_value_mod_policy(path, key);
-        note_if_unusual(
-            &element,
-            value.version,
-            &value.mod_policy,
-            default_for_value,
-        );
+        let value_default = default_value_mod_policy(path, key);
+        note_if_unusual(&element, value.version, &value.mod_policy, value_default);
     }
     if msp_of(group).is_some_and(|msp| msp.signing_identity.is_some()) {
         lines.push(format!("{path_text} MSP has a signing identity"));

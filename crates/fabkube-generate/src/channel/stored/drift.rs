@@ -47,14 +47,11 @@ fn check_hosts(
         return;
     }
 
+    let hosts: Vec<&str> = unresolvable_hosts.iter().copied().collect();
     let message = format!(
         "the genesis block of channel `{}` names hosts that do not resolve in the cluster: `{}`",
         channel.name,
-        unresolvable_hosts
-            .iter()
-            .copied()
-            .collect::<Vec<_>>()
-            .join("`, `")
+        hosts.join("`, `")
     );
 
     let are_domain_names = unresolvable_hosts

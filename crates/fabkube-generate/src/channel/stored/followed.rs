@@ -163,7 +163,7 @@ pub(crate) fn stored_newest_block(
 /// lack.
 pub(super) fn read_newest_block(
     channel: &Channel,
-    genesis_bytes: &[u8],
+    genesis: &[u8],
     network: &Network,
     store: &Store,
     problems: &mut Problems,
@@ -172,7 +172,7 @@ pub(super) fn read_newest_block(
         return Ok(None);
     };
     let name = &channel.name;
-    let Some(newest_block) = stored_newest_block(name, lock_entry, genesis_bytes, store)? else {
+    let Some(newest_block) = stored_newest_block(name, lock_entry, genesis, store)? else {
         let message = format!("this is not the block of `{name}` that `fabkube.lock` lists");
         let help = advice!(
             "restore the file from git, or import the channel's newest config block: {}",
@@ -183,13 +183,9 @@ pub(super) fn read_newest_block(
         return Ok(None);
     };
 
-    if let Some(field) = mismatched_lock_field(
-        name,
-        lock_entry,
-        genesis_bytes,
-        &newest_block.content,
-        store,
-    )? {
+    if let Some(field) =
+        mismatched_lock_field(name, lock_entry, genesis, &newest_block.content, store)?
+    {
         let message = format!(
             "`importedChannels.{name}.{field}` in `fabkube.lock` does not match the channel's blocks"
         );

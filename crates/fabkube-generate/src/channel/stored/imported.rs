@@ -158,8 +158,9 @@ fn changes_members_or_consensus(change: &ConfigChange) -> bool {
     }
 }
 
-/// Gives the consenters in `desired_config` the addresses that they have in the block. A consenter's
-/// key gives rights, but its address does not, and configtxgen writes other addresses than fabkube.
+/// Gives the consenters in `desired_config` the addresses that they have in the block. A
+/// consenter's key gives rights, but its address does not, and configtxgen writes other addresses
+/// than fabkube.
 fn adopt_consenter_addresses(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
     let block_consenters = consenters(block_config);
     let mut desired_consenters = consenters(desired_config);

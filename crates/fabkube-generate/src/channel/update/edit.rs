@@ -191,7 +191,6 @@ fn adopt_consenter(
     let mut replacements = consenters(target);
     replacements.retain(|consenter| tls_key_fingerprint(consenter) == fingerprint);
 
-    // If the target replaces the consenter's TLS key, the list still has the old one.
     let running_fingerprint = running_tls_key_fingerprint(current, target, fingerprint);
     let position = consenter_list
         .iter()

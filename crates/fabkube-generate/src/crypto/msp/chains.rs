@@ -189,14 +189,14 @@ impl ChainError {
         let name = &certificate.common_name;
         match self {
             ChainError::UnknownIssuer => format!("`{name}` was not issued by a CA of the MSP"),
-            ChainError::CaNotYetValid(ca_name) => {
+            ChainError::CaNotYetValid(ca) => {
                 format!(
-                    "`{name}` is valid from an earlier date than its CA `{ca_name}`, so Fabric rejects \
+                    "`{name}` is valid from an earlier date than its CA `{ca}`, so Fabric rejects \
                      it"
                 )
             }
-            ChainError::CaExpired(ca_name) => format!(
-                "`{name}` is valid from a date after its CA `{ca_name}` expired, so Fabric rejects it"
+            ChainError::CaExpired(ca) => format!(
+                "`{name}` is valid from a date after its CA `{ca}` expired, so Fabric rejects it"
             ),
             ChainError::MultipleChains(count) => {
                 format!("`{name}` has {count} chains to a root CA, but Fabric accepts only one")

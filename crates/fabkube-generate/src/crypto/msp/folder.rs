@@ -324,12 +324,14 @@ impl MspFolder {
         let [folder, file_name] = parts.as_slice() else {
             return None;
         };
+        if *folder == "crls" {
+            return None;
+        }
         let (_, files) = self
             .folders()
             .into_iter()
             .find(|(name, _)| folder == name)?;
-        let holds_certificates = *folder != "crls";
-        holds_certificates.then_some((files, *file_name))
+        Some((files, file_name))
     }
 
     /// The certificate file at a path that `config.yaml` names; `None` if this MSP does not have

@@ -77,8 +77,8 @@ impl Revocations {
         hex::decode(serial).is_ok_and(|serial| self.cas_by_serial.contains_key(&serial))
     }
 
-    /// Whether `name`, a text from [`Self::revoked_cert_names`], has the serial number of this certificate. The
-    /// CA is not compared.
+    /// Whether `name`, a text from [`Self::revoked_cert_names`], has the serial number of this
+    /// certificate. The CA is not compared.
     pub fn name_has_serial_of(name: &str, certificate: &Certificate) -> bool {
         name.split(' ').next() == Some(&hex::encode(&certificate.serial))
     }
@@ -89,8 +89,8 @@ impl Revocations {
         self.cert_names_with_issuers().map(|(name, _)| name)
     }
 
-    /// The name of each revoked certificate, as in [`Self::revoked_cert_names`], with the CA that has revoked
-    /// it.
+    /// The name of each revoked certificate, as in [`Self::revoked_cert_names`], with the CA that
+    /// has revoked it.
     pub fn cert_names_with_issuers(&self) -> impl Iterator<Item = (String, &Certificate)> {
         self.serials_with_issuers()
             .map(|(serial, ca)| (format!("{serial} of {}", ca.common_name), ca))

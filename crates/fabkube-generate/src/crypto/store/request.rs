@@ -94,6 +94,7 @@ impl ConsenterKeyKind {
             ConsenterKeyKind::Signing => Usage::Identity,
         }
     }
+
     /// The subfolder of a node's folder that contains this kind of key: `tls` or `msp`.
     pub(crate) fn folder(self) -> &'static str {
         match self {

@@ -35,11 +35,11 @@ impl fmt::Debug for SigningIdentity {
 }
 
 impl SigningIdentity {
-    /// Reads the identities of an MSP folder, which must come from [`Store::open_for_private_keys`]. The last
-    /// one has the first certificate in `signcerts/`, as in Fabric, and its key from `keystore/`.
-    /// Older certificates for that key in `admincerts/` come before it: until a channel is updated,
-    /// it knows an administrator by one of these. Reports a problem and fails if the folder cannot
-    /// sign.
+    /// Reads the identities of an MSP folder, which must come from
+    /// [`Store::open_for_private_keys`]. The last one has the first certificate in `signcerts/`, as
+    /// in Fabric, and its key from `keystore/`. Older certificates for that key in `admincerts/`
+    /// come before it: until a channel is updated, it knows an administrator by one of these.
+    /// Reports a problem and fails if the folder cannot sign.
     pub fn read(msp: &Store, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
         Self::read_from_dir(msp, Path::new(""), msp_id, problems)
     }

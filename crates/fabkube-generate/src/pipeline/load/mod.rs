@@ -91,8 +91,8 @@ pub(crate) fn resolve(
     stage: Stage,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    let is_already_locked = !lock.orgs.is_empty();
-    if is_already_locked {
+    let lock_records_network = !lock.orgs.is_empty();
+    if lock_records_network {
         return fabkube_model::network::resolve(inputs, lock, stage, problems);
     }
 

@@ -112,7 +112,7 @@ fn ignored_files(
 
     let mut ignored_generated_paths =
         project_dir.ignored_files_among(&generated_paths(project, network))?;
-    ignored_generated_paths.retain(|file| should_be_committed(file));
+    ignored_generated_paths.retain(|file| is_public(file));
     let is_lock_ignored = ignored_generated_paths
         .iter()
         .any(|file| file.ends_with("fabkube.lock"));
@@ -178,7 +178,7 @@ fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
 
 /// Whether a generated file is known to be public, such as a certificate or a block. Only known
 /// names count, because a private key can have any other, and must stay ignored.
-fn should_be_committed(file: &Path) -> bool {
+fn is_public(file: &Path) -> bool {
     let path = fs::to_slash_path(file);
     let folder = fs::to_slash_path(fs::parent(file));
     let public_suffixes = [
@@ -189,9 +189,10 @@ fn should_be_committed(file: &Path) -> bool {
         ".crt",
         "-cert.pem",
     ];
-    let has_public_suffix = public_suffixes.iter().any(|suffix| path.ends_with(suffix));
+    let has_suffix = |suffix: &str| path.ends_with(suffix);
+    let has_public_suffix = public_suffixes.into_iter().any(has_suffix);
     // `certs` matches `cacerts`, `signcerts` and the like.
     let is_in_msp_folder = folder.ends_with("certs") || folder.ends_with("/crls");
-    let is_msp_pem = is_in_msp_folder && path.ends_with(".pem");
+    let is_msp_pem = is_in_msp_folder && has_suffix(".pem");
     (is_msp_pem || has_public_suffix) && !fs::is_key_file(file)
 }

@@ -155,8 +155,8 @@ impl Stores {
         problems.stop_on_errors()
     }
 
-    /// Drops unsaved [`KeyLifetime::LostWithCiJob`] keys, and reports that. If they were saved, a later step
-    /// of the CI job would take them for committed ones.
+    /// Drops unsaved [`KeyLifetime::LostWithCiJob`] keys, and reports that. If they were saved, a
+    /// later step of the CI job would take them for committed ones.
     pub fn discard(self, problems: &mut Problems) {
         problems.push(ci::unsaved_keys_note());
     }

@@ -112,7 +112,6 @@ impl ScopeBuilder<'_> {
 
     /// The scope of a Job: that of its agent, with the files of its scripts.
     pub fn job_scope(&self, agent: &Agent, agent_scope: &Scope, scripts: &Scripts) -> Scope {
-        // The Job's ConfigMap holds the name of the Job under the key `current`.
         self.supplied_values()
             .add_public_entry("current", &agent.workload.name);
         for files in scripts.config_maps.values() {

@@ -212,11 +212,8 @@ impl<'a> ScopeBuilder<'a> {
             .into_par_iter()
             // Use small batches, or one thread can get a quarter of the scopes while others idle.
             .with_max_len(4)
-            .map(|build_scope| {
-                // A builder builds one scope at a time, so each parallel task needs its own.
-                let scope = build_scope(&self.fork());
-                map(scope)
-            })
+            // A builder builds one scope at a time, so each parallel task needs its own.
+            .map(|build_scope| map(build_scope(&self.fork())))
             .collect()
     }
 

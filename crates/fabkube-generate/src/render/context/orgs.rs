@@ -15,8 +15,7 @@ impl ScopeBuilder<'_> {
     /// with one.
     pub(super) fn namespace_scope(&self, namespace: &Namespace, artifacts: &Artifacts) -> Scope {
         let mut variables = vec![("namespace", variable(namespace))];
-        let needs_hosts_config_map = namespace.hosts_config_map_labels.is_some();
-        if needs_hosts_config_map {
+        if namespace.hosts_config_map_labels.is_some() {
             let mut host_lines = String::new();
             for (host, node) in self.network.hosts_to_resolve() {
                 // The dot at the end prevents DNS from searching other domains.
@@ -37,8 +36,8 @@ impl ScopeBuilder<'_> {
             variables.push(("genesis", variable(json!({ "data": data }))));
         }
 
-        let scope_name = &namespace.name;
-        self.finish_scope(ScopeKind::Namespace, scope_name, &namespace.name, variables)
+        let name = &namespace.name;
+        self.finish_scope(ScopeKind::Namespace, name, name, variables)
     }
 
     /// The scope of an org's CLI pod, with the administrator's files and the TLS root certificates

@@ -122,10 +122,8 @@ impl<'a> VolumeRun<'a> {
                 }
             }
 
-            // A pass reads what the node wrote during the previous one, so passes should shrink.
-            let has_halved = pass_bytes <= node_copy.last_pass_bytes / 2;
-            let is_worth_another_pass = has_halved && pass_bytes >= SMALL_PASS_BYTES;
-            if !is_worth_another_pass {
+            let has_stopped_shrinking = pass_bytes > node_copy.last_pass_bytes / 2;
+            if pass_bytes < SMALL_PASS_BYTES || has_stopped_shrinking {
                 node_copy.caught_up_at = Some(Instant::now());
             }
             node_copy.last_pass_bytes = pass_bytes;
@@ -214,15 +212,13 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<VolumeContent, Error> {
         let mut retries = Retries::default();
         loop {
-            let copy_through_pod = async |pod: &Key| {
-                let mount_path = "/volume";
-                let arguments = [mount_path];
-                let script = helper_script(pod, SHELL_SCRIPT, &arguments);
+            let attempt = async |pod: &Key| {
+                let script = helper_script(pod, SHELL_SCRIPT, &["/volume"]);
                 let mut shell = Shell(self.live.cluster.exec_duplex(script).await?);
                 copy.finish(&mut shell, pool, self.progress).await
             };
             let error = match self
-                .with_helper_pod(stateful_set, volume, ordinal, copy_through_pod)
+                .with_helper_pod(stateful_set, volume, ordinal, attempt)
                 .await
             {
                 Ok(content) => return Ok(content),

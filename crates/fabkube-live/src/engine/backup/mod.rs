@@ -507,8 +507,7 @@ impl<'a> VolumeRun<'a> {
                     self.timeout
                 )));
             }
-            let is_long_wait = backoff.elapsed() > RETRY_TIME_LIMIT;
-            if is_long_wait && !is_wait_reported {
+            if backoff.elapsed() > RETRY_TIME_LIMIT && !is_wait_reported {
                 is_wait_reported = true;
                 self.progress.note(&format!("waiting: {reason_to_wait}"));
             }

@@ -19,7 +19,7 @@ impl<'a> VolumeRun<'a> {
     pub(super) async fn save_across_outages(
         &self,
         input: &PlanInput,
-        backup_name: &str,
+        name: &str,
     ) -> Result<SavedBackup, Error> {
         let cluster = &self.live.cluster;
         let namespaces = self.live.scope().managed_namespaces();
@@ -29,9 +29,7 @@ impl<'a> VolumeRun<'a> {
             .await?;
 
         let mut draft = None;
-        let mut result = self
-            .take_leases_and_save(input, backup_name, &mut draft)
-            .await;
+        let mut result = self.take_leases_and_save(input, name, &mut draft).await;
         for _ in 0..MAX_RESUMPTIONS {
             let Err(Error::Cluster(error)) = &result else {
                 break;
@@ -45,9 +43,9 @@ impl<'a> VolumeRun<'a> {
             if is_outage {
                 self.progress
                     .note("pausing until the cluster answers again");
-                let resumed_save = Box::pin(self.save(input, backup_name, &mut draft));
+                let work = Box::pin(self.save(input, name, &mut draft));
                 result = cluster
-                    .resume_leases(&namespaces, MAX_OUTAGE, resumed_save)
+                    .resume_leases(&namespaces, MAX_OUTAGE, work)
                     .await
                     .unwrap_or_else(|error| Err(error.into()));
             } else if matches!(error, LeaseTakenOver(_)) {
@@ -61,9 +59,7 @@ impl<'a> VolumeRun<'a> {
                 }
                 // Release all Leases, because taking them out of order could deadlock.
                 cluster.release_leases(&namespaces).await;
-                result = self
-                    .take_leases_and_save(input, backup_name, &mut draft)
-                    .await;
+                result = self.take_leases_and_save(input, name, &mut draft).await;
             } else {
                 break;
             }

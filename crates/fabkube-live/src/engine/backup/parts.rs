@@ -87,7 +87,6 @@ pub(super) async fn pack(
         .comment(authentication_tag)
         .write(buffer_with_part_capacity(), Compression::fast());
     let compress = move |content: &[u8]| encoder.write_all(content).and_then(|()| encoder.finish());
-    // The worker hands its input back, because mimalloc is slow to reuse what other threads free.
     let (result, _content) = run_in_worker(content, compress).await?;
     let mut compressed = result.map_err(internal_error)?;
 
@@ -109,8 +108,6 @@ pub(super) async fn unpack(
     key: &BackupKey,
 ) -> Result<Option<Vec<u8>>, Error> {
     let key = key.clone();
-    // The buffer is allocated outside the worker, because mimalloc is slow to reuse memory that
-    // one thread allocates and another frees.
     let mut content = buffer_with_part_capacity();
     let decode = move |encrypted_part: &[u8]| {
         let mut decoder = GzDecoder::new(key.decrypt(encrypted_part).ok()?);

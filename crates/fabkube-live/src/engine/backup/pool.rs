@@ -104,7 +104,6 @@ impl<'a> Pool<'a> {
     pub(super) async fn add(&self, content: Vec<u8>) -> Result<KeyedHash, Error> {
         let key = self.key.clone();
         let compute_id = move |content: &[u8]| parts::part_id(content, &key);
-        // The worker hands the content back with its result.
         let (id, content) = parts::run_in_worker(content, compute_id).await?;
         if self.has_parts(&[id]) {
             return Ok(id);
@@ -161,13 +160,9 @@ impl<'a> Pool<'a> {
             .collect();
 
         // Accept any plausible size, because another cluster may have rewritten the same parts.
-        let mut stored_part_sizes = self.store.pool_files(index.pool).await?.part_sizes;
-        stored_part_sizes.retain(|_, size| parts::is_plausible_file_size(*size));
-        if let Some(id) = index
-            .parts
-            .iter()
-            .find(|id| !stored_part_sizes.contains_key(id))
-        {
+        let mut stored_parts = self.store.pool_files(index.pool).await?.part_sizes;
+        stored_parts.retain(|_, size| parts::is_plausible_file_size(*size));
+        if let Some(id) = index.parts.iter().find(|id| !stored_parts.contains_key(id)) {
             return Err(Error::Failed(format!(
                 "somebody else has deleted or damaged `{}` in the store during the backup",
                 part_path(index.pool, *id)

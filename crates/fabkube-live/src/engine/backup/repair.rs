@@ -353,26 +353,21 @@ impl VolumeRun<'_> {
         survivor_pod: &Key,
         consenter_pod: &Key,
     ) -> Result<(), Error> {
-        let survivor_last_block = self
+        let survivor_block = self
             .last_block(survivor_pod, Role::Orderer, channel)
             .await?;
-        let consenter_last_block = self
+        let consenter_block = self
             .last_block(consenter_pod, Role::Orderer, channel)
             .await?;
-        let Some(consenter_last_block) = consenter_last_block else {
+        let Some(consenter_block) = consenter_block else {
             return Ok(());
         };
 
-        let survivor_has_block = survivor_last_block.is_some_and(|survivor_last_block| {
-            survivor_last_block.number > consenter_last_block.number
-                || survivor_last_block == consenter_last_block
+        let survivor_has_block = survivor_block.is_some_and(|survivor_block| {
+            survivor_block.number > consenter_block.number || survivor_block == consenter_block
         });
         if !survivor_has_block {
-            return Err(last_copy_error(
-                consenter,
-                channel,
-                consenter_last_block.number,
-            ));
+            return Err(last_copy_error(consenter, channel, consenter_block.number));
         }
         Ok(())
     }
@@ -389,8 +384,7 @@ impl VolumeRun<'_> {
         let arguments = [folder.as_str()];
         let script = helper_script(pod, LAST_BLOCK_FILES_SCRIPT, &arguments);
         let mut output = self.live.cluster.exec_reader(script).await?;
-        let chunk_size = PART_SIZE;
-        let block_file_bytes = output.read_to_end(chunk_size).await?;
+        let block_file_bytes = output.read_to_end(PART_SIZE).await?;
         output.finish().await?;
 
         if block_file_bytes.is_empty() {

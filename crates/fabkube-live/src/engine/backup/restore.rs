@@ -378,8 +378,7 @@ impl<'a> VolumeRun<'a> {
             &target.channels_with_logs_to_discard,
         )
         .await?;
-        let holds_ledger = volume_name == "data";
-        if holds_ledger {
+        if volume_name == "data" {
             self.request_catch_up(&stateful_set.key, pod).await?;
         }
         self.schedule_external_couchdb_reset(&stateful_set.key, pod)
@@ -424,14 +423,11 @@ impl<'a> VolumeRun<'a> {
         index: &BackupIndex,
         archive: &Archive,
     ) -> Result<(), Error> {
-        let target_dir = "/volume";
-        let byte_count = archive.size().to_string();
-        let arguments = [target_dir, &byte_count];
+        let arguments = ["/volume", &archive.size().to_string()];
         let script = helper_script(pod, UNPACK_SCRIPT, &arguments);
         let mut stdin = self.live.cluster.exec_writer(script).await?;
         let mut pieces = archive.read(self.store, index);
         while let Some(piece) = pieces.next().await {
-            // A refusal's help would wrongly claim that nothing was changed.
             let piece = piece.map_err(refusal_to_failure)?;
             let is_written = stdin.write(&piece).await;
             if !is_written {

@@ -219,7 +219,6 @@ pub(super) fn refuse_with_combined_risks<T>(
         return other_check;
     }
 
-    // One refusal names all risks, so that `--allow-destructive` accepts nothing unseen.
     match other_check {
         Ok(_) => {}
         Err(Error::Refused(problem)) if problem.code == Code::NoConsent => risks.push(*problem),

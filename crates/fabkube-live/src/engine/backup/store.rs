@@ -162,23 +162,23 @@ impl BackupStore {
                 region,
                 secret,
             } => {
-                let overriding_env_variable = "AWS_ACCESS_KEY_ID";
+                let env_variable = "AWS_ACCESS_KEY_ID";
                 let credentials = StoreCredentials::read_unless_in_environment(
                     cluster,
                     namespace,
                     secret.as_deref(),
-                    overriding_env_variable,
+                    env_variable,
                 )
                 .await?;
                 Self::open_s3(&BucketUrl::new(url), region, credentials)
             }
             BackupLocation::Azure { url, secret } => {
-                let overriding_env_variable = "AZURE_STORAGE_SAS_KEY";
+                let env_variable = "AZURE_STORAGE_SAS_KEY";
                 let credentials = StoreCredentials::read_unless_in_environment(
                     cluster,
                     namespace,
                     secret.as_deref(),
-                    overriding_env_variable,
+                    env_variable,
                 )
                 .await?;
                 Self::open_azure(&BucketUrl::new(url), credentials)

@@ -95,14 +95,11 @@ impl Executor<'_> {
             let peer = self.peer_client(node, timeout)?;
             peer.endorse(proposal).await.map_err(at_node(node))
         });
-        let mut endorsement_results = run_concurrently(requests).await;
+        let mut endorsements = run_concurrently(requests).await;
 
         // A peer may still lack the private data of earlier approvals, so an approval ignores
         // failures if enough other peers have endorsed it.
-        let success_count = endorsement_results
-            .iter()
-            .filter(|result| result.is_ok())
-            .count();
+        let success_count = endorsements.iter().filter(|result| result.is_ok()).count();
         let may_ignore_failures = call == LifecycleCall::Approve
             && self.has_enough_approval_endorsements(
                 channel,
@@ -110,11 +107,9 @@ impl Executor<'_> {
                 success_count,
             );
         if may_ignore_failures {
-            endorsement_results.retain(Result::is_ok);
+            endorsements.retain(Result::is_ok);
         }
-        let endorsements = endorsement_results
-            .into_iter()
-            .collect::<Result<Vec<_>, _>>()?;
+        let endorsements = endorsements.into_iter().collect::<Result<Vec<_>, _>>()?;
         let transaction = &proposal
             .assemble_transaction(admin.as_ref(), &endorsements)
             .map_err(at_node(first_endorser))?;

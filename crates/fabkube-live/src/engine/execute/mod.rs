@@ -141,12 +141,12 @@ impl Executor<'_> {
                 channel,
                 sequence,
                 edit,
-                source: source_node,
+                source,
                 delivery,
             } => {
-                let source_node = self.node(source_node)?;
+                let source = self.node(source)?;
                 let bytes = self
-                    .compute_update(source_node, channel, *sequence, edit)
+                    .compute_update(source, channel, *sequence, edit)
                     .await?;
                 let update = updates::Update {
                     channel,

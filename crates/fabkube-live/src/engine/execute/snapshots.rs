@@ -22,7 +22,7 @@ impl Executor<'_> {
     pub(super) async fn join_by_snapshot(
         &self,
         node: &DesiredNode,
-        source_peer: &DesiredNode,
+        source: &DesiredNode,
         channel: &str,
     ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
@@ -35,10 +35,10 @@ impl Executor<'_> {
             .await
             .map_err(at_node(node))?;
         if !is_already_imported {
-            let snapshot_dir = self.create_snapshot(source_peer, channel).await?;
+            let snapshot_dir = self.create_snapshot(source, channel).await?;
             cluster
                 .pipe(
-                    peer_script(&source_peer.pod(), PACK_SCRIPT, &[&snapshot_dir]),
+                    peer_script(&source.pod(), PACK_SCRIPT, &[&snapshot_dir]),
                     peer_script(&pod, UNPACK_SCRIPT, &[&import_dir]),
                 )
                 .await?;

@@ -53,7 +53,7 @@ async fn send_until_admitted<S, T>(
     for sender in senders {
         match send(sender).await {
             Err(Error::Node(failure)) if is_access_denied(&failure) => {
-                last_error = Error::Node(failure)
+                last_error = Error::Node(failure);
             }
             result => return result,
         }
@@ -122,12 +122,12 @@ impl Executor<'_> {
     /// nothing.
     pub(super) async fn compute_update(
         &self,
-        source_node: &DesiredNode,
+        source: &DesiredNode,
         channel: &str,
         planned_sequence: u64,
         edit: &Edit,
     ) -> Result<Vec<u8>, Error> {
-        let current_config = self.fetch_config(source_node, channel).await?;
+        let current_config = self.fetch_config(source, channel).await?;
         let has_config_changed = current_config.sequence != planned_sequence;
         let wanted_config = match self.deployment.payload.configs.get(channel) {
             Some(wanted_config) if !has_config_changed => wanted_config,
@@ -152,11 +152,7 @@ impl Executor<'_> {
             .iter()
             .next()
             .map_or("it changes nothing", |problem| &problem.message);
-        Err(NodeFailure::new(
-            source_node,
-            fabric_client::Error::Refused(reason.to_owned()),
-        )
-        .into())
+        Err(NodeFailure::new(source, fabric_client::Error::Refused(reason.to_owned())).into())
     }
 
     /// The signatures that agents have published for the same configuration and the same files.

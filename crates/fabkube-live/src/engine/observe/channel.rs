@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 struct QueriedPeers<'a> {
     channel: &'a str,
     /// The peer with the highest ledger.
-    most_current_peer: &'a PeerClient,
+    highest_peer: &'a PeerClient,
     /// The peers that have all blocks, by MSP ID. Only an org's own peers can read its approval.
     peers_by_org: BTreeMap<&'a str, Vec<&'a PeerClient>>,
     /// Whether other companies, or agents of other namespaces, approve too.
@@ -143,7 +143,7 @@ async fn observe_chaincodes(
     let has_external_members = !desired_channel.external_msp_ids.is_empty();
     let mut queried_peers = QueriedPeers {
         channel,
-        most_current_peer: highest_peer,
+        highest_peer,
         peers_by_org: BTreeMap::new(),
         plan_facts: live.plan_input.as_ref().map(|input| &input.facts),
         has_partners: has_external_members || live.scope().has_partners(),
@@ -255,7 +255,7 @@ async fn observe_chaincode(
     desired: &desired::DesiredChaincode,
 ) -> QueryResult<ObservedChaincode> {
     let channel = queried_peers.channel;
-    let peer = queried_peers.most_current_peer;
+    let peer = queried_peers.highest_peer;
     let mut observed = ObservedChaincode::default();
     if desired.lifecycle == Lifecycle::Instantiation {
         observed.committed = instantiated_definition(peer, channel, desired).await?;
@@ -381,7 +381,7 @@ async fn add_pending_approvals(
     };
     // A failed query is ignored: it only hides which orgs have approved so far.
     let readiness = queried_peers
-        .most_current_peer
+        .highest_peer
         .commit_readiness(channel, &next_definition)
         .await;
     if let Ok(approvals) = readiness

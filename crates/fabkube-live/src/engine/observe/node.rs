@@ -151,21 +151,21 @@ impl<'a> NodeProbe<'a> {
         node: &'a desired::DesiredNode,
         managed_channels: &BTreeSet<&String>,
     ) -> Self {
-        let mut last_client = Err(Error::NotFound("it has none of these channels".to_owned()));
+        let mut client = Err(Error::NotFound("it has none of these channels".to_owned()));
         let mut ledgers = Ledgers::new();
         for channel in node
             .channels
             .iter()
             .filter(|name| managed_channels.contains(name))
         {
-            // Each channel may need another administrator.
-            last_client =
-                live.orderer_client_as_admin(node, channel)
-                    .map(|orderer| Client::Orderer {
-                        orderer,
-                        participation: None,
-                    });
-            let Ok(client) = &mut last_client else { break };
+            // Each channel may need another administrator. The probe keeps the last client.
+            client = live
+                .orderer_client_as_admin(node, channel)
+                .map(|orderer| Client::Orderer {
+                    orderer,
+                    participation: None,
+                });
+            let Ok(client) = &mut client else { break };
             match client.query_ledgers(std::slice::from_ref(channel)).await {
                 Ok(channel_ledgers) => ledgers.extend(channel_ledgers),
                 Err(error) if error.is_transient() => break,
@@ -175,7 +175,7 @@ impl<'a> NodeProbe<'a> {
         Self {
             live,
             node,
-            client: last_client,
+            client,
             observed: ObservedNode::new(Ok(ledgers)),
         }
     }
@@ -271,11 +271,9 @@ impl<'a> NodeProbe<'a> {
             return;
         }
 
-        let container = node.role.as_str();
-        let log_lines = self
-            .live
-            .cluster
-            .first_log_lines(&node.pod(), container)
+        let cluster = &self.live.cluster;
+        let log_lines = cluster
+            .first_log_lines(&node.pod(), node.role.as_str())
             .await;
         self.observed.unloaded_channels = unloaded_channels(&log_lines)
             .map(|(channel, line)| (channel.to_owned(), line.clone()))

@@ -41,24 +41,22 @@ pub(super) async fn installed_packages(
 /// Whether a peer has the package of a chaincode, and discovery finds enough endorsers for it.
 pub(super) async fn query_runnable(
     peer: &PeerClient,
-    uses_by_package: &QueryResult<Packages>,
+    packages: &QueryResult<Packages>,
     channel: &str,
     chaincode: &desired::DesiredChaincode,
 ) -> QueryResult<Runnable> {
-    let uses_by_package = uses_by_package.as_ref().map_err(Error::clone)?;
+    let packages = packages.as_ref().map_err(Error::clone)?;
     let name = &chaincode.name;
     let version = &chaincode.definition.version;
-    let has_v2_package = uses_by_package.values().flatten().any(|package_use| {
-        package_use.channel == channel
-            && package_use.chaincode == *name
-            && package_use.version == *version
+    let has_v2_package = packages.values().flatten().any(|usage| {
+        usage.channel == channel && usage.chaincode == *name && usage.version == *version
     });
-    let has_legacy_package = uses_by_package.contains_key(&format!("{name}:{version}"));
+    let has_legacy_package = packages.contains_key(&format!("{name}:{version}"));
     if !has_v2_package && !has_legacy_package {
         return Ok(Runnable::NoPackage);
     }
 
-    match peer.endorsers(channel, name).await {
+    match peer.endorsers(channel, &chaincode.name).await {
         // If discovery is disabled, assume that there are enough endorsers.
         Ok(_) | Err(Error::Unsupported(_)) => Ok(Runnable::Yes),
         Err(Error::NoEndorsers(_)) => Ok(Runnable::NoEndorsers),

@@ -4,7 +4,6 @@ use crate::cluster::{self, run_concurrently};
 use crate::engine::{Live, is_unanswered};
 use crate::reconcile::Observed;
 use crate::reconcile::history::RunKind;
-use crate::reconcile::observed::ObservedNode;
 use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::{DesiredNode, Key};
 use fabric_client::Error;
@@ -19,7 +18,7 @@ impl Live {
     pub async fn observe_for_status(&self) -> Result<Observed, cluster::Error> {
         let no_wanted_configs = BTreeMap::new();
         let mut observed = self.observe(&no_wanted_configs).await?;
-        let first_attempt_errors = errors_of_silent_nodes(&observed);
+        let first_attempt_errors = errors_of_silent_nodes(&mut observed);
         if !first_attempt_errors.is_empty() || has_unanswered_channel(&observed) {
             // Ask again over new connections, in case the old ones were at fault.
             self.sessions.borrow_mut().clear();
@@ -81,21 +80,21 @@ impl Live {
     /// Notes the Secrets and ConfigMaps that workloads mount, but that do not exist. A pod keeps
     /// running without them, so its state does not show their loss.
     async fn add_missing_mounts(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
-        let mut names_by_kind_and_namespace = BTreeMap::<_, Vec<&String>>::new();
+        let mut mounted_names = BTreeMap::<_, Vec<&String>>::new();
         for workload in &self.desired.workloads {
             let Some(observed_workload) = observed.workloads.get(&workload.key) else {
                 continue;
             };
             let namespace = workload.key.namespace.as_str();
             for (kind, name) in &observed_workload.mounts {
-                names_by_kind_and_namespace
+                mounted_names
                     .entry((*kind, namespace))
                     .or_default()
                     .push(name);
             }
         }
 
-        for ((kind, namespace), names) in names_by_kind_and_namespace {
+        for ((kind, namespace), names) in mounted_names {
             let existing_names = match self.cluster.object_names(kind, namespace).await {
                 Err(cluster::Error::Forbidden(_)) => continue,
                 answer => answer?,
@@ -235,28 +234,18 @@ fn default_if_unreadable<T: Default>(
 }
 
 /// The nodes to which a question got no answer, each with the first such error.
-fn errors_of_silent_nodes(observed: &Observed) -> BTreeMap<Key, Error> {
+fn errors_of_silent_nodes(observed: &mut Observed) -> BTreeMap<Key, Error> {
     observed
         .nodes
-        .iter()
-        .filter_map(|(key, node)| Some((key.clone(), first_unanswered_error(node)?.clone())))
+        .iter_mut()
+        .filter_map(|(key, node)| {
+            let error = node
+                .errors_mut()
+                .into_iter()
+                .find(|error| is_unanswered(error))?;
+            Some((key.clone(), error.clone()))
+        })
         .collect()
-}
-
-/// The error of the first query for a node's ledgers or chaincodes that got no answer.
-fn first_unanswered_error(node: &ObservedNode) -> Option<&Error> {
-    let ledgers = match &node.ledgers {
-        Ok(ledgers) => ledgers,
-        Err(error) => return is_unanswered(error).then_some(error),
-    };
-    ledgers.values().find_map(|ledger| match ledger {
-        Ok(ledger) => ledger
-            .chaincodes
-            .values()
-            .filter_map(|answer| answer.as_ref().err())
-            .find(|error| is_unanswered(error)),
-        Err(error) => is_unanswered(error).then_some(error),
-    })
 }
 
 fn has_unanswered_channel(observed: &Observed) -> bool {

@@ -25,7 +25,7 @@ impl LedgerIndex {
     pub(in crate::ledger) fn append(
         &self,
         blocks: &[Block],
-        first_block_number: u64,
+        first_block: u64,
     ) -> Result<(), Error> {
         let sql_transaction =
             Transaction::new_unchecked(&self.database, TransactionBehavior::Immediate)?;
@@ -44,7 +44,7 @@ impl LedgerIndex {
                 block.previous_hash() == hash
             } else {
                 // The index is empty.
-                block.number() == first_block_number
+                block.number() == first_block
             };
             if !continues_chain || !block.is_intact() {
                 return Err(Error::BrokenChain(block.number()));

@@ -157,18 +157,15 @@ impl LedgerIndex {
     pub fn state_entries(
         &self,
         selection: &KeySelection,
-        resume_after: Option<&LedgerKey>,
+        after: Option<&LedgerKey>,
         limit: usize,
     ) -> Result<Vec<StateEntry>, Error> {
         let chaincode = &selection.chaincode;
         let mut collections = self.selected_collections(selection)?;
-        let cursor = resume_after
-            .map(LedgerKey::to_state_key)
-            .unwrap_or_default();
+        let cursor = after.map(LedgerKey::to_state_key).unwrap_or_default();
         collections.retain(|collection| *collection >= cursor.collection);
         let definition = self.chaincode_definition_before(chaincode, self.next_height())?;
 
-        // The column `key` abbreviates long keys, and `long_key` then has the whole key.
         // With `max`, SQLite takes the other columns from the row that has the maximum.
         let mut statement = self.database.prepare(
             "SELECT ifnull(long_key, key), max(position), value, checksum FROM writes
@@ -196,12 +193,8 @@ impl LedgerIndex {
                 while entries.len() < limit
                     && let Some(row) = rows.next()?
                 {
-                    let StoredWrite {
-                        key,
-                        height: version,
-                        value,
-                    } = StoredWrite::read(row)?;
-                    let age_in_blocks = self.height - version.block;
+                    let StoredWrite { key, height, value } = StoredWrite::read(row)?;
+                    let age_in_blocks = self.height - height.block;
                     let is_init_marker = key == INIT_MARKER_KEY.as_bytes();
                     if is_private_data_expired(&definition, collection, age_in_blocks)
                         || is_init_marker
@@ -221,7 +214,7 @@ impl LedgerIndex {
                     entries.push(StateEntry {
                         key: LedgerKey::new(&key),
                         value: Value::for_key(&key, &value),
-                        version,
+                        version: height,
                     });
                 }
             }

@@ -200,7 +200,7 @@ pub(crate) fn nodes_added_since(
 pub fn restore_targets<'a>(
     input: &'a PlanInput,
     index: &'a BackupIndex,
-    nodes_added_since_backup: &'a [DesiredWorkload],
+    added_nodes: &'a [DesiredWorkload],
 ) -> Result<Vec<RestoreTarget<'a>>, Problem> {
     let scope = input.scope();
     index.check_network(input)?;
@@ -221,7 +221,7 @@ pub fn restore_targets<'a>(
         })
         .collect();
     if rolls_back_orderers {
-        workloads.extend(nodes_added_since_backup);
+        workloads.extend(added_nodes);
     }
 
     let targets: Vec<_> = workloads
@@ -402,8 +402,8 @@ pub(crate) fn check_external_couchdbs(
         .filter_map(|target| desired.node(&target.workload.key))
         .filter(|node| node.couchdb == Some(CouchDbLocation::External))
         .collect();
-    let is_backup_of_these_volumes = !index.claim_uids.is_disjoint(deployed_claim_uids);
-    if affected_peers.is_empty() || is_backup_of_these_volumes {
+    let was_saved_here = !index.claim_uids.is_disjoint(deployed_claim_uids);
+    if affected_peers.is_empty() || was_saved_here {
         return Ok(());
     }
 

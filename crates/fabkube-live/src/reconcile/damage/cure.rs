@@ -294,10 +294,9 @@ impl<'a> Cure<'a> {
                 )
             }
             Self::DeleteLedgers(_) => {
-                let title = "empty";
                 let reason =
                     "it fetches all blocks again; fabkube first checks that an orderer has them";
-                let mut step = Step::new(Action::DisplayOnly, Effect::Remove, title, &node.key)
+                let mut step = Step::new(Action::DisplayOnly, Effect::Remove, "empty", &node.key)
                     .with_reason(reason);
                 if node.role == Role::Peer {
                     step.hazards
@@ -307,9 +306,8 @@ impl<'a> Cure<'a> {
                     channel.has_external_consenters && node.channels.contains(&channel.name)
                 });
                 if is_in_shared_channel {
-                    let block_check_caveat =
-                        "it has to assume that for the orderers of other companies";
-                    step.details.push(block_check_caveat.to_owned());
+                    let caveat = "it has to assume that for the orderers of other companies";
+                    step.details.push(caveat.to_owned());
                 }
                 step
             }

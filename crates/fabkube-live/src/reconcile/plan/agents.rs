@@ -77,12 +77,11 @@ impl Planner<'_> {
             // While consent is missing, only repairs continue. Other steps need the record to be
             // written first, and that would also record the blocked change.
             let may_continue = step.action.is_repair() || step.action == Action::Wait;
-            let is_held_back = objection.is_some() || (lacks_consent && !may_continue);
-            if is_held_back {
-                step.wait = Some(Wait::EarlierSteps);
-            }
             if let Some(problem) = objection {
+                step.wait = Some(Wait::EarlierSteps);
                 plan.obstacles.push(problem);
+            } else if lacks_consent && !may_continue {
+                step.wait = Some(Wait::EarlierSteps);
             }
         }
         plan
@@ -133,8 +132,8 @@ impl Planner<'_> {
         plan
     }
 
-    /// Why an agent may not take a step. `suggested_allow_list` is the list for `operator.allow`.
-    fn agent_objection(&self, step: &Step, suggested_allow_list: &str) -> Option<Problem> {
+    /// Why an agent may not take a step. `allow_list` is the list for `operator.allow`.
+    fn agent_objection(&self, step: &Step, allow_list: &str) -> Option<Problem> {
         let label = step.label();
         if step.action.kind() == ActionKind::SnapshotJoin {
             let problem = Problem::new(Code::NoConsent, format!("{label}: this copies a snapshot"));
@@ -156,13 +155,13 @@ impl Planner<'_> {
                     .help(advice!("run {}", command::apply())),
             );
         }
-        self.missing_consent_problem(step, suggested_allow_list)
+        self.missing_consent_problem(step, allow_list)
     }
 
-    fn missing_consent_problem(&self, step: &Step, suggested_allow_list: &str) -> Option<Problem> {
+    fn missing_consent_problem(&self, step: &Step, allow_list: &str) -> Option<Problem> {
         // The `allow` list never covers removals.
         let can_be_allowed = step.effect != Effect::Remove;
-        let harms_needing_consent: Vec<_> = step
+        let unallowed_harms: Vec<_> = step
             .hazards
             .iter()
             .filter(|hazard| {
@@ -172,22 +171,19 @@ impl Planner<'_> {
             })
             .map(|hazard| hazard.harm.to_string())
             .collect();
-        if harms_needing_consent.is_empty() {
+        if unallowed_harms.is_empty() {
             return None;
         }
 
         let mut help = advice!("if you want this, run {}", command::apply());
         if can_be_allowed {
             help += format!(
-                ", or write `allow: [{suggested_allow_list}]` below `operator` in values.yaml and \
-                 apply the manifests"
+                ", or write `allow: [{allow_list}]` below `operator` in values.yaml and apply the \
+                 manifests"
             );
         }
         let label = step.label();
-        let message = format!(
-            "{label}: needs consent: {}",
-            harms_needing_consent.join("; ")
-        );
+        let message = format!("{label}: needs consent: {}", unallowed_harms.join("; "));
         Some(Problem::new(Code::NoConsent, message).help(help))
     }
 

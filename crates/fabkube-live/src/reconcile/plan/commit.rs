@@ -17,8 +17,7 @@ impl<'a> Planner<'a> {
             .map(|comparison| &comparison.commit_policy);
         let sufficient_endorsers = self.fewest_sufficient_endorsers(rollout, commit_policy);
 
-        let peers_per_org = 1;
-        let one_peer_per_org = self.commit_endorsers(rollout, peers_per_org);
+        let one_peer_per_org = self.commit_endorsers(rollout, 1);
         let ready_msp_ids: BTreeSet<_> = one_peer_per_org
             .iter()
             .map(|peer| peer.msp_id.as_str())

@@ -83,7 +83,6 @@ impl<'a> Planner<'a> {
         let has_other_shared_changes =
             groups.contains_key(&UpdateGroup::SharedSettings) || !shared_later_changes.is_empty();
         if has_other_shared_changes {
-            // Put everything into one update, so that the other companies sign only once.
             groups.remove(&UpdateGroup::Consensus);
             let shared_settings = groups.entry(UpdateGroup::SharedSettings).or_default();
             shared_settings.push(only_consenter_change);

@@ -497,9 +497,8 @@ fn orderer_departure_step(
     let harm = Harm::DeletesLedgers {
         channels: vec![channel.to_owned()],
     };
-    let hazard_id_parts: [&str; 2] = [&orderer.key.qualified(), channel];
     leave_step(orderer, channel)
-        .with_hazard(harm.identified_by(&hazard_id_parts))
+        .with_hazard(harm.identified_by(&[&orderer.key.qualified(), channel]))
         .with_reason("not in your files")
         .deferred_if(may_be_consenter)
 }

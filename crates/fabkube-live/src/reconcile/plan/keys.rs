@@ -71,8 +71,7 @@ impl ChannelView<'_> {
             ..stored_record.clone()
         }));
         let reason = format!("the cluster has {old_key}, and your files have {new_key}");
-        let hazard_id_parts = [self.name(), old_key, new_key];
-        let hazard = Harm::ChangesBackupKey.identified_by(&hazard_id_parts);
+        let hazard = Harm::ChangesBackupKey.identified_by(&[self.name(), old_key, new_key]);
         let step = Step::new(action, Effect::Remove, "replace backup key", &self.name());
         Some(step.with_reason(reason).with_hazard(hazard))
     }
@@ -290,12 +289,11 @@ impl<'a> Planner<'a> {
             return false;
         }
 
-        let served_channels: Vec<_> = channels_ordered_by(node, views).collect();
-        let channels_have_new_key = !served_channels.is_empty()
-            && served_channels.iter().all(|view| {
-                let is_config_known = view.comparison.is_some();
-                is_config_known && view.has_consenter(node)
-            });
+        let ordered_channels: Vec<_> = channels_ordered_by(node, views).collect();
+        let channels_have_new_key = !ordered_channels.is_empty()
+            && ordered_channels
+                .iter()
+                .all(|view| view.comparison.is_some() && view.has_consenter(node));
         channels_have_new_key || self.observed.has_reverted_key(node)
     }
 

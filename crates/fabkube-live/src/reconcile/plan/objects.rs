@@ -67,7 +67,7 @@ impl<'a> Planner<'a> {
             plan.refuse(problem);
         }
 
-        let make_other_tool_help = if self.is_rotating_orderer_keys() {
+        let help_for_tool = if self.is_rotating_orderer_keys() {
             take_over_help
         } else {
             skip_manifests_help
@@ -83,7 +83,7 @@ impl<'a> Planner<'a> {
             if let Some(problem) = reason_not_to_apply(object, state) {
                 plan.refuse(problem);
             }
-            match apply_step(object, state, make_other_tool_help) {
+            match apply_step(object, state, help_for_tool) {
                 Some(step) if self.key_rotation.holds_back_object(object, self.facts) => {
                     plan.add(step.deferred());
                 }
@@ -252,7 +252,6 @@ impl<'a> Planner<'a> {
 
         let package_uses = self.package_uses();
         let project_namespaces = self.scope.project_namespaces();
-        // Deletions wait for the rest of the plan, because channels may still need the objects.
         let mut must_defer = !earlier_plan.steps.is_empty() || !earlier_plan.obstacles.is_empty();
         let mut deferrable_steps = Vec::new();
         for (object, component) in deletable_objects {

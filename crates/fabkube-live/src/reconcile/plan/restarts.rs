@@ -79,7 +79,7 @@ impl<'a> Planner<'a> {
             || earlier_plan
                 .ready_steps()
                 .any(|step| step.action.kind().changes_membership());
-        let orderer_wait_reason = must_orderers_wait.then_some(Wait::EarlierSteps);
+        let orderers_wait = must_orderers_wait.then_some(Wait::EarlierSteps);
 
         // If a restarted node fails, the new settings may be the cause, so no more peers get them.
         let fails_with_new_settings =
@@ -87,20 +87,10 @@ impl<'a> Planner<'a> {
         let must_peers_wait = !orderers_to_restart.is_empty()
             || !roles_with_rejected_key.is_empty()
             || self.managed_nodes().any(fails_with_new_settings);
-        let peer_wait_reason = must_peers_wait.then_some(Wait::EarlierSteps);
+        let peers_wait = must_peers_wait.then_some(Wait::EarlierSteps);
 
-        plan.append(self.plan_orderer_restarts(
-            orderers_to_restart,
-            orderer_wait_reason,
-            views,
-            reasons,
-        ));
-        plan.append(self.plan_peer_restarts(
-            peers_to_restart,
-            peer_wait_reason.as_ref(),
-            views,
-            reasons,
-        ));
+        plan.append(self.plan_orderer_restarts(orderers_to_restart, orderers_wait, views, reasons));
+        plan.append(self.plan_peer_restarts(peers_to_restart, peers_wait.as_ref(), views, reasons));
         plan
     }
 

@@ -78,14 +78,12 @@ impl Planner<'_> {
 /// them, or is empty if it may print all.
 fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, show_only_args: &str) -> Advice {
     let render_command =
-        |secrets_option| command::fabkube(format!("render {secrets_option}{show_only_args}"));
-    let mut external_secrets_by_namespace = BTreeMap::<_, Vec<_>>::new();
+        |secrets_mode| command::fabkube(format!("render --secrets {secrets_mode}{show_only_args}"));
+    let mut external_secrets = BTreeMap::<_, Vec<_>>::new();
     let mut other_controller_kind = None;
     for (secret, controller) in secrets {
         if controller.kind == "ExternalSecret" {
-            let names = external_secrets_by_namespace
-                .entry(&secret.namespace)
-                .or_default();
+            let names = external_secrets.entry(&secret.namespace).or_default();
             names.push(command::shell_quoted(&controller.name));
         } else {
             other_controller_kind = Some(&controller.kind);
@@ -94,16 +92,16 @@ fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, show_only_args: &s
 
     let mut help = advice!(
         "write the output of {} to your store",
-        render_command("--secrets store")
+        render_command("store")
     );
     if let Some(kind) = other_controller_kind {
         help += advice!(
             ", or build each {kind} from that of {}",
-            render_command("--secrets only")
+            render_command("only")
         );
     }
     // External Secrets reads the store once an hour, or when an annotation changes.
-    for (namespace, names) in external_secrets_by_namespace {
+    for (namespace, names) in external_secrets {
         let names = names.join(" ");
         let force_sync =
             format!("annotate --overwrite externalsecrets {names} force-sync=$(date +%s)");

@@ -135,8 +135,7 @@ impl<'a> Planner<'a> {
         let mut needed_admins = Vec::new();
         for index in (0..additional_admin_count).rev() {
             let msp_id = admins.remove(index);
-            let is_needed = find_missing_admins(&admins) != missing_if_all_sign;
-            if is_needed {
+            if find_missing_admins(&admins) != missing_if_all_sign {
                 admins.push(msp_id);
                 needed_admins.push(msp_id.to_owned());
             }
@@ -214,7 +213,7 @@ impl<'a> Planner<'a> {
     ) -> Option<Vec<&'a Rule>> {
         match &request.edit {
             Edit::Settings(keys) => {
-                let mut required_signers = Vec::new();
+                let mut policies = Vec::new();
                 for key in keys {
                     // Sign only changes that our own files ask for too.
                     let difference = differences
@@ -225,9 +224,9 @@ impl<'a> Planner<'a> {
                     if undoes_external_change || self.awaits_restarts(view, difference) {
                         return None;
                     }
-                    required_signers.push(difference.required_signers);
+                    policies.push(difference.required_signers);
                 }
-                Some(required_signers)
+                Some(policies)
             }
             Edit::RemoveConsenter(tls_key) => {
                 let key = SettingKey::new(&["Orderer"], SettingPart::Consenter(tls_key.clone()));

@@ -35,7 +35,7 @@ pub(super) struct ChannelView<'a> {
     /// The digests of the files that were last deployed to the channel, from each namespace.
     /// Scripts write these too, but no record.
     pub deployed_digests: Vec<&'a Digests>,
-    /// Whether every run that changes the channel first marks one of the `digests` as unfinished.
+    /// Whether every run that changes the channel first marks one of these digests as unfinished.
     sees_all_digests: bool,
     pub quorum: Quorum<'a>,
     /// Whether the channel's orderers have lost their quorum or some blocks.

@@ -84,7 +84,7 @@ impl Diagnosis<'_> {
             consensus: membership.map(|membership| membership.consensus.to_string()),
             leader: leader.map(|node| node.key.name.clone()),
             quorum,
-            height: observed_channel.map(|observed_channel| observed_channel.height),
+            height: observed_channel.map(|channel| channel.height),
             nodes: desired
                 .nodes_of(channel)
                 .map(|node| self.check_ledger(node, &channel.name))
@@ -277,10 +277,9 @@ impl Diagnosis<'_> {
 
         let help = advice!("run {}, which adds them", command::apply());
         let finding = if has_any_anchor {
-            let max_listed = 3;
             let message = format!(
                 "no anchor peers for {}, so gossip depends on those of other organizations",
-                list_at_most(max_listed, orgs_without_anchors.iter())
+                list_at_most(3, orgs_without_anchors.iter())
             );
             Cause::NoAnchorPeers.finding(message, help).into_warning()
         } else {

@@ -142,12 +142,12 @@ impl Diagnosis<'_> {
 
     fn crash_finding(
         &self,
-        workload: &Key,
+        key: &Key,
         pod: &ObservedPod,
         container: &str,
         exit_code: i32,
     ) -> Finding {
-        if !self.is_chaincode_server(workload) && lacks_volume_permission(pod) {
+        if !self.is_chaincode_server(key) && lacks_volume_permission(pod) {
             return Self::volume_owner_finding(pod, container);
         }
 
@@ -163,11 +163,9 @@ impl Diagnosis<'_> {
         }
 
         let message = format!("the container `{container}` crashes with exit code {exit_code}");
-        let logs_command = command::kubectl_in(
-            &workload.namespace,
-            &format!("logs -c {container} {}", pod.name),
-        );
-        Cause::Crashing.finding(message, self.help_for_crash(workload, &logs_command))
+        let logs_command =
+            command::kubectl_in(&key.namespace, &format!("logs -c {container} {}", pod.name));
+        Cause::Crashing.finding(message, self.help_for_crash(key, &logs_command))
     }
 
     /// The advice for a failing pod that still has old settings. The files may already have the

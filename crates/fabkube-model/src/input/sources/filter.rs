@@ -177,11 +177,8 @@ impl Filter {
     fn has_no_private_key(&self, path: &Path) -> bool {
         // Assume that an unreadable file or folder contains a key.
         let files = match self.dir.is_dir(path) {
-            Ok(true) => match self.dir.walk(path) {
-                Ok(files) => files,
-                Err(_) => return false,
-            },
-            Ok(false) => vec![path.to_owned()],
+            Ok(true) => self.dir.walk(path),
+            Ok(false) => Ok(vec![path.to_owned()]),
             Err(_) => return false,
         };
 
@@ -195,6 +192,6 @@ impl Filter {
             };
             !is_key_store && !guard::contains_private_key(&content.unwrap_or_default())
         };
-        files.iter().all(is_free_of_keys)
+        files.is_ok_and(|files| files.iter().all(is_free_of_keys))
     }
 }

@@ -56,9 +56,9 @@ const RECIPES: [Recipe; 7] = [
 ];
 
 impl Recipe {
-    const fn new(marker_file: &'static str, tool: Tool, ignore_patterns: &'static str) -> Self {
+    const fn new(manifest_file: &'static str, tool: Tool, ignore_patterns: &'static str) -> Self {
         Self {
-            manifest_file: marker_file,
+            manifest_file,
             tool,
             ignore_patterns,
         }

@@ -34,7 +34,6 @@ pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
 /// Removes the nulls from a section whose levels are merged. Those in security contexts stay,
 /// because they still have to remove the defaults of templates.
 pub(super) fn without_nulls_outside_security_contexts(section: YamlNode) -> YamlNode {
-    // Nulls in security contexts are put back, because they remove the defaults of templates.
     let contexts_with_nulls =
         ["podSecurityContext", "securityContext"].map(|key| (key, section.get(key).cloned()));
 

@@ -207,7 +207,6 @@ impl Network {
                 Some(fabkube_image) => (AgentKind::Job, fabkube_image),
                 None => (scripts_kind.clone(), &self.job_pods[namespace].image),
             };
-            // These Jobs have the same component label as flows.
             let mut workload = self.job_workload(&account, namespace, names::FLOW, image);
             let template = &mut workload.template;
             for labels in [&mut template.labels, &mut template.pod.labels] {

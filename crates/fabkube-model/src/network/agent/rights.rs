@@ -78,10 +78,8 @@ impl Grant {
         mut rules: Vec<RoleRule>,
         subject_namespaces: &[&str],
     ) -> Self {
-        // To Kubernetes, an empty `resourceNames` allows all objects instead of none.
-        let names_no_objects =
-            |rule: &RoleRule| rule.resource_names.as_ref().is_some_and(Vec::is_empty);
-        rules.retain(|rule| !names_no_objects(rule));
+        // Drop rules restricted to no objects: to Kubernetes, empty `resourceNames` allow all.
+        rules.retain(|rule| !rule.resource_names.as_ref().is_some_and(Vec::is_empty));
 
         Self {
             name: name.to_owned(),

@@ -108,7 +108,6 @@ impl FabricVersion {
             raft_matches_by_public_key: self >= FabricVersion::new(2, 2, 1)
                 || (before(2, 0) && self >= FabricVersion::new(1, 4, 9)),
             bft_matches_by_public_key: self >= FabricVersion::new(3, 1, 2),
-            // Since 2.5.16 and 3.1.5, etcd wraps the error that used to trigger the repair.
             repairs_raft_log: self < FabricVersion::new(2, 5, 16)
                 || (since(3, 0) && self < FabricVersion::new(3, 1, 5)),
             has_v2_lifecycle: since(2, 0),

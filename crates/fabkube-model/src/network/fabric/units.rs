@@ -69,7 +69,6 @@ const NANOSECONDS_PER_UNIT: &[(&str, f64)] = &[
 pub fn parse_go_duration(text: &str) -> Result<i64, String> {
     let invalid_duration =
         || format!("invalid duration `{text}`: write, for example, `2s` or `500ms`");
-    // Fabric reads a bare number as nanoseconds.
     if let Some(nanoseconds) = parse_integer(text) {
         return i64::try_from(nanoseconds).map_err(|_| invalid_duration());
     }

@@ -28,8 +28,7 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
         patchable_paths.push(path);
     }
     let kind = before["kind"].as_str().unwrap_or_default();
-    let is_gateway_route = kind.ends_with("Route");
-    if matches!(kind, "Service" | "Ingress") || is_gateway_route {
+    if matches!(kind, "Service" | "Ingress") || kind.ends_with("Route") {
         patchable_paths.push(&["spec"]);
     }
 

@@ -70,9 +70,7 @@ fn refused_container_change(
         .map(|name| EnvVar::plain(name, ""))
         .collect();
     let has_changed = |name: &str| {
-        let old_entries = env_entries_named(old_container, name);
-        let new_entries = env_entries_named(new_container, name);
-        !old_entries.eq(new_entries)
+        !env_entries_named(old_container, name).eq(env_entries_named(new_container, name))
     };
 
     variable_names(old_container)

@@ -81,7 +81,7 @@ impl MeasuredNode {
 
 /// A list or map whose end has not been parsed yet.
 struct OpenCollection {
-    measured_node: MeasuredNode,
+    measured: MeasuredNode,
     /// The last key, if its value has not been read yet.
     pending_key: Option<YamlNode>,
     anchor_id: usize,
@@ -90,11 +90,11 @@ struct OpenCollection {
 impl OpenCollection {
     /// Adds the next item of a list, or the next key or value of a map.
     fn add_child(&mut self, child: MeasuredNode) {
-        self.measured_node.value_count += child.value_count;
-        self.measured_node.depth = self.measured_node.depth.max(child.depth + 1);
+        self.measured.value_count += child.value_count;
+        self.measured.depth = self.measured.depth.max(child.depth + 1);
 
         let mut node = child.node;
-        match &mut self.measured_node.node.content {
+        match &mut self.measured.node.content {
             YamlContent::Sequence(items) => items.push(node),
             YamlContent::Mapping(entries) => {
                 let Some(key) = self.pending_key.take() else {
@@ -259,7 +259,7 @@ impl<'a> TreeBuilder<'a> {
     ) -> Result<()> {
         self.value_count += 1;
         self.open_collections.push(OpenCollection {
-            measured_node: MeasuredNode::new(content, place.clone()),
+            measured: MeasuredNode::new(content, place.clone()),
             pending_key: None,
             anchor_id,
         });
@@ -276,31 +276,31 @@ impl<'a> TreeBuilder<'a> {
     ) -> Result<Option<YamlNode>> {
         const END_OF_LINE: usize = usize::MAX;
 
-        let opening_place = collection.measured_node.node.place;
+        let opening_place = collection.measured.node.place;
         let start_column = opening_place.columns().start;
         let end_column = if opening_place.line() == closing_bracket.line() {
             closing_bracket.columns().end
         } else {
             END_OF_LINE
         };
-        collection.measured_node.node.place = opening_place.with_columns(start_column..end_column);
-        self.add_value(collection.measured_node, collection.anchor_id)
+        collection.measured.node.place = opening_place.with_columns(start_column..end_column);
+        self.add_value(collection.measured, collection.anchor_id)
     }
 
     /// Adds a complete value to the current collection, or returns it if it is the whole document.
-    fn add_value(&mut self, value: MeasuredNode, anchor_id: usize) -> Result<Option<YamlNode>> {
-        self.check_limits(value.depth, &value.node.place)?;
+    fn add_value(&mut self, measured: MeasuredNode, anchor_id: usize) -> Result<Option<YamlNode>> {
+        self.check_limits(measured.depth, &measured.node.place)?;
         if anchor_id != NO_ANCHOR {
             // The anchor keeps a copy, which counts towards the limit too.
-            self.value_count += value.value_count;
-            self.anchors.insert(anchor_id, value.clone());
+            self.value_count += measured.value_count;
+            self.anchors.insert(anchor_id, measured.clone());
         }
 
         let Some(parent) = self.open_collections.last_mut() else {
-            let root = value.node;
+            let root = measured.node;
             return Ok(Some(root));
         };
-        parent.add_child(value);
+        parent.add_child(measured);
         Ok(None)
     }
 

@@ -108,8 +108,7 @@ pub(crate) fn find_objections(
         let relies_on_admitted_orgs =
             admits_external_orgs && assumption == Assumption::OneOfEachKind;
         let is_expected = relies_on_admitted_orgs || is_new_shared_channel;
-        let assumes_too_much = assumption > tolerated_assumption;
-        if assumes_too_much && !is_expected {
+        if assumption > tolerated_assumption && !is_expected {
             let doubt =
                 format!("{failure}; this would need identities that are not in your project");
             objections.doubts.insert(requirement.key, doubt);

@@ -32,13 +32,13 @@ pub(super) fn acl_policy(root: &ConfigGroup, resource: &str, default: &str) -> S
 
 /// Messages about likely mistakes in ACLs and in the policies of orgs, by the key of each doubt.
 pub(super) fn likely_mistakes(root: &ConfigGroup) -> BTreeMap<String, String> {
-    let mut messages_by_stable_key = acls_with_missing_policies(root);
-    messages_by_stable_key.extend(policies_naming_only_other_msps(root));
-    messages_by_stable_key
+    let mut messages = acls_with_missing_policies(root);
+    messages.extend(policies_naming_only_other_msps(root));
+    messages
 }
 
 fn acls_with_missing_policies(root: &ConfigGroup) -> BTreeMap<String, String> {
-    let mut messages_by_stable_key = BTreeMap::new();
+    let mut messages = BTreeMap::new();
     for (resource, acl) in channel_acls(root).acls {
         let policy = absolute_policy_path(&["Application"], &acl.policy_ref);
         let root_path = &[];
@@ -46,10 +46,10 @@ fn acls_with_missing_policies(root: &ConfigGroup) -> BTreeMap<String, String> {
             let message = format!(
                 "`{resource}` would be unusable: its ACL names `{policy}`, which does not exist"
             );
-            messages_by_stable_key.insert(format!("ACL {resource} {policy}"), message);
+            messages.insert(format!("ACL {resource} {policy}"), message);
         }
     }
-    messages_by_stable_key
+    messages
 }
 
 fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, String> {
@@ -57,7 +57,7 @@ fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, Strin
         .filter_map(|org| Some((msp_id_of(org)?, org)))
         .collect();
 
-    let mut messages_by_stable_key = BTreeMap::new();
+    let mut messages = BTreeMap::new();
     for (msp_id, org) in &members {
         for (name, entry) in &org.policies {
             let Some(policy) = entry.policy.as_ref().and_then(decode_policy) else {
@@ -74,9 +74,9 @@ fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, Strin
                 .any(|(member_id, _)| named_msps.contains(member_id.as_str()));
             if names_a_member {
                 let message = format!("the policy `{name}` of `{msp_id}` names only other MSPs");
-                messages_by_stable_key.insert(format!("policy {msp_id} {name}"), message);
+                messages.insert(format!("policy {msp_id} {name}"), message);
             }
         }
     }
-    messages_by_stable_key
+    messages
 }

@@ -128,7 +128,7 @@ impl Requirements<'_> {
         failure: &str,
         is_met: impl Fn(Assumption) -> bool,
     ) {
-        let assumptions_weakest_first = [
+        let weakest_first = [
             Assumption::ProjectOnly,
             Assumption::OneOfEachKind,
             Assumption::ManyOfEachKind,
@@ -137,7 +137,7 @@ impl Requirements<'_> {
             key: key.to_owned(),
             failure: failure.to_owned(),
             importance,
-            needed_assumption: assumptions_weakest_first
+            needed_assumption: weakest_first
                 .into_iter()
                 .find(|assumption| is_met(*assumption)),
         });
@@ -252,8 +252,7 @@ impl Requirements<'_> {
         let failure = format!(
             "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
         );
-        let key = "consenters";
-        self.require(Importance::Vital, key, &failure, |_assumption| is_met);
+        self.require(Importance::Vital, "consenters", &failure, |_| is_met);
     }
 
     /// Requires that nodes trust the TLS certificates of consenters, and know the address of one.
@@ -277,13 +276,11 @@ impl Requirements<'_> {
             let failure = format!(
                 "`{consenter_name}` would be unreachable: no ordering organization has its TLS CA"
             );
-            let is_tls_ca_trusted = orderer_msps
+            let is_met = orderer_msps
                 .iter()
                 .any(|msp| msp.has_issued(&certificate, Usage::Tls));
             let key = format!("TLS {consenter_name}");
-            self.require(Importance::Vital, &key, &failure, |_assumption| {
-                is_tls_ca_trusted
-            });
+            self.require(Importance::Vital, &key, &failure, |_| is_met);
         }
 
         let has_peers = root.groups.contains_key("Application");
@@ -311,7 +308,6 @@ impl Requirements<'_> {
         let is_solo_or_kafka = consenters.is_empty();
         let is_met = has_consenter_endpoint || (is_solo_or_kafka && !endpoints.is_empty());
         let failure = "peers may find no orderer: none of the orderers' endpoints is a consenter";
-        // The result does not depend on the assumption about other companies' identities.
         self.require(Importance::Useful, ENDPOINTS_DOUBT_KEY, failure, |_| is_met);
     }
 
@@ -335,7 +331,7 @@ impl Requirements<'_> {
             "the orderers would have no leader for too long: `TickInterval` times `ElectionTick`";
 
         // Raft applies new options at its next start. Without a leader, no update can undo them.
-        self.require(Importance::Vital, "election", failure, |_assumption| {
+        self.require(Importance::Vital, "election", failure, |_| {
             election_nanos < MAX_USABLE_ELECTION_NANOS
         });
         self.require(Importance::Useful, SLOW_ELECTION_DOUBT_KEY, failure, |_| {
@@ -370,8 +366,7 @@ impl Requirements<'_> {
             "no update could be sent: no administrator satisfies `{}`",
             sender_policy_paths.join("` and `")
         );
-        let requirement_key = "sender";
-        self.require(Importance::Vital, requirement_key, &failure, |assumption| {
+        self.require(Importance::Vital, "sender", &failure, |assumption| {
             evaluator
                 .signers(&[IdentityKind::Admin], assumption)
                 .iter()
@@ -461,17 +456,15 @@ impl Requirements<'_> {
         let root = self.evaluator.root;
         let propose_policy = acl_policy(root, "peer/Propose", APPLICATION_WRITERS);
         let status_policy = acl_policy(root, "gateway/CommitStatus", APPLICATION_READERS);
-        let requirement_key = "transactions";
         self.require_any_user_satisfies(
             Importance::Vital,
-            requirement_key,
+            "transactions",
             "send a transaction",
             &[&propose_policy, CHANNEL_WRITERS],
         );
-        let requirement_key = "results";
         self.require_any_user_satisfies(
             Importance::Useful,
-            requirement_key,
+            "results",
             "wait for a transaction",
             &[&propose_policy, &status_policy],
         );

@@ -5,11 +5,11 @@ use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 use std::collections::BTreeSet;
 
-/// The policies and the size of the update that would undo a change. A new channel has no such
-/// update, so all of it must be changeable.
+/// The policies and the size of the update that makes or undoes a change. A new channel has no
+/// undo, so all of it must be changeable.
 pub(super) struct UpdateNeeds {
-    /// The policies that the undo must satisfy: each as the path of a group below `/Channel`, and a
-    /// name that is absolute or relative to that group.
+    /// The policies that the update must satisfy: each as the path of a group below `/Channel`, and
+    /// a name that is absolute or relative to that group.
     pub mod_policies: BTreeSet<(Vec<String>, String)>,
     /// The size in bytes of the update plus the configuration that it restores.
     pub size_bytes: usize,
@@ -40,10 +40,8 @@ impl UpdateNeeds {
         before: Option<&ConfigGroup>,
         after: &ConfigGroup,
     ) {
-        let mut add_mod_policy = |policy_name: &String| {
-            self.mod_policies
-                .insert((path.to_vec(), policy_name.clone()))
-        };
+        let mut add_mod_policy =
+            |name: &String| self.mod_policies.insert((path.to_vec(), name.clone()));
         let is_root = path.is_empty();
         let must_be_changeable = match before {
             Some(before) => before.needs_new_version(after),

@@ -296,16 +296,14 @@ impl Reader {
             FieldKind::Message(schema) | FieldKind::EncodedMessage(schema) => {
                 self.read_message(bytes, schema())
             }
-            FieldKind::DynamicBytes(choose_content) => {
-                match choose_content(parent, self.fabric_major) {
-                    BytesContent::Message(schema) => self.read_message(bytes, schema()),
-                    BytesContent::Bytes => Ok(base64_json(bytes)),
-                    BytesContent::Refused(reason) => {
-                        self.add_remark(RemarkKind::Undecodable(reason));
-                        Ok(base64_json(bytes))
-                    }
+            FieldKind::DynamicBytes(content_of) => match content_of(parent, self.fabric_major) {
+                BytesContent::Message(schema) => self.read_message(bytes, schema()),
+                BytesContent::Bytes => Ok(base64_json(bytes)),
+                BytesContent::Refused(reason) => {
+                    self.add_remark(RemarkKind::Undecodable(reason));
+                    Ok(base64_json(bytes))
                 }
-            }
+            },
             _ => Ok(base64_json(bytes)),
         }
     }

@@ -202,16 +202,16 @@ impl MspCheck<'_> {
     /// same one.
     fn ou_certificate_findings(&self) -> Vec<MspFinding> {
         let authorities = Authorities::from_msp(self.msp, Usage::Identity);
-        let mut quoted_ou_names_by_ca_path: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+        let mut ou_names_by_ca_path: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for (_, ou) in self.ou_config.role_ous() {
             if !ou.ca_path().is_empty() {
-                let quoted_ou_names = quoted_ou_names_by_ca_path.entry(ou.ca_path()).or_default();
+                let quoted_ou_names = ou_names_by_ca_path.entry(ou.ca_path()).or_default();
                 quoted_ou_names.push(format!("`{}`", ou.name()));
             }
         }
 
         let mut findings = Vec::new();
-        for (ca_path, quoted_ou_names) in quoted_ou_names_by_ca_path {
+        for (ca_path, quoted_ou_names) in ou_names_by_ca_path {
             let (code, detail) = match self.msp.file_at(ca_path).map(PemFile::certificate) {
                 None => (Code::MissingOuCertificate, "it does not exist"),
                 Some(Ok(certificate)) if !authorities.contains(certificate) => (

@@ -270,13 +270,14 @@ impl MissingMaterial {
             .into_iter()
             .filter(|usage| issuing_obstacle(request, stored_org, *usage).is_some())
             .collect();
-        self.incomplete_members.iter().filter(move |member| {
-            let is_blocked = member
-                .missing_usages
-                .iter()
-                .any(|usage| blocked_usages.contains(usage));
-            !is_blocked
-        })
+        self.incomplete_members
+            .iter()
+            .filter(move |incomplete_member| {
+                !incomplete_member
+                    .missing_usages
+                    .iter()
+                    .any(|usage| blocked_usages.contains(usage))
+            })
     }
 
     fn check_names(&self, org: &Org, problems: &mut Problems) {

@@ -111,7 +111,8 @@ impl BackupKey {
         hex::encode(self.mac(message))
     }
 
-    /// Whether `tag` is the result of [`Self::mac_hex`] for this message. Compares in constant time.
+    /// Whether `tag` is the result of [`Self::mac_hex`] for this message. Compares in constant
+    /// time.
     pub fn verify_tag(&self, message: &[u8], tag: &str) -> bool {
         hex::decode(tag).is_ok_and(|tag| hmac::verify(&self.hmac, message, &tag).is_ok())
     }

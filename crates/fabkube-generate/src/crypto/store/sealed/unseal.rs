@@ -48,7 +48,7 @@ pub(crate) fn unseal(
                 undecryptable_paths.insert(&entry.key_path);
             }
             Err(DecryptFailure::Damaged) => {
-                problems.push(damaged_or_foreign_file_problem(store, entry))
+                problems.push(damaged_or_foreign_file_problem(store, entry));
             }
         }
     }

@@ -146,7 +146,6 @@ impl MessageSigner {
             Algorithm::EcdsaP256 | Algorithm::Ed25519 => {
                 Some(Self::Ring(RingSigner::from_key(key)?))
             }
-            // Fabric hashes with SHA-256 for every curve, which ring does not support for P-384.
             Algorithm::EcdsaP384 => {
                 let (der, encoding) = key.der();
                 let secret = match encoding {
@@ -179,9 +178,9 @@ impl MessageSigner {
 /// The signature with the smaller of the two valid S; `None` if the message has to be signed again
 /// for that.
 fn with_low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
-    const DER_HEADER_LEN: usize = 2;
+    const HEADER_LEN: usize = 2;
     const P384_SCALAR_LEN: usize = 48;
-    const FULL_SCALAR_DER_LEN: usize = DER_HEADER_LEN + P384_SCALAR_LEN;
+    const FULL_LEN: usize = HEADER_LEN + P384_SCALAR_LEN;
 
     if algorithm == Algorithm::EcdsaP256 {
         let signature = Signature::from_der(der).ok()?;
@@ -191,10 +190,8 @@ fn with_low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
 
     // S is low if it is below half the order of P-384, which begins with 7f ff. That is certain if
     // S is shorter than a full scalar, or begins with a byte below 7f.
-    let [_r_der, s_der] = der::children_array(der)?;
-    let is_low = s_der.len() < FULL_SCALAR_DER_LEN
-        || (s_der.len() == FULL_SCALAR_DER_LEN && s_der[DER_HEADER_LEN] < 0x7f);
-    // A P-384 signature is not normalized here: the caller signs again until S is low.
+    let [_r, s] = der::children_array(der)?;
+    let is_low = s.len() < FULL_LEN || (s.len() == FULL_LEN && s[HEADER_LEN] < 0x7f);
     is_low.then(|| der.to_vec())
 }
 

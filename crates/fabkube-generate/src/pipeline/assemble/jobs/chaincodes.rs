@@ -154,7 +154,6 @@ fn job_chaincode<'a>(
         min_sequence,
         version_subject: version_subject(&chaincode.name, &chaincode.version),
         refusal_reason: is_shared.then_some(SHARED_CHANNEL_REASON),
-        // Without that query, peers cannot confirm a change within one version.
         needs_new_version: !network.fabric_version.features().can_query_approved,
         options: peer_cli_options(chaincode_in_channel, desired_chaincode),
         collections_file: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),

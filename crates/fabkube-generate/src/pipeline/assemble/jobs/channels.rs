@@ -345,7 +345,7 @@ impl<'a> PreparedChannel<'a> {
             }
         }
 
-        let mut digests_by_refused_subject = BTreeMap::new();
+        let mut edits = BTreeMap::new();
         for subject in self.initial_state.differences.keys() {
             let identity_subject = format!("identity of {subject}");
             let genesis_identity = self.initial_state.consenter_identities.get(subject);
@@ -366,11 +366,10 @@ impl<'a> PreparedChannel<'a> {
                 } else {
                     &identity_subject
                 };
-                digests_by_refused_subject
-                    .insert(subject.as_str(), self.digests.digest_of(digest_subject));
+                edits.insert(subject.as_str(), self.digests.digest_of(digest_subject));
             }
         }
-        digests_by_refused_subject
+        edits
     }
 
     /// Describes an editable part for the Job of a namespace. `None` if the Job does not even

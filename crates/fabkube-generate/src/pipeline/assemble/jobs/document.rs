@@ -50,8 +50,8 @@ pub(super) struct Document<'a> {
     /// volumes.
     #[serde(rename = "first_blocks")]
     genesis_fingerprints: &'a BTreeSet<String>,
-    /// The [`crate::desired::VolumeMark::ca_fingerprints`] of each node in this namespace, by the name of its
-    /// volume claim.
+    /// The [`crate::desired::VolumeMark::ca_fingerprints`] of each node in this namespace, by the
+    /// name of its volume claim.
     #[serde(rename = "claims")]
     ca_fingerprints_by_claim: BTreeMap<String, BTreeSet<String>>,
     /// The hashes of the TLS keys of this namespace's consenters, by node name, for curl's

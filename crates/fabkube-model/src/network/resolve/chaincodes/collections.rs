@@ -187,23 +187,19 @@ fn read_endorsement_policy(
         signature_policy,
         channel_config_policy,
     } = &entry.value;
-    let single_entry_map = |key: &str, text: &str| {
+    let definition_with = |key: &str, text: &str| {
         Value::Mapping(Mapping::from_iter([(Value::from(key), Value::from(text))]))
     };
 
     match (signature_policy, channel_config_policy) {
         (Some(signature), None) => {
             let policy = endorsement::read_signature_policy(cx, signature, member_msp_ids)?;
-            let collections_file_entry = single_entry_map("signaturePolicy", signature.as_str());
-            Some((Endorsement::Signature(policy), collections_file_entry))
+            let definition = definition_with("signaturePolicy", signature.as_str());
+            Some((Endorsement::Signature(policy), definition))
         }
         (None, Some(policy_path)) => {
-            let collections_file_entry =
-                single_entry_map("channelConfigPolicy", policy_path.as_str());
-            Some((
-                Endorsement::Channel(policy_path.value.clone()),
-                collections_file_entry,
-            ))
+            let definition = definition_with("channelConfigPolicy", policy_path.as_str());
+            Some((Endorsement::Channel(policy_path.value.clone()), definition))
         }
         (None, None) => None,
         (Some(signature), Some(policy_path)) => {

@@ -68,8 +68,7 @@ pub(crate) fn shared_docker_server(
         storage_settings.size.value = String::from(DEFAULT_SHARED_VOLUME_SIZE);
     }
 
-    let app_name = "docker";
-    let labels = names::labels(&cx.network_name, app_name, names::DOCKER, Some(&org.name));
+    let labels = names::labels(&cx.network_name, "docker", names::DOCKER, Some(&org.name));
     let managed_parts = pod::ManagedParts {
         security_level: PodSecurity::Privileged,
         ..pod::ManagedParts::new(

@@ -51,7 +51,7 @@ pub(super) fn read_policy(
 /// an error: Fabric accepts any MSP ID in a definition, and the channel may have newer members.
 fn check_msp_ids_in_imported_block(
     cx: &Context<'_>,
-    policy_text: &Spanned<String>,
+    text: &Spanned<String>,
     policy: &Policy,
     channel: &Channel,
 ) {
@@ -74,12 +74,7 @@ fn check_msp_ids_in_imported_block(
          config block",
         Vec::from_iter(member_msp_ids).join("`, `")
     );
-    cx.report_at(
-        Code::UnknownFollowedMember,
-        &policy_text.place,
-        message,
-        help,
-    );
+    cx.report_at(Code::UnknownFollowedMember, &text.place, message, help);
 }
 
 /// Reads a signature rule; `None` if it cannot be parsed, which is reported. Also reports MSP IDs

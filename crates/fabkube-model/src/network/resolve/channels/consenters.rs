@@ -159,7 +159,6 @@ impl ProfileReader<'_> {
             return false;
         }
 
-        // The caller has already found that this path is not the TLS certificate of any node.
         let node_name = self.common_name(node);
         let message = format!("`{path}` is not the TLS certificate of `{node_name}`");
         let help = self.certificate_path_help(node, "ServerTLSCert");
@@ -179,8 +178,8 @@ impl ProfileReader<'_> {
         format!("write `…/ordererOrganizations/{domain}/orderers/{name}/{relative_path}`")
     }
 
-    /// Reports a consenter's `ClientTLSCert` or `Identity` (`field`) that does not belong to `node`,
-    /// the owner of its `ServerTLSCert`.
+    /// Reports a consenter's `ClientTLSCert` or `Identity` (`field`) that does not belong to
+    /// `node`, the owner of its `ServerTLSCert`.
     pub(super) fn check_certificate_owner(
         &self,
         field: &str,

@@ -165,8 +165,7 @@ impl ProfileReader<'_> {
                 }
             }
         }
-        let is_misspelt = self.report_if_misspelt_msp_dir(org);
-        if is_misspelt {
+        if self.report_if_misspelt_msp_dir(org) {
             return None;
         }
 
@@ -309,9 +308,7 @@ impl ProfileReader<'_> {
         if !is_host_valid {
             return None;
         }
-        let is_misspelt =
-            self.report_if_misspelt_host(&entry.host, Role::Peer, std::slice::from_ref(org), place);
-        if is_misspelt {
+        if self.report_if_misspelt_host(&entry.host, Role::Peer, std::slice::from_ref(org), place) {
             return None;
         }
         Some(HostPort::new(entry.host.value.clone(), port))

@@ -103,9 +103,7 @@ impl ProfileReader<'_> {
         if !is_host_valid {
             return None;
         }
-        let is_misspelt =
-            self.report_if_misspelt_host(&address.host, Role::Orderer, orgs, &text.place);
-        if is_misspelt {
+        if self.report_if_misspelt_host(&address.host, Role::Orderer, orgs, &text.place) {
             return None;
         }
         Some(self.resolve_address(address, Role::Orderer, &text.place))
@@ -215,7 +213,7 @@ pub(super) fn read_duration(
     example: &str,
 ) -> String {
     let is_positive = units::parse_go_duration(text).is_ok_and(|nanoseconds| nanoseconds > 0);
-    // Fabric would read a number without a unit as nanoseconds.
+    // Orderers parse this text with Go's `time.ParseDuration`, which requires a unit.
     let is_bare_number = units::parse_integer(text).is_some();
     if !is_positive || is_bare_number {
         let message = format!("invalid {key} `{text}`");
@@ -295,8 +293,6 @@ fn check_size_limits(
     // The limit cannot be raised: a peer's deliver client ignores `peer.maxRecvMsgSize` (fabric
     // `core/deliverservice/deliveryclient.go`).
     const GRPC_MAX_BYTES: u32 = 100 * MIB;
-    const NO_BFT_LIMIT: u64 = 0;
-
     let max_bytes = config.batch_size.absolute_max_bytes;
     let setting = section.batch_size.absolute_max_bytes.as_ref();
     let place = setting.map_or(&section.place, |text| &text.place);
@@ -312,7 +308,7 @@ fn check_size_limits(
     }
 
     if let Consensus::Bft { options, .. } = &config.consensus
-        && options.request_max_bytes != NO_BFT_LIMIT
+        && options.request_max_bytes != 0
         && options.request_max_bytes != u64::from(max_bytes)
     {
         let message = format!(

@@ -295,7 +295,7 @@ impl ProfileReader<'_> {
         &self,
         level: CapabilityLevel,
         flags: Option<&OrderedMap<bool>>,
-    ) -> Option<Vec<String>> {
+    ) -> Capabilities {
         let flags = flags.filter(|map| !map.is_empty())?;
         let mut enabled_names = Vec::new();
         for (name, is_enabled) in flags.iter() {

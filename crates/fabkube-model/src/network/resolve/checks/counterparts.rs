@@ -94,16 +94,16 @@ fn timer_values(network: &Network, timer: Timer) -> impl Iterator<Item = TimerVa
 
 fn check_timer_pair(cx: &Context<'_>, network: &Network, pair: &TimerPair) {
     let TimerPair {
-        shorter: shorter_timer,
-        longer: longer_timer,
+        shorter,
+        longer,
         effect,
     } = *pair;
 
     // Nodes can have different values, so the check uses the two that are most likely to conflict.
-    let Some(shorter_value) = timer_values(network, shorter_timer).max() else {
+    let Some(shorter_value) = timer_values(network, shorter).max() else {
         return;
     };
-    let Some(longer_value) = timer_values(network, longer_timer).min() else {
+    let Some(longer_value) = timer_values(network, longer).min() else {
         return;
     };
     if pair.allows(shorter_value.nanos, longer_value.nanos) {
@@ -112,20 +112,20 @@ fn check_timer_pair(cx: &Context<'_>, network: &Network, pair: &TimerPair) {
 
     let message = format!(
         "`{}` ({}) is too short for `{}` ({}), so {effect}",
-        longer_timer.key,
+        longer.key,
         format_go_duration(longer_value.nanos),
-        shorter_timer.key,
+        shorter.key,
         format_go_duration(shorter_value.nanos)
     );
     let help = if shorter_value.is_default() {
-        let suggestion = shorter_timer.duration_in_proportion_to(longer_timer, longer_value.nanos);
-        help_to_set(shorter_timer.role, shorter_timer.key, &suggestion)
+        let suggestion = shorter.duration_in_proportion_to(longer, longer_value.nanos);
+        help_to_set(shorter.role, shorter.key, &suggestion)
     } else {
-        let suggestion = longer_timer.duration_in_proportion_to(shorter_timer, shorter_value.nanos);
+        let suggestion = longer.duration_in_proportion_to(shorter, shorter_value.nanos);
         if longer_value.is_default() {
-            help_to_set(longer_timer.role, longer_timer.key, &suggestion)
+            help_to_set(longer.role, longer.key, &suggestion)
         } else {
-            format!("raise `{}` to {suggestion}", longer_timer.key)
+            format!("raise `{}` to {suggestion}", longer.key)
         }
     };
     let places = [longer_value.places, shorter_value.places].concat();

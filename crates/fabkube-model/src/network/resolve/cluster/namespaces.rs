@@ -94,10 +94,8 @@ fn org_namespaces(
             _ => None,
         };
         let pod_security = pod_security_of(name);
-        let hosts_config_map_labels = (cx.addressing == Addressing::Domain).then(|| {
-            let (app_name, component) = ("fabric", "hosts");
-            names::network_wide_labels(&cx.network_name, app_name, component)
-        });
+        let hosts_config_map_labels = (cx.addressing == Addressing::Domain)
+            .then(|| names::network_wide_labels(&cx.network_name, "fabric", "hosts"));
 
         let mut namespace = Namespace {
             hosts_config_map_labels,

@@ -219,10 +219,7 @@ pub(crate) fn container_and_service_ports(
 
     let container_ports = listeners
         .into_iter()
-        .map(|(listener, port)| Port {
-            name: listener,
-            port,
-        })
+        .map(|(name, port)| Port { name, port })
         .collect();
     (container_ports, service_ports)
 }

@@ -75,7 +75,7 @@ impl OrgDraft {
     /// restarts all pods. A new org takes the first node of the Template, or else its first
     /// node.
     pub(crate) fn choose_bootstrap_node(&self, deployed_orgs: &DeployedOrgs) -> Option<NodeId> {
-        let node_from_lock_file = deployed_orgs.get(&self.key_in_lock()).and_then(|org_lock| {
+        let locked_node = deployed_orgs.get(&self.key_in_lock()).and_then(|org_lock| {
             self.nodes
                 .iter()
                 .find(|node| node.common_name == org_lock.bootstrap_peer)
@@ -84,7 +84,7 @@ impl OrgDraft {
             .nodes
             .iter()
             .find(|node| node.source == NodeSource::Template);
-        node_from_lock_file
+        locked_node
             .or(first_template_node)
             .or(self.nodes.first())
             .map(|node| node.id)

@@ -364,16 +364,15 @@ pub(super) fn report_invalid_template(
 pub(super) fn check_file_name(
     cx: &Context<'_>,
     name: &str,
-    name_kind: &str,
+    kind: &str,
     place: &Place,
 ) -> Result<(), Stop> {
     let has_valid_chars = name
         .chars()
         .all(|c| c.is_ascii_alphanumeric() || "._-@".contains(c));
     if name.is_empty() || name.starts_with('.') || !has_valid_chars {
-        let message = format!(
-            "invalid {name_kind} `{name}`: it is used as a folder name and in certificates"
-        );
+        let message =
+            format!("invalid {kind} `{name}`: it is used as a folder name and in certificates");
         let help = "use letters, digits, `.`, `-` and `_`, and do not begin with a dot; write \
                     names with other letters in Punycode (`xn--…`)";
         cx.report_at(Code::InvalidCommonName, place, message, help);

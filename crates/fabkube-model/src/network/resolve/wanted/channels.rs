@@ -86,7 +86,6 @@ impl<'a> WantedChannels<'a> {
                 .into_iter()
                 .any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
         };
-        // A channel that a transaction creates has the capabilities of the system channel.
         let has_own_capabilities =
             |channel: &WantedChannel<'_>| channel.created_by != CreatedBy::Transaction;
 

@@ -134,9 +134,8 @@ fn cli_env(
 
 /// The variables with which an org's CLI pod reaches an orderer.
 fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
-    let bootstrap_endpoint = |any_org: &OrgDraft| {
-        any_org
-            .bootstrap_node
+    let bootstrap_endpoint = |org: &OrgDraft| {
+        org.bootstrap_node
             .map(|node| layout.endpoints.for_node(node))
     };
     let mut env = Vec::new();

@@ -21,11 +21,11 @@ pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar
         ("label", label),
         ("pinSecret", pin_secret),
     ];
-    let first_given_value = required_settings
+    let first_set_value = required_settings
         .into_iter()
         .map(|(_, value)| value)
         .find(|value| is_non_empty(value));
-    let Some(first_given_value) = first_given_value else {
+    let Some(first_set_value) = first_set_value else {
         // The node uses no HSM.
         return Vec::new();
     };
@@ -37,12 +37,7 @@ pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar
         let help = "write `hsm: {library: /usr/lib/softhsm/libsofthsm2.so, label: fabric, \
                     pinSecret: hsm}`";
         let message = format!("`hsm` needs `{key}`, which is empty");
-        cx.report_at(
-            Code::UnusableSetting,
-            &first_given_value.place,
-            message,
-            help,
-        );
+        cx.report_at(Code::UnusableSetting, &first_set_value.place, message, help);
     }
     if library.contains("${") {
         let message = format!("invalid path `{library}`: fabkube does not replace variables");

@@ -170,8 +170,7 @@ pub(crate) fn for_network(
         _ => format!("namespace=~\"{}\"", namespaces.join("|")),
     };
 
-    let (app_name, component) = ("fabric", "network");
-    let base_labels = names::network_wide_labels(&cx.network_name, app_name, component);
+    let base_labels = names::network_wide_labels(&cx.network_name, "fabric", "network");
     let rule_labels = with_user_labels(cx, base_labels.clone(), &prometheus_rule.labels);
     let dashboard_labels = with_user_labels(cx, base_labels, &dashboard.labels);
     let first_namespace = namespaces.first().copied().unwrap_or_default().to_owned();

@@ -333,8 +333,7 @@ impl NodeBuilder<'_> {
             is_for_org && chaincode.needs_install(channels)
         });
 
-        let block_store_folder = "ledgersData/chains/chains";
-        let mut folders = vec![block_store_folder];
+        let mut folders = vec!["ledgersData/chains/chains"];
         if installs_chaincode {
             let has_v2_lifecycle = self.cx.version.features().has_v2_lifecycle;
             folders.push(if has_v2_lifecycle {

@@ -13,9 +13,9 @@ impl ChaincodeTrial<'_> {
     /// The reasons why writes to a collection would fail.
     pub(super) fn collection_problems(&self, collection: &Collection) -> Vec<Problem> {
         let mut problems = Vec::new();
-        let transaction_description = format!("a write to the collection `{}`", collection.name);
+        let action = format!("a write to the collection `{}`", collection.name);
         if let Some(policy) = &collection.endorsement
-            && let Err(obstacle) = self.check_endorsement(&transaction_description, Some(policy))
+            && let Err(obstacle) = self.check_endorsement(&action, Some(policy))
         {
             problems.push(
                 self.obstacle_problem(Code::CannotEndorse, "be endorsed", obstacle)

@@ -192,8 +192,7 @@ impl ChaincodeTrial<'_> {
         }
         self.check_commit()?;
         if chaincode.init_required {
-            let default_policy = APPLICATION_WRITERS;
-            self.check_acl(&self.channel.members, "peer/Propose", default_policy)?;
+            self.check_acl(&self.channel.members, "peer/Propose", APPLICATION_WRITERS)?;
             self.check_endorsement("`Init`", channel_settings.endorsement.as_ref())?;
         }
         Ok(())
@@ -395,8 +394,7 @@ impl ChaincodeTrial<'_> {
             } else {
                 Code::CannotEndorse
             };
-            let failed_task = "be endorsed";
-            problems.push(self.obstacle_problem(code, failed_task, obstacle));
+            problems.push(self.obstacle_problem(code, "be endorsed", obstacle));
         }
 
         for collection in &chaincode.collections {

@@ -349,10 +349,9 @@ fn exposure_rules(settings: &ExposureSettings) -> Vec<Rule> {
     let expose_type = &settings.kind;
     if expose_type.is(ExposeType::None) {
         // No warning with an explicit `type: none`, which turns the exposure off on purpose.
-        let is_type_omitted = is_default(expose_type);
         return vec![Rule {
             paths: &["expose"],
-            is_ignored: is_type_omitted,
+            is_ignored: is_default(expose_type),
             reason: "without a `type`",
             help: "add a type, such as `type: loadBalancer` (`fabkube explain exposure`), or \
                    `type: none` to keep these settings for later",

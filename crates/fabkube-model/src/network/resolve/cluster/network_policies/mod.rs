@@ -99,15 +99,14 @@ impl<'a> PolicyBuilder<'a> {
         if let Some(policy) = self.orderer_policy(&resident_orgs) {
             policies.push(policy);
         }
-        for org in &resident_orgs {
-            if org.has_peers() {
-                policies.push(self.peer_policy(org));
-            }
+        for org in resident_orgs.iter().filter(|org| org.has_peers()) {
+            policies.push(self.peer_policy(org));
         }
-        for org in &resident_orgs {
-            if !org.chaincode_servers.is_empty() {
-                policies.push(self.chaincode_server_policy(org));
-            }
+        for org in resident_orgs
+            .iter()
+            .filter(|org| !org.chaincode_servers.is_empty())
+        {
+            policies.push(self.chaincode_server_policy(org));
         }
 
         // An org's chaincode Jobs can run in another namespace than the org itself.
@@ -119,10 +118,11 @@ impl<'a> PolicyBuilder<'a> {
         if has_chaincode_jobs {
             policies.push(self.chaincode_job_policy());
         }
-        for org in &resident_orgs {
-            if let Some(ca) = &org.fabric_ca {
-                policies.push(self.fabric_ca_policy(ca));
-            }
+        for ca in resident_orgs
+            .iter()
+            .filter_map(|org| org.fabric_ca.as_ref())
+        {
+            policies.push(self.fabric_ca_policy(ca));
         }
         if !resident_orgs.is_empty()
             && let Some(policy) = self.operator_policy()
@@ -238,7 +238,6 @@ impl<'a> PolicyBuilder<'a> {
             .map(|server| server.port)
             .collect();
         let peer_pods = self.org_pods(org, Role::Peer.as_str());
-        // The Jobs connect to the servers to check whether they run.
         let job_and_flow_pods = PodSource {
             namespaces: vec![org.namespace.clone()],
             selector: names::component_selector(self.network_name, names::FLOW),
@@ -418,10 +417,7 @@ fn ingress_rules<'a, const N: usize>(
     for (listener, allowed_clients) in rules {
         let has_sources = match &allowed_clients {
             AllowedClients::Everywhere => true,
-            AllowedClients::Only {
-                pods,
-                written: user_sources,
-            } => !pods.is_empty() || !user_sources.is_empty(),
+            AllowedClients::Only { pods, written } => !pods.is_empty() || !written.is_empty(),
         };
         let port_numbers: BTreeSet<u16> = ports
             .iter()

@@ -384,19 +384,16 @@ fn cluster_mismatch(first: &LocalBroker, second: &LocalBroker) -> Option<Mismatc
         });
     }
 
-    let are_pods = first.pod.is_some() && second.pod.is_some();
-    let differing_part = if let (Some(first_pod), Some(second_pod)) = (&first.pod, &second.pod)
-        && first_pod.stateful_set != second_pod.stateful_set
-    {
-        "StatefulSet"
-    } else if are_pods && first.service != second.service {
-        "Service"
-    } else if first.namespace != second.namespace {
-        "namespace"
-    } else if first.port != second.port {
-        "port"
-    } else {
-        return None;
+    let differing_part = match (&first.pod, &second.pod) {
+        (Some(first_pod), Some(second_pod))
+            if first_pod.stateful_set != second_pod.stateful_set =>
+        {
+            "StatefulSet"
+        }
+        (Some(_), Some(_)) if first.service != second.service => "Service",
+        _ if first.namespace != second.namespace => "namespace",
+        _ if first.port != second.port => "port",
+        _ => return None,
     };
     let help = format!(
         "use the same {differing_part} for all brokers, in every channel: a network has one Kafka \
@@ -464,7 +461,6 @@ fn warn_if_namespace_unknown(
     let lists_each_broker = layout.listed_broker_count.is_some();
     let is_known_namespace = namespace == "default" || cluster_dns.namespaces.contains(namespace);
 
-    // A host such as `kafka-0.example.com` reads as `pod.service.namespace`, but may be external.
     if lists_each_broker && !is_fully_qualified && !is_known_namespace {
         let message = format!(
             "`{address}` is treated as a pod, so Kafka is rendered in the namespace `{namespace}`"

@@ -73,13 +73,13 @@ pub(super) fn allocate<'a>(
         // The invalid range is already reported.
         return (assigned_ports, Vec::new());
     };
-    let ports_in_lock_file: BTreeSet<u16> = locked_ports
+    let reserved_ports: BTreeSet<u16> = locked_ports
         .values()
         .flat_map(|ports| ports.values())
         .copied()
         .collect();
-    let mut free_ports = range
-        .filter(|port| !ports_in_lock_file.contains(port) && !requests_by_port.contains_key(port));
+    let mut free_ports =
+        range.filter(|port| !reserved_ports.contains(port) && !requests_by_port.contains_key(port));
     let mut new_allocations = Vec::new();
     for request in unassigned_requests {
         let Some(port) = free_ports.next() else {

@@ -148,8 +148,7 @@ fn is_shared_san(host: &str, claims: &[NameClaim<'_>], exposures: &Exposures) ->
 
 /// Reports two exposures with the same external host and port.
 fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
-    let mut exposure_and_node_port_by_address: BTreeMap<HostPort, (&Exposure, Option<u16>)> =
-        BTreeMap::new();
+    let mut exposures_by_address: BTreeMap<HostPort, (&Exposure, Option<u16>)> = BTreeMap::new();
     let exposed_ports = exposures
         .by_owner
         .values()
@@ -166,8 +165,8 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
 
         let normalized_address =
             HostPort::new(addresses::normalize_host(&address.host), address.port);
-        let Some((earlier_exposure, earlier_node_port)) = exposure_and_node_port_by_address
-            .insert(normalized_address, (exposure, port.node_port))
+        let Some((earlier_exposure, earlier_node_port)) =
+            exposures_by_address.insert(normalized_address, (exposure, port.node_port))
         else {
             continue;
         };

@@ -61,10 +61,7 @@ impl ExposureTarget {
         node: &NodeDraft,
         ordering: &OrderingService,
     ) -> Self {
-        let nodes_folder = match node.role {
-            Role::Peer => "peers",
-            Role::Orderer => "orderers",
-        };
+        let role = node.role.as_str();
         let selector = names::pod_selector(&node.name);
         let mut labels = names::node_labels(&cx.network_name, node.role, Some(&org.name));
         labels.extend(selector.clone());
@@ -74,7 +71,7 @@ impl ExposureTarget {
             .collect();
 
         Self {
-            crypto_dir: format!("{}/{nodes_folder}/{}", org.crypto_dir(), node.common_name),
+            crypto_dir: format!("{}/{role}s/{}", org.crypto_dir(), node.common_name),
             service: node.name.clone(),
             namespace: node.namespace.clone(),
             common_name: Some(node.common_name.clone()),
@@ -82,7 +79,6 @@ impl ExposureTarget {
             selector,
             listeners: exposable_listeners,
             selected_pods: match node.role {
-                // A peer becomes ready only after it has joined a channel.
                 Role::Peer => SelectedPods::All,
                 Role::Orderer => SelectedPods::Ready,
             },
