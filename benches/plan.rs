@@ -53,8 +53,10 @@ fn input(orgs: u32) -> PlanInput {
 fn outdated(input: &PlanInput) -> Observed {
     let desired = &input.desired;
     let mut observed = Observed::default();
-    let objects = input.scope().objects().iter();
-    observed.inventory.objects = objects
+    observed.inventory.objects = input
+        .scope()
+        .objects()
+        .iter()
         .map(|object| (object.clone(), ObjectState::Same))
         .collect();
     for workload in &desired.workloads {
@@ -62,11 +64,13 @@ fn outdated(input: &PlanInput) -> Observed {
             is_outdated: true,
             ..ObservedPod::default()
         };
-        let found = observed::ObservedWorkload {
+        let observed_workload = observed::ObservedWorkload {
             pods: vec![pod],
             ..Default::default()
         };
-        observed.workloads.insert(workload.key.clone(), found);
+        observed
+            .workloads
+            .insert(workload.key.clone(), observed_workload);
     }
 
     let channel = &desired.channels[0];
@@ -75,7 +79,7 @@ fn outdated(input: &PlanInput) -> Observed {
             height: 1,
             ..ObservedLedger::default()
         };
-        let found = observed::ObservedNode {
+        let observed_node = observed::ObservedNode {
             version: None,
             ledgers: Ok([(channel.name.clone(), Ok(ledger))].into()),
             packages: Some(Ok(BTreeMap::new())),
@@ -86,13 +90,13 @@ fn outdated(input: &PlanInput) -> Observed {
             has_outdated_key: false,
             details: Vec::new(),
         };
-        observed.nodes.insert(node.key.clone(), found);
+        observed.nodes.insert(node.key.clone(), observed_node);
     }
     let comparison = input.channels.genesis[&channel.name]
         .comparison
         .clone()
         .unwrap();
-    let found = observed::ObservedChannel {
+    let observed_channel = observed::ObservedChannel {
         height: 1,
         comparison: Some(Ok(ComparedConfig {
             sequence: 0,
@@ -104,6 +108,8 @@ fn outdated(input: &PlanInput) -> Observed {
         })),
         ..Default::default()
     };
-    observed.channels.insert(channel.name.clone(), found);
+    observed
+        .channels
+        .insert(channel.name.clone(), observed_channel);
     observed
 }

@@ -334,8 +334,8 @@ impl<'a> Case<'a> {
             let end = body
                 .match_indices("-- ")
                 .map(|(at, _)| at)
-                .find(|at| *at == 0 || body[..*at].ends_with('\n'));
-            let end = end.unwrap_or(body.len());
+                .find(|at| *at == 0 || body[..*at].ends_with('\n'))
+                .unwrap_or(body.len());
             sections.push((heading, &body[..end]));
             rest = &body[end..];
         }

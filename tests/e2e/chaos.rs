@@ -63,11 +63,11 @@ fn with_client(network: &Network, work: impl FnOnce()) -> Vec<String> {
 #[track_caller]
 fn assert_has_all(network: &Network, keys: &[String]) {
     assert!(!keys.is_empty());
-    let all = within(60, || network.try_store("org1-peer0", &["all"]));
+    let stored = within(60, || network.try_store("org1-peer0", &["all"]));
     for key in keys {
-        assert!(all.contains(&format!("\"{key}\"")), "{key} is lost");
+        assert!(stored.contains(&format!("\"{key}\"")), "{key} is lost");
     }
-    network.peers_answer(&["all"], &all);
+    network.peers_answer(&["all"], &stored);
 }
 
 fn restore_scheduled_backup(network: &Network) {

@@ -76,14 +76,14 @@ impl<'a> Client<'a> {
         let network = self.0;
         network.sh("kubectl -n $NS delete pod client --now");
         let mut slowest = 0.0_f64;
-        let all = within(60, || {
-            let all = network.try_store("org1-peer0", &["all"])?;
-            let same = network.try_store("org1-peer1", &["all"])? == all;
-            same.then_some(all).ok_or("the peers differ".to_owned())
+        let stored = within(60, || {
+            let stored = network.try_store("org1-peer0", &["all"])?;
+            let same = network.try_store("org1-peer1", &["all"])? == stored;
+            same.then_some(stored).ok_or("the peers differ".to_owned())
         });
         for call in &calls {
             let (key, seconds) = call.split_once(' ').unwrap();
-            assert!(all.contains(&format!("\"{key}\"")), "{key} is lost");
+            assert!(stored.contains(&format!("\"{key}\"")), "{key} is lost");
             slowest = slowest.max(seconds.parse().unwrap());
         }
         let (name, count) = (&network.name, calls.len());
@@ -92,8 +92,10 @@ impl<'a> Client<'a> {
 
     fn lines(&self, prefix: &str) -> Vec<String> {
         let log = self.log();
-        let found = log.lines().filter_map(|line| line.strip_prefix(prefix));
-        found.map(str::to_owned).collect()
+        log.lines()
+            .filter_map(|line| line.strip_prefix(prefix))
+            .map(str::to_owned)
+            .collect()
     }
 
     fn log(&self) -> String {

@@ -77,8 +77,11 @@ fn set_members(members: &[&Network]) {
         "/Orderer/Organizations",
         "/Orderer/EtcdRaft/Consenters",
     ] {
-        let list = profile.pointer_mut(list).and_then(Value::as_array_mut);
-        list.unwrap().truncate(members.len());
+        profile
+            .pointer_mut(list)
+            .and_then(Value::as_array_mut)
+            .unwrap()
+            .truncate(members.len());
     }
     let text = serde_yaml::to_string(&json!({"Profiles": {"trade": profile}})).unwrap();
     for member in members {

@@ -78,10 +78,10 @@ impl Files {
     }
 
     pub fn add_collection(&mut self) {
-        let all = self.chaincode["collections"].as_array_mut().unwrap();
-        all.insert(0, json!({
-            "name": format!("private{}", all.len()), "policy": "OR('Org1MSP.member')",
-            "requiredPeerCount": 0, "maxPeerCount": 1, "blockToLive": all.len(),
+        let collections = self.chaincode["collections"].as_array_mut().unwrap();
+        collections.insert(0, json!({
+            "name": format!("private{}", collections.len()), "policy": "OR('Org1MSP.member')",
+            "requiredPeerCount": 0, "maxPeerCount": 1, "blockToLive": collections.len(),
             "memberOnlyRead": true, "endorsementPolicy": {"signaturePolicy": "OR('Org1MSP.peer')"},
         }));
     }
@@ -129,7 +129,7 @@ impl Files {
         let orgs: Value = self
             .orgs
             .iter()
-            .filter(|(number, _)| self.company.is_none_or(|own| own == **number))
+            .filter(|(number, _)| self.company.is_none_or(|company| company == **number))
             .map(|(number, peers)| {
                 json!({
                     "Name": format!("Org{number}"), "Domain": format!("org{number}.{domain}"),

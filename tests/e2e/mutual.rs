@@ -24,29 +24,29 @@ pub fn long_companies_follow_each_other() {
         (&harbor, "Harbor", &mill, "Mill"),
         (&mill, "Mill", &harbor, "Harbor"),
     ];
-    for (host, own, guest, other) in pairs {
+    for (host, host_org, guest, other) in pairs {
         // From now on, the chaincode also needs the guest's endorsement.
         host.sh(&format!(r"fabkube import {}/org.json --domain {other}.example.com >entry
-            sed -i -e '/^Organizations:/r entry' -e 's/\[\*{own}\]/[*{own}, *{other}MSP]/' configtx.yaml
+            sed -i -e '/^Organizations:/r entry' -e 's/\[\*{host_org}\]/[*{host_org}, *{other}MSP]/' configtx.yaml
             fabkube apply --yes || [ $? = 3 ]", guest.dir().display()));
     }
 
     let both = "network: {channels: [harbor, mill], chaincodes: [
         {name: assets, version: '1.0', image: 'assets:1.0', channels: [{name: harbor}, {name: mill}]}]}";
-    for (host, own, guest, _) in pairs {
-        let block = format!("channel-artifacts/{}.block", own.to_lowercase());
+    for (host, host_org, guest, _) in pairs {
+        let block = format!("channel-artifacts/{}.block", host_org.to_lowercase());
         guest.sh(&format!("fabkube import {}/{block}", host.dir().display()));
         std::fs::write(guest.dir().join("network.yaml"), both).unwrap();
         guest.sh("fabkube apply --yes || [ $? = 3 ]");
     }
 
-    for (host, own, guest, _) in pairs {
-        let channel = own.to_lowercase();
+    for (host, host_org, guest, _) in pairs {
+        let channel = host_org.to_lowercase();
         let invoke =
-            format!("fabkube chaincode invoke --channel {channel} assets Create {own} Ada");
+            format!("fabkube chaincode invoke --channel {channel} assets Create {host_org} Ada");
         within(120, || guest.try_sh(&invoke));
         let query = format!(
-            r#"peer chaincode query -C {channel} -n assets -c '{{"Args":["Read","{own}"]}}'"#
+            r#"peer chaincode query -C {channel} -n assets -c '{{"Args":["Read","{host_org}"]}}'"#
         );
         for company in [host, guest] {
             assert!(company.ask(&query).to_string().contains("Ada"));

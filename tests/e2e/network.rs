@@ -175,9 +175,11 @@ impl Network {
         within(90, || {
             let text = self.try_sh("fabkube plan -o json")?;
             let plan: Value = serde_json::from_str(&text).unwrap();
-            let mut steps = plan["steps"].as_array().unwrap().iter();
-            let is_done =
-                steps.all(|step| step["effect"] == "remove" && step["signers"][0].is_null());
+            let is_done = plan["steps"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .all(|step| step["effect"] == "remove" && step["signers"][0].is_null());
             if is_done { Ok(()) } else { Err(text) }
         });
     }

@@ -28,9 +28,11 @@ fn first_command(help: &str) -> Option<&str> {
         " status",
         " plan",
     ];
-    let mut quoted = help.split('`').skip(1).step_by(2);
-    let command =
-        quoted.find(|text| text.starts_with("fabkube ") || text.starts_with("kubectl "))?;
+    let command = help
+        .split('`')
+        .skip(1)
+        .step_by(2)
+        .find(|text| text.starts_with("fabkube ") || text.starts_with("kubectl "))?;
     let changes = !only_read.iter().any(|verb| command.contains(verb));
     changes.then_some(command)
 }

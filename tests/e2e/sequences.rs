@@ -37,11 +37,12 @@ fn choose(rng: &mut Rng, round: u32) -> Vec<&'static str> {
     if let Some(edits) = EVERYDAY.chunks(2).nth(round as usize - 1) {
         return edits.to_vec();
     }
-    let edits = (0..=rng.usize(..3)).map(|_| match rng.usize(..3) {
-        0 => rng.choice(RISKY).unwrap(),
-        _ => rng.choice(EVERYDAY).unwrap(),
-    });
-    edits.collect()
+    (0..=rng.usize(..3))
+        .map(|_| match rng.usize(..3) {
+            0 => rng.choice(RISKY).unwrap(),
+            _ => rng.choice(EVERYDAY).unwrap(),
+        })
+        .collect()
 }
 
 /// Makes one edit. `round` is a number that grows.

@@ -17,39 +17,39 @@ fn images(project: &Project, values: &str) -> Vec<String> {
 
 #[test]
 fn images_are_unique_and_sorted() {
-    let own = indoc! {"
+    let values = indoc! {"
         peer:
           extraContainers: [{name: a, image: 'logger:1'}]
           extraInitContainers: [{name: b, image: 'busybox:1'}]
     "};
-    let all = [
+    let expected = [
         "busybox:1",
         "docker.io/hyperledger/fabric-orderer:2.5.16",
         "docker.io/hyperledger/fabric-peer:2.5.16",
         "docker.io/hyperledger/fabric-tools:2.5.16",
     ];
-    let all: Vec<&str> = all
+    let expected: Vec<&str> = expected
         .into_iter()
         .chain(["docker.io/library/couchdb:3.4.2", "logger:1"])
         .collect();
-    assert_eq!(images(&Project::sample(), own), all);
+    assert_eq!(images(&Project::sample(), values), expected);
 }
 
 #[test]
 fn list_includes_optional_components_and_jobs() {
-    let own = indoc! {"
+    let values = indoc! {"
         ca: {enabled: true}
         cli: {enabled: true}
         jobs: {image: {registry: tools.corp, repository: tools, tag: v1}}
     "};
-    let listed = images(&Project::sample_with_stores(), own);
+    let listed = images(&Project::sample_with_stores(), values);
     for image in [
         "docker.io/hyperledger/fabric-ca:1.5.21",
         "docker.io/hyperledger/fabric-tools:2.5.16",
         "tools.corp/tools:v1",
     ] {
         assert!(
-            listed.iter().any(|known| known == image),
+            listed.iter().any(|listed_image| listed_image == image),
             "{image}: {listed:?}"
         );
     }
@@ -58,11 +58,11 @@ fn list_includes_optional_components_and_jobs() {
 #[test]
 fn list_uses_the_configured_registry_and_digests() {
     let digest = format!("sha256:{}", "0a".repeat(32));
-    let own = formatdoc! {"
+    let values = formatdoc! {"
         image: {{registry: 'registry.corp:5000/mirror/'}}
         orderer: {{image: {{digest: '{digest}'}}}}
     "};
-    let listed = images(&Project::other_sample_with_stores("kafka"), &own);
+    let listed = images(&Project::other_sample_with_stores("kafka"), &values);
     assert!(
         listed
             .iter()
@@ -95,7 +95,7 @@ fn the_registry_applies_to_images_outside_the_manifests_and_to_extra_containers(
   chaincodes: [{{name: job, image: 'job@{digest}', orgs: [Org2]}}]"
         ),
     );
-    let own = "
+    let values = "
 image: {registry: mirror.corp}
 chaincode: {runtime: dind}
 orgs: {org2.example.com: {chaincode: {runtime: k8s}}}
@@ -104,7 +104,7 @@ peer:
   extraContainers: [{name: a, image: 'logger:1'}]
   config: {chaincode: {Node: {runtime: '$(DOCKER_NS)/fabric-nodeenv:2.4'}}}
 ";
-    let listed = images(&project, own);
+    let listed = images(&project, values);
     let rendered = project.stdout("render -f own.yaml");
     assert!(
         listed.iter().all(|image| image.starts_with("mirror.corp/")),

@@ -34,12 +34,15 @@ impl Recorded {
     fn new(version: &str) -> Self {
         let file = File::open(root().join(format!("tests/fixtures/ledgers/{version}.tar.gz")));
         let mut archive = tar::Archive::new(GzDecoder::new(file.unwrap()));
-        let blocks = archive.entries().unwrap().map(|entry| {
-            let mut bytes = Vec::new();
-            entry.unwrap().read_to_end(&mut bytes).unwrap();
-            Block::from_bytes(&bytes).unwrap()
-        });
-        let mut blocks: Vec<_> = blocks.collect();
+        let mut blocks: Vec<_> = archive
+            .entries()
+            .unwrap()
+            .map(|entry| {
+                let mut bytes = Vec::new();
+                entry.unwrap().read_to_end(&mut bytes).unwrap();
+                Block::from_bytes(&bytes).unwrap()
+            })
+            .collect();
         blocks.sort_by_key(Block::number);
         Self::of(blocks)
     }
@@ -75,9 +78,12 @@ impl Recorded {
 
     /// Those that are invalid for this reason, in order.
     pub fn with_validity(&self, validity: &str) -> Vec<Summary> {
-        let all = self.blocks.iter().flat_map(Block::transactions);
-        let all = all.map(|transaction| Summary::new(&transaction));
-        all.filter(|summary| summary.validity == validity).collect()
+        self.blocks
+            .iter()
+            .flat_map(Block::transactions)
+            .map(|transaction| Summary::new(&transaction))
+            .filter(|summary| summary.validity == validity)
+            .collect()
     }
 }
 
@@ -94,8 +100,11 @@ impl BlockSource for Recorded {
     }
 
     async fn block(&self, number: u64) -> Result<Option<Block>, NodeFailure> {
-        let mut blocks = self.served()?.iter();
-        Ok(blocks.find(|block| block.number() == number).cloned())
+        Ok(self
+            .served()?
+            .iter()
+            .find(|block| block.number() == number)
+            .cloned())
     }
 
     async fn block_with_transaction(&self, id: &str) -> Result<Option<Block>, NodeFailure> {
@@ -148,13 +157,13 @@ pub async fn state(
 ) -> Vec<String> {
     let read =
         |index: &LedgerIndex| index.state_entries(&selection(collection, prefix), None, usize::MAX);
-    let entries = ledger
+    ledger
         .with_index(&NoProgress, read)
         .await
         .unwrap()
-        .into_iter();
-    let lines = entries.map(|entry| format!("{}={}", entry.key, entry.value.truncated(16)));
-    lines.collect()
+        .into_iter()
+        .map(|entry| format!("{}={}", entry.key, entry.value.truncated(16)))
+        .collect()
 }
 
 pub async fn history(ledger: &LedgerBrowser<Recorded>, key: &str) -> Vec<String> {
@@ -162,13 +171,13 @@ pub async fn history(ledger: &LedgerBrowser<Recorded>, key: &str) -> Vec<String>
         Some(key) => index.history(&key, None, 9),
         None => Ok(Vec::new()),
     };
-    let changes = ledger
+    ledger
         .with_index(&NoProgress, read)
         .await
         .unwrap()
-        .into_iter();
-    let values = changes.map(|change| change.value.map_or("-".into(), |value| value.truncated(16)));
-    values.collect()
+        .into_iter()
+        .map(|change| change.value.map_or("-".into(), |value| value.truncated(16)))
+        .collect()
 }
 
 async fn invalid(
@@ -220,10 +229,10 @@ async fn pages_of_the_state_have_each_key_once() {
         while let Some(entry) = index.state_entries(selection, keys.last(), 1)?.pop() {
             keys.push(entry.key);
         }
-        let all = index
+        let unpaged = index
             .state_entries(selection, None, usize::MAX)?
             .into_iter();
-        assert_eq!(keys, all.map(|entry| entry.key).collect::<Vec<_>>());
+        assert_eq!(keys, unpaged.map(|entry| entry.key).collect::<Vec<_>>());
         Ok(keys.pop().unwrap().collection)
     };
     let last = ledger(VERSIONS[1], cache.path())

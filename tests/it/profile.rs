@@ -30,7 +30,7 @@ fn node(url: &str) -> Value {
 
 #[test]
 fn profile_lists_gateway_org_peers_and_channel_orderers() {
-    let all = json!({ "endorsingPeer": true, "chaincodeQuery": true, "ledgerQuery": true, "eventSource": true, "discover": true });
+    let every_role = json!({ "endorsingPeer": true, "chaincodeQuery": true, "ledgerQuery": true, "eventSource": true, "discover": true });
     let expected = json!({
         "name": "sample-org1",
         "version": "1.0.0",
@@ -45,7 +45,7 @@ fn profile_lists_gateway_org_peers_and_channel_orderers() {
         "channels": {
             "mychannel": {
                 "orderers": ["orderer0.example.com", "orderer1.example.com", "orderer2.example.com"],
-                "peers": { "peer0.org1.example.com": all, "peer1.org1.example.com": all },
+                "peers": { "peer0.org1.example.com": every_role, "peer1.org1.example.com": every_role },
             },
         },
         "peers": {
@@ -147,7 +147,7 @@ fn config_maps_match_the_printed_profile() {
         ("Org1", "ConfigMap/org1-connection-profile"),
         ("Org2", "ConfigMap/org2-connection-profile"),
     ] {
-        let (_, text) = objects.iter().find(|(found, _)| found == name).unwrap();
+        let (_, text) = objects.iter().find(|(id, _)| id == name).unwrap();
         let object: Value = serde_yaml::from_str(text).unwrap();
         for form in ["json", "yaml"] {
             let printed = project.stdout(&format!("profile --org {org} -o {form}"));

@@ -108,12 +108,12 @@ fn defaults_and_sample_values_are_valid() {
         Vec::<String>::new()
     );
     let samples = root().join("samples");
-    let all = files(&samples)
+    let values_files: Vec<_> = files(&samples)
         .into_keys()
-        .filter(|path| path.file_name().is_some_and(|name| name == "values.yaml"));
-    let all: Vec<_> = all.collect();
-    assert!(all.len() > 3, "{all:?}");
-    for path in all {
+        .filter(|path| path.file_name().is_some_and(|name| name == "values.yaml"))
+        .collect();
+    assert!(values_files.len() > 3, "{values_files:?}");
+    for path in values_files {
         assert_eq!(
             objections(&value(&read(&samples.join(&path)))),
             Vec::<String>::new(),
@@ -355,23 +355,24 @@ fn defaults_and_descriptions_come_from_the_embedded_file() {
 #[test]
 fn every_key_is_described() {
     fn undescribed(schema: &Value, path: &str) -> Vec<String> {
-        let mut found = Vec::new();
+        let mut paths = Vec::new();
         for (key, property) in schema["properties"].as_object().into_iter().flatten() {
             let path = format!("{path}.{key}");
             if property["description"].as_str().is_none_or(str::is_empty) {
-                found.push(path.clone());
+                paths.push(path.clone());
             }
-            found.extend(undescribed(property, &path));
+            paths.extend(undescribed(property, &path));
         }
         if let Some(items) = schema.get("additionalProperties") {
-            found.extend(undescribed(items, &format!("{path}.*")));
+            paths.extend(undescribed(items, &format!("{path}.*")));
         }
-        found
+        paths
     }
-    let all = schema().unwrap();
-    assert_eq!(undescribed(&all, ""), Vec::<String>::new());
+    let root_schema = schema().unwrap();
+    assert_eq!(undescribed(&root_schema, ""), Vec::<String>::new());
     assert!(
-        all.pointer("/properties/jobs/properties/image/properties/tag/description")
+        root_schema
+            .pointer("/properties/jobs/properties/image/properties/tag/description")
             .is_some()
     );
 }

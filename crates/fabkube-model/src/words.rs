@@ -76,7 +76,7 @@ mod tests {
             ["0 folders", "1 folder", "2 folders"]
         );
         assert_eq!(
-            [(0, 1), (1, 1), (3, 1), (3, 5)].map(|(all, named)| and_more(all, named)),
+            [(0, 1), (1, 1), (3, 1), (3, 5)].map(|(total, named)| and_more(total, named)),
             ["", "", " and 2 more", ""]
         );
         assert_eq!(list_at_most(2, ["a", "b", "c"].iter()), "a, b and 1 more");

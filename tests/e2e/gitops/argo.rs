@@ -120,10 +120,11 @@ fn removed_peer(network: &mut Network) {
 
 /// The objects that a node or a chaincode's server needs to run.
 fn objects(network: &Network, name: &str) -> Vec<String> {
-    let all = network.sh(
+    let objects = network.sh(
         "kubectl -n $NS get statefulsets,deployments,services,serviceaccounts,configmaps -o name",
     );
-    all.lines()
+    objects
+        .lines()
         .filter(|line| line.contains(name))
         .map(str::to_owned)
         .collect()

@@ -9,7 +9,11 @@ const GUIDE: &str = include_str!("../../../docs/gitops.md");
 
 /// The first code block of the guide that contains `text`.
 fn recipe(text: &str) -> &'static str {
-    let mut blocks = GUIDE.split("```").skip(1).step_by(2);
-    let block = blocks.find(|block| block.contains(text)).expect(text);
+    let block = GUIDE
+        .split("```")
+        .skip(1)
+        .step_by(2)
+        .find(|block| block.contains(text))
+        .expect(text);
     block.split_once('\n').unwrap().1
 }

@@ -50,15 +50,18 @@ fn chaincode(project: &mut Project) {
         "mkdir -p samples/app; cp -r '{REPOSITORY}/samples/app/chaincode' samples/app"
     ));
     // The block is a whole file, and the reader keeps their own channels and chaincodes.
-    let mut own = Value::Null;
-    project.edit("network.yaml", |file| own = file["network"].clone());
+    let mut own_network = Value::Null;
+    project.edit("network.yaml", |file| own_network = file["network"].clone());
     project.follow([&list]);
     let example: Value = serde_yaml::from_str(page.example("name: prices")).unwrap();
     project.edit("network.yaml", |file| {
         let mut assets = file["network"]["chaincodes"][0].take();
         assets["collections"] = example["collections"].clone();
-        own["chaincodes"].as_array_mut().unwrap().push(assets);
-        file["network"] = own;
+        own_network["chaincodes"]
+            .as_array_mut()
+            .unwrap()
+            .push(assets);
+        file["network"] = own_network;
     });
     project.procedure([&deploy]);
     project.sh("fabkube chaincode invoke assets Create car1 Ada");
@@ -138,6 +141,7 @@ fn ledger(project: &mut Project) {
 
 fn count_invalid(project: &mut Project) -> usize {
     let text = project.sh("fabkube ledger blocks --invalid -o json 2>/dev/null");
-    let all = serde_json::Deserializer::from_str(&text).into_iter::<Value>();
-    all.count()
+    serde_json::Deserializer::from_str(&text)
+        .into_iter::<Value>()
+        .count()
 }

@@ -84,8 +84,8 @@ fn printed_lines(message: &str) -> Value {
         .rposition(|line| line.trim_start().starts_with("version: "));
     let block = &lines[first.unwrap_or_else(|| panic!("{message}"))..];
     let indent = &block[0][..block[0].find('v').unwrap()];
-    let own = block.iter().map_while(|line| line.strip_prefix(indent));
-    serde_yaml::from_str(&own.collect::<Vec<_>>().join("\n")).unwrap()
+    let unindented = block.iter().map_while(|line| line.strip_prefix(indent));
+    serde_yaml::from_str(&unindented.collect::<Vec<_>>().join("\n")).unwrap()
 }
 
 fn put(project: &mut Project, key: &str) {

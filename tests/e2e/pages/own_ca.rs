@@ -27,8 +27,8 @@ pub fn long_five_procedures_without_the_key_of_a_ca() {
 
     add_nodes(&mut project, &mut page);
 
-    let all = orders(&mut project, "fabkube crypto renew --expiring 400d");
-    Order::find(&all, "peer0").prepare(&mut project);
+    let placed_orders = orders(&mut project, "fabkube crypto renew --expiring 400d");
+    Order::find(&placed_orders, "peer0").prepare(&mut project);
     let before = project.pods();
     project.procedure(&page.section("Renew certificates"));
     assert_ne!(project.pods(), before);
@@ -57,9 +57,9 @@ fn add_nodes(project: &mut Project, page: &mut Page) {
     let count = |number: u8| format!("Template: {{Count: {number}}}");
     project.replace("crypto-config.yaml", &count(1), &count(2));
     project.edit("configtx.yaml", add_third_consenter);
-    let all = orders(project, "fabkube apply");
-    Order::find(&all, "orderer2").run(project, "enroll");
-    Order::find(&all, "peer1").prepare(project);
+    let placed_orders = orders(project, "fabkube apply");
+    Order::find(&placed_orders, "orderer2").run(project, "enroll");
+    Order::find(&placed_orders, "peer1").prepare(project);
     project.procedure(&page.section("Add a peer or an orderer"));
 }
 
@@ -89,11 +89,11 @@ fn replace_key(project: &mut Project, page: &mut Page) {
     project.sh(&format!("cp -a {orderer}/msp .leaked"));
     assert!(orderers_accept(project, ".leaked"));
     let before = project.config();
-    let all = orders(
+    let placed_orders = orders(
         project,
         "fabkube crypto renew --new-key --node orderer0.example.com",
     );
-    Order::find(&all, "orderer0").prepare(project);
+    Order::find(&placed_orders, "orderer0").prepare(project);
     let [adopt, revoke] = page.steps("Replace a key");
     project.follow([&adopt]);
     let warning = project.try_sh("fabkube check --deny-warnings").unwrap_err();
@@ -129,11 +129,11 @@ fn expose_orderers(project: &mut Project, page: &mut Page) {
 nodePorts: {{range: 30050-30059}}"
     ));
     let [renew, apply] = page.steps("Expose a node");
-    let all = orders(project, "fabkube crypto renew --missing-sans");
+    let placed_orders = orders(project, "fabkube crypto renew --missing-sans");
     for name in ["orderer1", "orderer2"] {
-        Order::find(&all, name).run(project, "renew");
+        Order::find(&placed_orders, name).run(project, "renew");
     }
-    Order::find(&all, "orderer0").prepare(project);
+    Order::find(&placed_orders, "orderer0").prepare(project);
     project.consenting(|project| project.procedure([&renew, &apply]));
     let endpoints = "/groups/Orderer/groups/OrdererMSP/values/Endpoints";
     let config = project.config();
@@ -157,25 +157,28 @@ struct Order {
 /// Reads the list of certificates from the help of a command that fails without them.
 fn orders(project: &mut Project, command: &str) -> Vec<Order> {
     let help = project.try_sh(command).unwrap_err();
-    let mut all = std::collections::BTreeMap::<String, Order>::new();
+    let mut by_folder = std::collections::BTreeMap::<String, Order>::new();
     for line in help.lines().filter(|line| line.contains(": save it as `")) {
         let after = |word: &str| line.split_once(word)?.1.split('`').next();
         let file = after("save it as `").unwrap();
         let folder = file.split("/msp/").next().unwrap();
         let folder = folder.split("/tls/").next().unwrap();
-        let order = all.entry(folder.to_owned()).or_default();
+        let order = by_folder.entry(folder.to_owned()).or_default();
         folder.clone_into(&mut order.folder);
         after("role `").unwrap().clone_into(&mut order.role);
         order.hosts += after("hosts `").unwrap_or_default();
     }
-    assert!(!all.is_empty(), "{help}");
-    all.into_values().collect()
+    assert!(!by_folder.is_empty(), "{help}");
+    by_folder.into_values().collect()
 }
 
 impl Order {
-    fn find<'a>(all: &'a [Self], host: &str) -> &'a Self {
+    fn find<'a>(orders: &'a [Self], host: &str) -> &'a Self {
         let name = format!("/{host}.");
-        all.iter().find(|one| one.folder.contains(&name)).unwrap()
+        orders
+            .iter()
+            .find(|one| one.folder.contains(&name))
+            .unwrap()
     }
 
     /// Selects the holder's CA, and sets `$HOSTS`, as a reader does before a step.

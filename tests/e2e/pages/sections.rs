@@ -33,15 +33,18 @@ impl Page {
     /// Opens one section of a page whose other sections have another test.
     pub fn only(name: &'static str, heading: &str) -> Self {
         let mut page = Self::open(name);
-        page.steps.retain(|(own, _)| own == heading);
+        page.steps.retain(|(section, _)| section == heading);
         page
     }
 
     /// Takes the steps between a heading and the next one.
     #[track_caller]
     pub fn section(&mut self, heading: &str) -> Vec<Step> {
-        let found = self.steps.extract_if(.., |(own, _)| own == heading);
-        let steps: Vec<Step> = found.map(|(_, step)| step).collect();
+        let steps: Vec<Step> = self
+            .steps
+            .extract_if(.., |(section, _)| section == heading)
+            .map(|(_, step)| step)
+            .collect();
         assert!(!steps.is_empty(), "{}: `{heading}` has no steps", self.name);
         steps
     }
@@ -58,8 +61,13 @@ impl Page {
     /// The first code block that contains `text`. Blocks without a file's name are not steps.
     #[track_caller]
     pub fn example(&self, text: &str) -> &str {
-        let mut blocks = self.text.split("```").skip(1).step_by(2);
-        let block = blocks.find(|block| block.contains(text)).expect(text);
+        let block = self
+            .text
+            .split("```")
+            .skip(1)
+            .step_by(2)
+            .find(|block| block.contains(text))
+            .expect(text);
         block.split_once('\n').unwrap().1
     }
 }

@@ -94,16 +94,22 @@ fn replace_all_consenters(project: &mut Project, to_store: &str) {
 #[track_caller]
 fn suggested<'a>(message: &'a str, start: &str) -> &'a str {
     let (_, help) = message.rsplit_once("help:").expect(message);
-    let mut parts = help.split('`');
-    parts.find(|part| part.starts_with(start)).expect(message)
+    help.split('`')
+        .find(|part| part.starts_with(start))
+        .expect(message)
 }
 
 /// The TLS certificates of the channel's consenters.
 fn consenters(project: &mut Project) -> Vec<String> {
     let config = project.config();
-    let all = config.pointer("/groups/Orderer/values/ConsensusType/value/metadata/consenters");
-    let all = all.unwrap().as_array().unwrap().iter();
-    all.map(|one| one["server_tls_cert"].to_string()).collect()
+    config
+        .pointer("/groups/Orderer/values/ConsensusType/value/metadata/consenters")
+        .unwrap()
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|one| one["server_tls_cert"].to_string())
+        .collect()
 }
 
 /// Whether an orderer delivers blocks to the orderer's identity in an MSP folder of the project.

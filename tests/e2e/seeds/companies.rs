@@ -28,8 +28,10 @@ pub fn long_share_a_channel_and_replace_keys() {
         fabkube apply --yes --allow-destructive",
     );
     let refusal = send_export(&host, &guest).unwrap_err();
-    let quoted = refusal.split('`');
-    let trust: Vec<&str> = quoted.filter(|text| text.starts_with("--trust ")).collect();
+    let trust: Vec<&str> = refusal
+        .split('`')
+        .filter(|text| text.starts_with("--trust "))
+        .collect();
     // Both of the host's organizations have a new CA, a new TLS CA, and NodeOUs that name the new CA.
     assert_eq!(trust.len(), 6, "{refusal}");
     guest.sh(&format!("fabkube import export.yaml {}", trust.join(" ")));

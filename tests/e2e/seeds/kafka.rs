@@ -23,10 +23,10 @@ pub fn long_orders_on_another_machine() {
         ("peer", 2, of_fabric),
         ("cli", 2, of_fabric),
     ] {
-        let found = network.sh(&format!(
+        let node_names = network.sh(&format!(
             "kubectl get pods -A -l $OWN,app.kubernetes.io/component={component} -o jsonpath={{..nodeName}}"
         ));
-        assert_eq!(found, vec![machine.as_str(); count].join(" "));
+        assert_eq!(node_names, vec![machine.as_str(); count].join(" "));
     }
 
     // Each orderer cuts its own blocks, so they agree only if both read the update from Kafka.

@@ -17,10 +17,11 @@ fn with(chaincodes: &str, values: &str) -> Project {
 
 /// The names of the rendered Deployments.
 fn deployments(objects: &Objects) -> String {
-    let names = objects
+    objects
         .iter()
-        .filter_map(|(name, _)| name.strip_prefix("Deployment/"));
-    names.collect::<Vec<_>>().join(" ")
+        .filter_map(|(name, _)| name.strip_prefix("Deployment/"))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 fn changed(project: &Project) -> String {
@@ -35,9 +36,9 @@ const NEXT: &str = "  - {name: basic, version: '2.0', image: 'example/basic:2.0'
 #[test]
 fn new_chaincode_or_version_adds_objects_without_changing_pods() {
     assert_snapshot!(changed(&with(BASIC, "")));
-    let own = ["-f", "own.yaml"];
-    let before = render(&with(BASIC, ""), &own);
-    let after = render(&with(&[BASIC, NEXT].concat(), ""), &own);
+    let values_option = ["-f", "own.yaml"];
+    let before = render(&with(BASIC, ""), &values_option);
+    let after = render(&with(&[BASIC, NEXT].concat(), ""), &values_option);
     assert_snapshot!(changes(&before, &after));
 }
 
@@ -69,7 +70,7 @@ fn package_id(project: &Project) -> String {
 fn a_changed_package_gets_a_new_server() {
     let project = with(BASIC, "");
     let run = |args: &[&str]| project.run(args).ok();
-    let mut known = vec![deployments(&parsed(&run(&["render"]).stdout))];
+    let mut seen_names = vec![deployments(&parsed(&run(&["render"]).stdout))];
     let mut expect_new_servers = || {
         let id = package_id(&project);
         let manifests = run(&["render"]).stdout;
@@ -77,8 +78,8 @@ fn a_changed_package_gets_a_new_server() {
         assert_eq!(run(&["render"]).stdout, manifests);
 
         let names = deployments(&parsed(&manifests));
-        assert!(!known.contains(&names), "{names}");
-        known.push(names);
+        assert!(!seen_names.contains(&names), "{names}");
+        seen_names.push(names);
     };
 
     let index = r#"{"index": {"fields": ["owner"]}, "type": "json"}"#;
@@ -135,8 +136,11 @@ fn per_chaincode_settings_override_global_ones() {
     let basic = server(&project, "org1-cc-basic-1-0");
     let heavy = server(&project, "org1-cc-heavy-1-0");
 
-    for own in ["replicas: 3", "memory: 1500Mi", "name: mine"] {
-        assert!(heavy.contains(own) && !basic.contains(own), "{own}");
+    for setting in ["replicas: 3", "memory: 1500Mi", "name: mine"] {
+        assert!(
+            heavy.contains(setting) && !basic.contains(setting),
+            "{setting}"
+        );
     }
     assert!(heavy.contains("cpu: 50m") && heavy.contains("value: kept"));
     assert!(!heavy.contains("replaced"));

@@ -154,9 +154,9 @@ fn fabric_1_4_is_inferred_from_system_channel_capabilities() {
         "{:?}",
         &block[block.len() - 20..]
     );
-    let later =
-        project.fabkube("channel genesis --fabric-version 2.5 --channel ordering -o later.block");
-    later.ok();
+    project
+        .fabkube("channel genesis --fabric-version 2.5 --channel ordering -o later.block")
+        .ok();
     let block = project.bytes("later.block");
     assert!(
         block.ends_with(&[0x1a, 14, 10, 4, 10, 2, 10, 0, 10, 0, 10, 0, 10, 0, 10, 0]),

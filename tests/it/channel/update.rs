@@ -155,9 +155,8 @@ fn identity(project: &Project, msp: &str, generate: &str) {
             "public.pem",
         ),
     ] {
-        let mut openssl = Command::new("openssl");
         stdout_of(
-            openssl
+            Command::new("openssl")
                 .args(words(line))
                 .arg(file)
                 .current_dir(project.join(msp)),

@@ -60,8 +60,10 @@ fn sources() -> Vec<Source> {
                 continue;
             }
             let text = String::from_utf8(bytes).unwrap();
-            let code = text.split("mod tests {").next().unwrap();
-            let code = code
+            let code = text
+                .split("mod tests {")
+                .next()
+                .unwrap()
                 .lines()
                 .map(str::trim)
                 .filter(|line| !line.starts_with("//"))
@@ -119,8 +121,10 @@ fn exactly_the_commands_that_know_a_context_get_one() {
 /// The words at the start of a literal that name a command, such as `crypto renew`.
 fn subcommand(literal: &str) -> String {
     let words = literal.split('"').next().unwrap().split(' ');
-    let names = words.take_while(|word| word.chars().all(|c| c.is_ascii_lowercase()));
-    names.collect::<Vec<_>>().join(" ")
+    words
+        .take_while(|word| word.chars().all(|c| c.is_ascii_lowercase()))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 #[test]

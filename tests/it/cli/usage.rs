@@ -12,11 +12,12 @@ type Tree = std::collections::BTreeMap<PathBuf, Vec<u8>>;
 
 /// The files that differ between two trees or exist in only one.
 fn changed(before: &Tree, after: &Tree) -> BTreeSet<String> {
-    let paths = before
+    before
         .keys()
         .chain(after.keys())
-        .filter(|path| before.get(*path) != after.get(*path));
-    paths.map(|path| path.display().to_string()).collect()
+        .filter(|path| before.get(*path) != after.get(*path))
+        .map(|path| path.display().to_string())
+        .collect()
 }
 
 fn next(ran: &Ran) -> Option<&str> {
@@ -407,8 +408,8 @@ fn a_guide_is_printed_without_comments() {
 #[test]
 fn every_code_is_explained() {
     let project = Project::empty();
-    let all = project.stdout("explain");
-    assert_eq!(all.matches(" FK").count(), Code::ALL.len());
+    let listing = project.stdout("explain");
+    assert_eq!(listing.matches(" FK").count(), Code::ALL.len());
     for code in Code::ALL.iter().step_by(9) {
         let one = project
             .run(&["explain", &code.to_string().to_lowercase()])

@@ -72,15 +72,18 @@ impl Scenario<'_> {
                 peer.instantiated_chaincodes(CHANNEL).await.unwrap()[0].version,
                 version
             );
-            let found = peer
+            let instantiated = peer
                 .instantiated_definition(CHANNEL, "store")
                 .await
                 .unwrap();
             assert_eq!(
-                (&*found.version, &*found.validation_plugin),
+                (&*instantiated.version, &*instantiated.validation_plugin),
                 (version, "vscc")
             );
-            assert_eq!(found.collections == second.collections, version == "v2");
+            assert_eq!(
+                instantiated.collections == second.collections,
+                version == "v2"
+            );
         }
         assert_eq!(peer.installed_legacy_packages().await.unwrap().len(), 2);
     }

@@ -208,8 +208,10 @@ struct TlsNode {
 
 impl TlsNode {
     fn new(last_year: i32) -> Self {
-        let key = Ed25519KeyPair::generate_pkcs8(&ring::rand::SystemRandom::new());
-        let key = key.unwrap().as_ref().to_vec();
+        let key = Ed25519KeyPair::generate_pkcs8(&ring::rand::SystemRandom::new())
+            .unwrap()
+            .as_ref()
+            .to_vec();
         let mut params = CertificateParams::new(["node".into()]).unwrap();
         params.serial_number = Some(1.into());
         params.not_after = rcgen::date_time_ymd(last_year, 1, 1);

@@ -227,8 +227,12 @@ impl Network {
     }
 
     fn user(&self, user: &str) -> &Arc<Credentials> {
-        let mut all = self.wallets.iter().flat_map(|wallet| &wallet.users);
-        all.find(|(name, _)| name.starts_with(user)).unwrap().1
+        self.wallets
+            .iter()
+            .flat_map(|wallet| &wallet.users)
+            .find(|(name, _)| name.starts_with(user))
+            .unwrap()
+            .1
     }
 
     fn roots(&self) -> Vec<u8> {

@@ -198,12 +198,12 @@ fn fabric_3_orders_with_bft() {
 
     // Orderers keep their identity with renewed certificates. Before 3.1.2 they would become
     // followers (FK0347).
-    let all = [&orderers[..], &[fifth]].concat();
+    let five_orderers = [&orderers[..], &[fifth]].concat();
     network.stop();
-    for &orderer in &all {
+    for &orderer in &five_orderers {
         network.start(orderer, Start::Empty);
     }
-    for &orderer in &all {
+    for &orderer in &five_orderers {
         network.has(orderer, "trade", 3);
     }
     network
@@ -216,7 +216,7 @@ fn fabric_3_orders_with_bft() {
         orderers[2],
         "trade",
     );
-    for &orderer in &all {
+    for &orderer in &five_orderers {
         network.has(orderer, "trade", 4);
     }
     passed(&format!("BFT on {version}"), begun);

@@ -193,10 +193,9 @@ impl Admin {
         let json = printed
             .split_once("Blockchain info: ")
             .and_then(|(_, json)| serde_json::from_str(json).ok());
-        let height = json
-            .as_ref()
-            .and_then(|info: &Value| info.get("height")?.as_u64());
-        height.ok_or_else(|| format!("no height found in {printed}"))
+        json.as_ref()
+            .and_then(|info: &Value| info.get("height")?.as_u64())
+            .ok_or_else(|| format!("no height found in {printed}"))
     }
 
     /// Approves a chaincode for the org, which sends a transaction through an orderer.
@@ -229,8 +228,7 @@ pub fn address(cluster: &Cluster, dns: &[(&str, &str)], service: &str, listener:
     let port = ports(object)
         .iter()
         .rev()
-        .find(|port| leads_there(&port.target_port));
-    let port = port
+        .find(|port| leads_there(&port.target_port))
         .unwrap_or_else(|| panic!("the Service {service} has no port for `{listener}`"))
         .port;
     format!("{}:{port}", alias.unwrap_or_else(|| host(object)))

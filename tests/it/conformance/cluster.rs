@@ -55,11 +55,11 @@ impl Cluster {
         let mut hosts = "127.0.0.1 localhost\n".to_owned();
         for service in &manifests.services {
             let name = name_of(service);
-            let known = dns
+            let alias_address = dns
                 .iter()
                 .filter(|(_, of)| *of == name)
                 .find_map(|(alias, _)| world.names.get(*alias));
-            let address = known.copied().unwrap_or_else(net::loopback);
+            let address = alias_address.copied().unwrap_or_else(net::loopback);
             addresses.insert(name, address);
             let namespace = namespace_of(service);
             let full_name = host(service);
@@ -334,7 +334,7 @@ fn component(set: &StatefulSet) -> &str {
 /// Assigns addresses to the Kafka pods, by their names under the headless Service:
 /// `<set>-<number>.<service>.<namespace>`.
 fn brokers(manifests: &Manifests) -> BTreeMap<String, Ipv4Addr> {
-    let mut found = BTreeMap::new();
+    let mut addresses = BTreeMap::new();
     for set in manifests
         .stateful_sets
         .iter()
@@ -355,10 +355,10 @@ fn brokers(manifests: &Manifests) -> BTreeMap<String, Ipv4Addr> {
                 name_of(service),
                 namespace_of(service)
             );
-            found.insert(name, net::loopback());
+            addresses.insert(name, net::loopback());
         }
     }
-    found
+    addresses
 }
 
 /// The ports of a Service.

@@ -55,8 +55,11 @@ impl Docker {
         let (name, action) = path.split_once('/').unwrap_or((path, ""));
         match (method.as_str(), action) {
             ("POST", "") => {
-                let name = query.split('&').find_map(|pair| pair.strip_prefix("name="));
-                let name = name.unwrap().to_owned();
+                let name = query
+                    .split('&')
+                    .find_map(|pair| pair.strip_prefix("name="))
+                    .unwrap()
+                    .to_owned();
                 let id = json!({"Id": name});
                 self.containers
                     .insert(name, serde_json::from_slice(&body).unwrap());
@@ -95,8 +98,11 @@ impl Docker {
         // Without TLS, the peer has uploaded no files.
         std::fs::create_dir_all(&root).unwrap();
         let texts = |key: &str| {
-            let texts = self.containers[name][key].as_array().unwrap().iter();
-            texts.map(|text| text.as_str().unwrap().to_owned())
+            self.containers[name][key]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|text| text.as_str().unwrap().to_owned())
         };
         let mut command: Vec<String> = texts("Cmd").collect();
         self.program.to_str().unwrap().clone_into(&mut command[0]);

@@ -179,8 +179,8 @@ impl<'a> Ca<'a> {
         let mut secret = manifests.secret(&format!("{org}-ca-tls"));
         secret.retain(|key, _| key == "ca.crt");
         write_files(&secret, None, None, &tls);
-        let bootstrap = manifests.secret(&format!("{org}-ca-bootstrap"));
-        let bootstrap = bootstrap
+        let bootstrap = manifests
+            .secret(&format!("{org}-ca-bootstrap"))
             .into_iter()
             .map(|(key, value)| (key, String::from_utf8(value).unwrap()))
             .collect();
@@ -251,7 +251,7 @@ impl<'a> Ca<'a> {
             "FABRIC_CA_CLIENT_HOME".to_owned(),
             home.to_str().unwrap().to_owned(),
         );
-        let done = self.run(
+        self.run(
             &[
                 &["fabric-ca-client"],
                 args,
@@ -259,8 +259,8 @@ impl<'a> Ca<'a> {
             ]
             .concat(),
             &[home].into(),
-        );
-        done.unwrap_or_else(|e| panic!("{e}\n{}", self.cluster.tails()));
+        )
+        .unwrap_or_else(|e| panic!("{e}\n{}", self.cluster.tails()));
     }
 
     fn run(&self, command: &[&str], env: &BTreeMap<String, String>) -> Result<String, String> {

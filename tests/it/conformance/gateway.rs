@@ -62,8 +62,8 @@ fn lists_channels(case: &str, at: &str, set: &[&str]) {
     };
     let block = project.join(format!("channel-artifacts/{CHANNEL}.block"));
     for pod in [first, second] {
-        let own = address(&cluster, &[], &pod.name, "grpc");
-        Admin::new(&cluster, pod).join_peer(&cluster, &own, block.to_str().unwrap());
+        let peer_address = address(&cluster, &[], &pod.name, "grpc");
+        Admin::new(&cluster, pod).join_peer(&cluster, &peer_address, block.to_str().unwrap());
     }
 
     let list = ["channel", "list"];

@@ -84,7 +84,7 @@ pub fn read(body: &[u8]) -> Value {
 }
 
 fn object(mut bytes: &[u8], fields: Fields) -> Map<String, Value> {
-    let mut found = Map::new();
+    let mut decoded = Map::new();
     while !bytes.is_empty() {
         let (number, wire_type) = decode_key(&mut bytes).unwrap();
         // A number, or the length of a string or message.
@@ -97,10 +97,12 @@ fn object(mut bytes: &[u8], fields: Fields) -> Map<String, Value> {
         if value == 0 {
             continue;
         }
-        let field = fields.iter().find(|(known, ..)| *known == number);
-        let (_, name, kind) = field.unwrap_or_else(|| {
-            panic!("unknown Job field {number}; fields decoded so far: {found:?}")
-        });
+        let (_, name, kind) = fields
+            .iter()
+            .find(|(field_number, ..)| *field_number == number)
+            .unwrap_or_else(|| {
+                panic!("unknown Job field {number}; fields decoded so far: {decoded:?}")
+            });
         let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
         let value = match kind {
             Text => json!(text(content)),
@@ -108,24 +110,24 @@ fn object(mut bytes: &[u8], fields: Fields) -> Map<String, Value> {
             Flag => json!(true),
             Object(fields) => object(content, fields).into(),
             Inline(fields) => {
-                found.append(&mut object(content, fields));
+                decoded.append(&mut object(content, fields));
                 continue;
             }
             List(fields) => {
-                let mut list = found.remove(*name).unwrap_or_else(|| json!([]));
+                let mut list = decoded.remove(*name).unwrap_or_else(|| json!([]));
                 list.as_array_mut()
                     .unwrap()
                     .push(object(content, fields).into());
                 list
             }
             Texts => {
-                let mut texts = found.remove(*name).unwrap_or_else(|| json!({}));
+                let mut texts = decoded.remove(*name).unwrap_or_else(|| json!({}));
                 let mut entry = object(content, &[(1, "key", Text), (2, "value", Text)]);
                 texts[entry["key"].as_str().unwrap()] = entry["value"].take();
                 texts
             }
         };
-        found.insert((*name).to_owned(), value);
+        decoded.insert((*name).to_owned(), value);
     }
-    found
+    decoded
 }

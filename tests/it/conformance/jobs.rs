@@ -196,17 +196,20 @@ impl<'a> Jobs<'a> {
 
     fn path(&self) -> String {
         let sandbox = &self.cluster.sandbox;
-        let mut all = Vec::new();
+        let mut search_path = Vec::new();
         if self.answers == Answers::AreLost {
             let folder = self.cluster.folder("losing");
             for name in ["peer", "curl"] {
                 write_program(&folder.join(name), LOSES);
             }
-            all.push(folder);
+            search_path.push(folder);
         }
-        all.push(tools_of_jobs(&sandbox.bin));
-        all.extend(sandbox.path());
-        std::env::join_paths(all).unwrap().into_string().unwrap()
+        search_path.push(tools_of_jobs(&sandbox.bin));
+        search_path.extend(sandbox.path());
+        std::env::join_paths(search_path)
+            .unwrap()
+            .into_string()
+            .unwrap()
     }
 }
 

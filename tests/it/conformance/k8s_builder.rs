@@ -82,14 +82,14 @@ fn may_ask(rendered: &Cluster, peer: &str, asked: &[(Request, Value)]) {
         .iter()
         .map(|(request, _)| (request.resource.as_str(), request.verb))
         .collect();
-    let known = [
+    let expected_requests = [
         ("jobs", "create"),
         ("jobs", "list"),
         ("jobs", "watch"),
         ("secrets", "create"),
         ("secrets", "patch"),
     ];
-    assert_eq!(asked, BTreeSet::from(known));
+    assert_eq!(asked, BTreeSet::from(expected_requests));
 }
 
 /// Checks that the namespace admits a Job's pod, that its service account exists, and that network

@@ -35,26 +35,28 @@ impl Manifests {
 
     /// Parses the output of `fabkube render`.
     pub fn read(stream: &str) -> Self {
-        let mut found = Self::default();
+        let mut manifests = Self::default();
         for document in yaml::parse_documents(stream)
             .unwrap_or_else(|(line, e)| panic!("line {line} of the stream: {e}"))
         {
             match document.get("kind").and_then(|kind| kind.as_str()) {
-                Some("ServiceMonitor" | "PrometheusRule") => found.monitoring.push(json(&document)),
-                Some("ConfigMap") if is_dashboard(&document) => {
-                    found.monitoring.push(json(&document));
+                Some("ServiceMonitor" | "PrometheusRule") => {
+                    manifests.monitoring.push(json(&document));
                 }
-                Some("ConfigMap") => found.config_maps.push(typed(&document)),
-                Some("Secret") => found.secrets.push(typed(&document)),
-                Some("Service") => found.services.push(typed(&document)),
-                Some("EndpointSlice") => found.endpoint_slices.push(typed(&document)),
-                Some("Deployment") => found.deployments.push(typed(&document)),
-                Some("Job") => found.jobs.push(typed(&document)),
-                Some("StatefulSet") => found.stateful_sets.push(typed(&document)),
+                Some("ConfigMap") if is_dashboard(&document) => {
+                    manifests.monitoring.push(json(&document));
+                }
+                Some("ConfigMap") => manifests.config_maps.push(typed(&document)),
+                Some("Secret") => manifests.secrets.push(typed(&document)),
+                Some("Service") => manifests.services.push(typed(&document)),
+                Some("EndpointSlice") => manifests.endpoint_slices.push(typed(&document)),
+                Some("Deployment") => manifests.deployments.push(typed(&document)),
+                Some("Job") => manifests.jobs.push(typed(&document)),
+                Some("StatefulSet") => manifests.stateful_sets.push(typed(&document)),
                 _ => {}
             }
         }
-        found
+        manifests
     }
 
     /// Copies a Secret under another name.
@@ -108,7 +110,7 @@ impl Manifests {
 
     /// The endpoints of a Service without a selector.
     pub fn endpoints(&self, service: &str) -> Vec<(Ipv4Addr, u16)> {
-        let mut found = Vec::new();
+        let mut addresses = Vec::new();
         for slice in &self.endpoint_slices {
             if slice.metadata.labels.as_ref().unwrap()["kubernetes.io/service-name"] != service {
                 continue;
@@ -117,17 +119,17 @@ impl Manifests {
             let port = u16::try_from(port.expect("a slice has a port")).unwrap();
             for endpoint in &slice.endpoints {
                 for ip in &endpoint.addresses {
-                    found.push((ip.parse().unwrap(), port));
+                    addresses.push((ip.parse().unwrap(), port));
                 }
             }
         }
-        found
+        addresses
     }
 
     /// Values that must never be logged: passwords and one line of every private key, each with its
     /// Secret's name.
     pub fn confidential(&self) -> Vec<(String, String)> {
-        let mut found = Vec::new();
+        let mut values = Vec::new();
         for secret in &self.secrets {
             for (key, value) in secret.data.iter().flatten() {
                 let text = String::from_utf8_lossy(&value.0).into_owned();
@@ -136,12 +138,12 @@ impl Manifests {
                     key if key.ends_with("key.pem") || key == "tls.key" => text.lines().nth(1),
                     _ => None,
                 };
-                found.extend(
+                values.extend(
                     line.map(|line| (format!("{}/{key}", name_of(secret)), line.to_owned())),
                 );
             }
         }
-        found
+        values
     }
 }
 
@@ -179,6 +181,8 @@ fn typed<T: DeserializeOwned>(document: &yaml::Value) -> T {
 }
 
 fn named<'a, T: Object>(objects: &'a [T], name: &str) -> &'a T {
-    let found = objects.iter().find(|object| name_of(*object) == name);
-    found.unwrap_or_else(|| panic!("a manifest refers to `{name}`, which was not rendered"))
+    objects
+        .iter()
+        .find(|object| name_of(*object) == name)
+        .unwrap_or_else(|| panic!("a manifest refers to `{name}`, which was not rendered"))
 }

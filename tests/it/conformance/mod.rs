@@ -408,9 +408,9 @@ fn fabric_3_runs_a_network_with_ed25519_keys() {
         }
         // Only Org2's peers get Ed25519 keys. Org1's have ECDSA keys, issued by Ed25519 CAs.
         let text = project.read("crypto-config.yaml");
-        let (others, own) = text.split_at(text.find("Name: Org2").expect("Org2 is defined"));
-        let own = own.replace("Count:", "PublicKeyAlgorithm: ed25519\n      Count:");
-        project.write("crypto-config.yaml", &format!("{others}{own}"));
+        let (others, org2) = text.split_at(text.find("Name: Org2").expect("Org2 is defined"));
+        let org2 = org2.replace("Count:", "PublicKeyAlgorithm: ed25519\n      Count:");
+        project.write("crypto-config.yaml", &format!("{others}{org2}"));
         // Ed25519 keys need this capability, which requires Fabric 3.
         calls::raise_to_3(&project);
         project.ok("crypto generate");

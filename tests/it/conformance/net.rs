@@ -90,8 +90,8 @@ fn pump(mut from: TcpStream, mut to: TcpStream) {
 
 /// Connects to an address, with a timeout.
 pub fn connect(at: (Ipv4Addr, u16)) -> Result<TcpStream, String> {
-    let stream = TcpStream::connect_timeout(&SocketAddrV4::new(at.0, at.1).into(), PATIENCE);
-    stream.map_err(|e| format!("{}:{}: {e}", at.0, at.1))
+    TcpStream::connect_timeout(&SocketAddrV4::new(at.0, at.1).into(), PATIENCE)
+        .map_err(|e| format!("{}:{}: {e}", at.0, at.1))
 }
 
 /// Returns the body of a 200 response, or any other response as an error.

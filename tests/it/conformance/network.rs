@@ -135,14 +135,14 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
     // Send one transaction through an orderer's own Service, and the next through the shared
     // Service.
     let ca = |orderer: &Pod| Admin::new(cluster, orderer).ca();
-    let own = address(cluster, dns, &orderers[2].name, "grpc");
-    let all = format!("{}-orderer-svc", orderers[2].label("org"));
+    let node_address = address(cluster, dns, &orderers[2].name, "grpc");
+    let org_service = format!("{}-orderer-svc", orderers[2].label("org"));
     let shared = if dns.is_empty() {
-        address(cluster, dns, &all, "grpc")
+        address(cluster, dns, &org_service, "grpc")
     } else {
-        own.clone()
+        node_address.clone()
     };
-    for (blocks, (admin, at), orderer) in [(2, first, &own), (3, second, &shared)] {
+    for (blocks, (admin, at), orderer) in [(2, first, &node_address), (3, second, &shared)] {
         admin.approve(cluster, at, orderer, &ca(orderers[2]));
         for (admin, at) in &peers {
             admin.wait_for_height(cluster, at, blocks);
@@ -153,10 +153,10 @@ pub fn transact(cluster: &Cluster, dns: &[(&str, &str)], block: &str) {
         cluster.wait(
             &format!("{} to discover the other org's peer", pod.name),
             || {
-                let known = metric(pod, "gossip_membership_total_peers_known", CHANNEL)?;
-                (known >= 1.0)
+                let peer_count = metric(pod, "gossip_membership_total_peers_known", CHANNEL)?;
+                (peer_count >= 1.0)
                     .then_some(())
-                    .ok_or(format!("{known} peers known"))
+                    .ok_or(format!("{peer_count} peers known"))
             },
         );
     }

@@ -99,14 +99,16 @@ async fn compare(ledger: &LedgerBrowser<Recorded>, peer: &PeerClient, user: &dyn
         None
     );
 
-    let all: Vec<[String; 2]> = serde_json::from_slice(&ask(&[b"all"]).await).unwrap();
-    let expected = all.iter().map(|[key, value]| {
-        format!(
-            "{key}={}",
-            String::from_utf8(hex::decode(value).unwrap()).unwrap()
-        )
-    });
-    let mut expected: Vec<_> = expected.collect();
+    let pairs: Vec<[String; 2]> = serde_json::from_slice(&ask(&[b"all"]).await).unwrap();
+    let mut expected: Vec<_> = pairs
+        .iter()
+        .map(|[key, value]| {
+            format!(
+                "{key}={}",
+                String::from_utf8(hex::decode(value).unwrap()).unwrap()
+            )
+        })
+        .collect();
     for key in (0..KEYS).map(|key| key.to_string()) {
         let answer = ask(&[b"hash", b"prices", key.as_bytes()]).await;
         let hash: String = serde_json::from_slice(&answer).unwrap();
@@ -146,7 +148,7 @@ fn sets(rng: &mut Rng, key: &str) -> Vec<u8> {
 fn operations(rng: &mut Rng, key: &[u8], number: u8, stored: fn(&str) -> Vec<u8>) -> Vec<u8> {
     const ACCEPT_ALL: [u8; 4] = [0x12, 2, 0x12, 0];
 
-    let mut all = junk(rng);
+    let mut encoded = junk(rng);
     for _ in 0..=rng.usize(..4) {
         let value = field(3, stored(&format!("v{}", rng.usize(..1_000_000))));
         let (number, content) = match rng.usize(..14) {
@@ -167,9 +169,9 @@ fn operations(rng: &mut Rng, key: &[u8], number: u8, stored: fn(&str) -> Vec<u8>
             ),
             _ => (number, value),
         };
-        all.extend(field(number, [field(1, key), content, junk(rng)].concat()));
+        encoded.extend(field(number, [field(1, key), content, junk(rng)].concat()));
     }
-    all
+    encoded
 }
 
 /// Often nothing; otherwise a field that is unknown or mistyped.

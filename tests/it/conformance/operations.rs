@@ -67,8 +67,8 @@ fn prometheus_uses_a_custom_client_certificate() {
     cluster.start("orderer");
     for pod in cluster.nodes("orderer") {
         scrape(&cluster, pod).unwrap_or_else(|e| panic!("{e}"));
-        let own = own_pair(&cluster, pod);
-        let refused = net::get_by_tls(operations_port(pod), "/metrics", &own).unwrap_err();
+        let node_pair = own_pair(&cluster, pod);
+        let refused = net::get_by_tls(operations_port(pod), "/metrics", &node_pair).unwrap_err();
         assert!(!refused.is_empty());
     }
     say("conformance: Prometheus client certificate from another CA: passed");
@@ -247,20 +247,20 @@ fn asked_for(objects: &[Value]) -> BTreeSet<String> {
 }
 
 /// Collects the expressions from rules and from dashboards in ConfigMaps.
-fn collect(value: &Value, found: &mut Vec<String>) {
+fn collect(value: &Value, expressions: &mut Vec<String>) {
     match value {
         Value::Object(map) => {
             for (key, value) in map {
                 match value.as_str() {
-                    Some(text) if key == "expr" => found.push(text.to_owned()),
+                    Some(text) if key == "expr" => expressions.push(text.to_owned()),
                     Some(text) if has_extension(key, "json") => {
-                        collect(&serde_json::from_str(text).unwrap(), found);
+                        collect(&serde_json::from_str(text).unwrap(), expressions);
                     }
-                    _ => collect(value, found),
+                    _ => collect(value, expressions),
                 }
             }
         }
-        Value::Array(items) => items.iter().for_each(|item| collect(item, found)),
+        Value::Array(items) => items.iter().for_each(|item| collect(item, expressions)),
         _ => {}
     }
 }

@@ -82,8 +82,9 @@ fn updates(at: Jobs) -> Vec<PathBuf> {
     at.cluster.wait("the configuration", || at.shell(fetch));
     at.project
         .ok("channel update --from config.block -o updates/update.pb");
-    let names = at.project.tree("updates").into_keys();
-    names
+    at.project
+        .tree("updates")
+        .into_keys()
         .map(|name| at.project.join("updates").join(name))
         .collect()
 }
@@ -335,8 +336,8 @@ fn companies_create_a_channel_together() {
 
 /// Writes a configtx.yaml whose channel contains only these parties.
 fn only(project: &Project, parties: &[&str]) {
-    let all = root().join("samples/founders/harbor/configtx.yaml");
-    let text = std::fs::read_to_string(all).unwrap();
+    let harbor_configtx = root().join("samples/founders/harbor/configtx.yaml");
+    let text = std::fs::read_to_string(harbor_configtx).unwrap();
     let mut keeps = true;
     let lines = text.lines().filter(|line| {
         if let Some(host) = line.strip_prefix("          - Host: ") {

@@ -142,15 +142,19 @@ impl Pod {
             .left_out
             .remove(at.unwrap_or_else(|| panic!("{} has no `{name}`", self.name)));
         let volumes = self.working_dir.with_file_name("volumes");
-        let command = container.command.iter().flatten().map(|word| {
-            let mut mounts = container.volume_mounts.iter().flatten();
-            match mounts.find(|mount| mount.mount_path == word.trim_end_matches('/')) {
-                Some(mount) => volumes.join(&mount.name),
-                None if word == in_image => here.to_owned(),
-                None => PathBuf::from(word),
-            }
-        });
-        let command: Vec<PathBuf> = command.collect();
+        let command: Vec<PathBuf> = container
+            .command
+            .iter()
+            .flatten()
+            .map(|word| {
+                let mut mounts = container.volume_mounts.iter().flatten();
+                match mounts.find(|mount| mount.mount_path == word.trim_end_matches('/')) {
+                    Some(mount) => volumes.join(&mount.name),
+                    None if word == in_image => here.to_owned(),
+                    None => PathBuf::from(word),
+                }
+            })
+            .collect();
         assert!(
             Command::new(&command[0])
                 .args(&command[1..])
@@ -207,13 +211,14 @@ impl Pod {
     pub fn port(&self, port: &IntOrString) -> (Ipv4Addr, u16) {
         let number = match port {
             IntOrString::Int(number) => Some(*number),
-            IntOrString::String(name) => {
-                let ports = self.container.ports.iter().flatten();
-                ports
-                    .filter(|port| port.name.as_ref() == Some(name))
-                    .map(|port| port.container_port)
-                    .next()
-            }
+            IntOrString::String(name) => self
+                .container
+                .ports
+                .iter()
+                .flatten()
+                .filter(|port| port.name.as_ref() == Some(name))
+                .map(|port| port.container_port)
+                .next(),
         };
         let number = number.unwrap_or_else(|| panic!("{} has no port {port:?}", self.name));
         (self.ip, u16::try_from(number).unwrap())
@@ -366,11 +371,11 @@ impl Volumes<'_> {
                 .volumes
                 .iter()
                 .flatten()
-                .find(|volume| volume.name == mount.name);
-            let volume = volume.unwrap_or_else(|| panic!("volume `{}` not found", mount.name));
+                .find(|volume| volume.name == mount.name)
+                .unwrap_or_else(|| panic!("volume `{}` not found", mount.name));
             match (&volume.persistent_volume_claim, &volume.downward_api) {
                 (Some(claim), _) => folder = self.claimed(&claim.claim_name),
-                (None, Some(own)) => self.write_annotations(own, &folder),
+                (None, Some(downward_api)) => self.write_annotations(downward_api, &folder),
                 (None, None) => items = fill(volume, self.manifests, &folder),
             }
         }
@@ -397,8 +402,8 @@ impl Volumes<'_> {
 
 impl Volumes<'_> {
     /// Writes the annotations that a pod reads through the downward API.
-    fn write_annotations(&self, own: &DownwardAPIVolumeSource, folder: &Path) {
-        for item in own.items.iter().flatten() {
+    fn write_annotations(&self, downward_api: &DownwardAPIVolumeSource, folder: &Path) {
+        for item in downward_api.items.iter().flatten() {
             let field = item
                 .field_ref
                 .as_ref()
@@ -422,8 +427,7 @@ impl Volumes<'_> {
             .expect("pods share a parent directory");
         let of_set = claim
             .strip_suffix("-0")
-            .and_then(|claim| claim.split_once('-'));
-        let of_set = of_set
+            .and_then(|claim| claim.split_once('-'))
             .map(|(volume, set)| pods.join(set).join("volumes").join(volume))
             .filter(|folder| folder.is_dir());
         let folder = of_set.unwrap_or_else(|| pods.join("claims").join(claim));

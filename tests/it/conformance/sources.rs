@@ -282,8 +282,10 @@ fn is_packed_alike(language: &str, folder: &str, files: &[(&str, &str)]) {
 }
 
 fn require_go() {
-    let go = Command::new("go").arg("version").output();
-    go.expect("Fabric's packager requires `go`");
+    Command::new("go")
+        .arg("version")
+        .output()
+        .expect("Fabric's packager requires `go`");
 }
 
 /// Runs `peer` in the project directory and returns its stdout.

@@ -299,12 +299,12 @@ fn conforms(case: &str, project: &Project) {
 
 /// The administrator and the address of each node of a component.
 fn administrators(cluster: &Cluster, component: &str) -> Vec<(Admin, Address)> {
-    let mut all = Vec::new();
+    let mut admins = Vec::new();
     for pod in cluster.nodes(component) {
         let at = address(cluster, &[], &pod.name, "grpc");
-        all.push((Admin::new(cluster, pod), at));
+        admins.push((Admin::new(cluster, pod), at));
     }
-    all
+    admins
 }
 
 fn raft_agrees(cluster: &Cluster, orderers: &[&Pod]) {

@@ -75,10 +75,10 @@ fn list_exits_with_1_if_certificates_are_expiring() {
     let project = Project::sample_with_stores();
     let none = project.ok("crypto list --expiring 30d");
     assert_eq!(none.stdout.lines().count(), 1);
-    let all = project.fabkube("crypto list --expiring 50y").wrong();
+    let expiring = project.fabkube("crypto list --expiring 50y").wrong();
     assert!(
-        all.stdout.lines().count() == 31 && all.stderr.starts_with("30 expire within"),
-        "{all:?}"
+        expiring.stdout.lines().count() == 31 && expiring.stderr.starts_with("30 expire within"),
+        "{expiring:?}"
     );
     assert_eq!(
         project
@@ -183,8 +183,8 @@ fn verify_requires_private_keys_only_if_the_org_has_some() {
 #[test]
 fn check_reports_missing_keys_that_render_needs() {
     let project = Project::sample_with_stores();
-    let own = project.read("values.yaml") + "\nca: {enabled: true}\n";
-    project.write("values.yaml", &own);
+    let values = project.read("values.yaml") + "\nca: {enabled: true}\n";
+    project.write("values.yaml", &values);
     project.ok("crypto generate");
     project.remove("crypto-config/peerOrganizations/org1.example.com/ca/priv_sk");
     project.remove(
@@ -483,8 +483,10 @@ fn gitignore_excludes_exactly_the_private_keys() {
     project.ok("render --set ca.enabled=true");
     let rules = project.read("crypto-config/.gitignore");
     for (path, bytes) in crate::support::files(&project.join("crypto-config")) {
-        let mut endings = rules.lines().filter_map(|rule| rule.strip_prefix('*'));
-        let is_ignored = endings.any(|ending| path.to_str().unwrap().ends_with(ending));
+        let is_ignored = rules
+            .lines()
+            .filter_map(|rule| rule.strip_prefix('*'))
+            .any(|ending| path.to_str().unwrap().ends_with(ending));
         let is_private = String::from_utf8_lossy(&bytes).contains("PRIVATE KEY");
         assert_eq!(is_ignored, is_private, "{path:?}");
     }

@@ -118,7 +118,7 @@ struct Facts {
 
 /// Parses the facts of every certificate from openssl-style text.
 fn facts_of_text(text: &str) -> BTreeMap<String, Facts> {
-    let mut all: BTreeMap<String, Facts> = BTreeMap::new();
+    let mut facts_by_path: BTreeMap<String, Facts> = BTreeMap::new();
     let mut path = String::new();
     let mut lines = text.lines();
     while let Some(line) = lines.next() {
@@ -126,7 +126,7 @@ fn facts_of_text(text: &str) -> BTreeMap<String, Facts> {
             next.clone_into(&mut path);
         } else if line.starts_with("X509v3 Subject Alternative Name") {
             let names = lines.next().unwrap_or_default().trim();
-            names.clone_into(&mut all.entry(path.clone()).or_default().names);
+            names.clone_into(&mut facts_by_path.entry(path.clone()).or_default().names);
         } else {
             // Go encodes several OUs as one multi-valued RDN, fabkube as several RDNs. Fabric only
             // compares the set.
@@ -138,10 +138,14 @@ fn facts_of_text(text: &str) -> BTreeMap<String, Facts> {
             } else {
                 line
             };
-            writeln!(all.entry(path.clone()).or_default().said, "{line}").unwrap();
+            writeln!(
+                facts_by_path.entry(path.clone()).or_default().said,
+                "{line}"
+            )
+            .unwrap();
         }
     }
-    all
+    facts_by_path
 }
 
 fn facts_of_tree(dir: &Path) -> BTreeMap<String, Facts> {
@@ -149,10 +153,9 @@ fn facts_of_tree(dir: &Path) -> BTreeMap<String, Facts> {
         path.extension()
             .is_some_and(|ending| ending == "pem" || ending == "crt")
     };
-    let certificates = files(dir)
+    files(dir)
         .into_iter()
-        .filter(|(path, _)| is_certificate(path));
-    certificates
+        .filter(|(path, _)| is_certificate(path))
         .map(|(path, bytes)| (path.display().to_string(), facts_of_certificate(&bytes)))
         .collect()
 }
@@ -170,12 +173,12 @@ fn facts_of_certificate(pem: &[u8]) -> Facts {
             .iter()
             .find_map(|extension| Some((wanted(extension.parsed_extension())?, extension.critical)))
     };
-    for (title, found) in [
+    for (title, described) in [
         ("Key Usage", extension(key_usage)),
         ("Extended Key Usage", extension(extended_key_usage)),
         ("Basic Constraints", extension(basic_constraints)),
     ] {
-        if let Some((text, is_critical)) = found {
+        if let Some((text, is_critical)) = described {
             let critical = if is_critical { " critical" } else { "" };
             writeln!(said, "X509v3 {title}:{critical}\n{text}").unwrap();
         }
@@ -224,14 +227,18 @@ fn name(name: &X509Name<'_>) -> String {
         other => panic!("unexpected attribute {other}"),
     };
     let attributes: Vec<_> = name.iter_attributes().collect();
-    let parts = attributes.iter().rev().map(|a| {
-        format!(
-            "{}={}",
-            short(&a.attr_type().to_string()),
-            a.as_str().unwrap()
-        )
-    });
-    parts.collect::<Vec<_>>().join(",")
+    attributes
+        .iter()
+        .rev()
+        .map(|a| {
+            format!(
+                "{}={}",
+                short(&a.attr_type().to_string()),
+                a.as_str().unwrap()
+            )
+        })
+        .collect::<Vec<_>>()
+        .join(",")
 }
 
 fn key_usage(extension: &ParsedExtension) -> Option<String> {

@@ -26,8 +26,9 @@ fn certificate(project: &Project, file: &str) -> Certificate {
 /// The data of a rendered Secret.
 fn secret(project: &Project, name: &str) -> BTreeMap<String, Vec<u8>> {
     let manifests = project.stdout("render --secrets only");
-    let mut all = manifests.split("\n---\n");
-    let text = all.find(|text| text.contains(&format!("\n  name: {name}\n")));
+    let text = manifests
+        .split("\n---\n")
+        .find(|text| text.contains(&format!("\n  name: {name}\n")));
     let (_, data) = text.unwrap().split_once("\ndata:\n").unwrap();
     let entries = data.lines().filter_map(|line| line.trim().split_once(": "));
     let decoded = |value: &str| BASE64_STANDARD.decode(value.trim_matches('"')).unwrap();

@@ -51,7 +51,9 @@ impl Company {
                 None => file.replace(".crt", ".key"),
             };
             self.ca.write("holder.key", &self.project.read(&key));
-            let hosts = after("hosts `").into_iter().flat_map(|all| all.split(','));
+            let hosts = after("hosts `")
+                .into_iter()
+                .flat_map(|list| list.split(','));
             let names: Vec<_> = hosts
                 .map(|host| match host.parse::<std::net::IpAddr>() {
                     Ok(_) => format!("IP:{host}"),

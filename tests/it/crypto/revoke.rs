@@ -89,18 +89,21 @@ fn revoking_covers_all_certificates_of_a_key() {
 #[test]
 fn revoking_covers_certificates_in_deleted_folders_and_on_other_branches() {
     let [ours, theirs] = [Project::sample_with_stores(), Project::sample_with_stores()];
-    let mut all = vec![certificate(&ours, USER)];
+    let mut user_certificates = vec![certificate(&ours, USER)];
     for branch in [&ours, &theirs, &theirs] {
         branch.ok(&format!("crypto renew --node {USER}"));
-        all.push(certificate(branch, USER));
+        user_certificates.push(certificate(branch, USER));
     }
     remove_old_certificates(&ours);
-    assert!(!all.iter().any(|one| is_revoked(&ours, one)));
+    assert!(!user_certificates.iter().any(|one| is_revoked(&ours, one)));
 
     for command in ["crypto revoke", "crypto renew --new-key --node"] {
         let clone = Project::copy_of(ours.path());
         clone.ok(&format!("{command} {USER}"));
-        assert!(all.iter().all(|one| is_revoked(&clone, one)), "{command}");
+        assert!(
+            user_certificates.iter().all(|one| is_revoked(&clone, one)),
+            "{command}"
+        );
     }
 }
 
@@ -258,9 +261,10 @@ fn an_interrupted_replacement_asks_for_the_same_command() {
 fn the_admin_port_trusts_only_administrators() {
     let project = Project::sample_with_stores();
     let secret: serde_yaml::Value = {
-        let all = render(&project, "orderer/secret-tls.yaml.j2");
+        let secrets = render(&project, "orderer/secret-tls.yaml.j2");
         serde_yaml::from_str(
-            all.split("---\n")
+            secrets
+                .split("---\n")
                 .find(|document| document.contains("data:"))
                 .unwrap(),
         )
@@ -353,19 +357,19 @@ fn an_update_from_older_files_cannot_undo_a_revocation() {
 #[test]
 fn mutual_tls_reaches_nodes_jobs_and_profiles() {
     let project = Project::sample_with_stores();
-    let own = indoc! {"
+    let by_config = indoc! {"
         peer: {config: {peer: {tls: {clientAuthRequired: true}}}}
         orderer: {config: {General: {TLS: {ClientAuthRequired: true}}}}
     "};
-    for values in [own, "mutualTls: true"] {
+    for values in [by_config, "mutualTls: true"] {
         project.write("values.yaml", values);
-        let all = project.stdout("render --deny-warnings");
+        let manifests = project.stdout("render --deny-warnings");
         for text in [
             "CORE_PEER_TLS_CLIENTROOTCAS_FILES",
             "ORDERER_GENERAL_TLS_CLIENTROOTCAS",
             "--clientauth",
         ] {
-            assert!(all.contains(text), "{text}");
+            assert!(manifests.contains(text), "{text}");
         }
     }
     assert!(

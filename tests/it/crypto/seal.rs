@@ -66,9 +66,12 @@ fn clone(project: &Project) -> Project {
 /// The sealed file of the key at this path.
 fn sealed_file(project: &Project, key: &str) -> String {
     let prefix = key.replacen("crypto-config/", "crypto-config/sealed/", 1);
-    let paths = project.tree("").into_keys();
-    let mut paths = paths.map(|path| path.display().to_string());
-    paths.find(|path| path.starts_with(&prefix)).unwrap()
+    project
+        .tree("")
+        .into_keys()
+        .map(|path| path.display().to_string())
+        .find(|path| path.starts_with(&prefix))
+        .unwrap()
 }
 
 #[test]

@@ -176,19 +176,19 @@ fn each_page_is_listed_by_what_its_test_shows() {
 
 /// The group that a page belongs in. A page that does not call fabkube has nothing to test.
 fn group_of(file: &str) -> Option<&'static str> {
-    let (mut all, mut live) = (0, 0);
+    let (mut total, mut live) = (0, 0);
     for step in page::steps(&root().join(file)) {
         if let Action::Run { script, .. } = step.action {
-            all += script.matches("fabkube ").count();
+            total += script.matches("fabkube ").count();
             live += LIVE
                 .iter()
                 .flat_map(|command| script.matches(*command))
                 .count();
         }
     }
-    match all {
+    match total {
         0 => None,
-        _ if all == live => Some("live_commands_have_valid_arguments"),
+        _ if total == live => Some("live_commands_have_valid_arguments"),
         _ => Some("offline_commands_work"),
     }
 }

@@ -156,8 +156,11 @@ impl Terminal {
     pub fn follow(&mut self, Step { place, action }: &Step) -> String {
         match action {
             Action::Run { script, shown } => {
-                let mut lines = shown.as_deref().unwrap_or_default().lines();
-                let must_fail = lines.any(|line| line.starts_with("error"));
+                let must_fail = shown
+                    .as_deref()
+                    .unwrap_or_default()
+                    .lines()
+                    .any(|line| line.starts_with("error"));
                 return match (self.run(script), must_fail) {
                     (Ok(printed), false) | (Err(printed), true) => printed,
                     (Ok(printed), true) => panic!("{place}: `{script}` succeeded:\n{printed}"),

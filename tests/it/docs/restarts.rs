@@ -111,7 +111,7 @@ fn settings_restart_the_documented_nodes() {
         let names: BTreeSet<&str> = restarted.iter().map(String::as_str).collect();
         let (orderers, peers): (Vec<&str>, Vec<&str>) =
             names.iter().partition(|name| name.starts_with("orderer-"));
-        let found = match (names.len(), peers.len(), orderers.len()) {
+        let observed = match (names.len(), peers.len(), orderers.len()) {
             (1, 1, 0) if names.contains("org1-peer0") => OF_NODES,
             (0, ..) => "nothing",
             (7, ..) => "every node",
@@ -119,7 +119,7 @@ fn settings_restart_the_documented_nodes() {
             (_, 0, 3) => "orderers",
             _ => panic!("{setting} restarts {names:?}"),
         };
-        assert_eq!(said, found, "{setting} restarts {names:?}");
+        assert_eq!(said, observed, "{setting} restarts {names:?}");
     }
 }
 
@@ -141,7 +141,7 @@ fn row(line: &str) -> Option<(&str, &str)> {
 /// renewed first, as a user would do.
 fn restarted(values: &str) -> Vec<String> {
     let project = Project::sample_with_stores().with_values(values);
-    let own = ["-f", "own.yaml"];
+    let values_option = ["-f", "own.yaml"];
     if ["expose:", "addressing:", "mode:"]
         .iter()
         .any(|naming| values.contains(naming))
@@ -155,7 +155,7 @@ fn restarted(values: &str) -> Vec<String> {
         project.ok("crypto generate -f own.yaml");
     }
     let before = pods(sample());
-    let after = pods(&render(&project, &own));
+    let after = pods(&render(&project, &values_option));
     assert!(
         before.keys().all(|name| after.contains_key(name)),
         "{values}: {:?}",

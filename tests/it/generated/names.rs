@@ -176,7 +176,7 @@ fn values(orgs: &[Org], rng: &mut Rng) -> String {
         } else {
             ""
         };
-        let own = |node: &Node| {
+        let node_entry = |node: &Node| {
             format!(
                 "{}: {{couchdb: {{external: {{address: 'outer-{i}-{}:5984'}}}}}}",
                 node.hostname, node.hostname
@@ -185,7 +185,7 @@ fn values(orgs: &[Org], rng: &mut Rng) -> String {
         // An external CouchDB for each peer.
         let external = database == "external" && !org.ordering;
         let nodes: Vec<String> = if external {
-            org.nodes.iter().map(own).collect()
+            org.nodes.iter().map(node_entry).collect()
         } else {
             Vec::new()
         };
@@ -386,12 +386,16 @@ fn configtx(orgs: &[Org], generated: &mut Generated, rng: &mut Rng) {
                 );
             }
             if ordering {
-                let own: Vec<&str> = endpoints
+                let org_endpoints: Vec<&str> = endpoints
                     .iter()
                     .filter(|(of, _)| *of == i)
                     .map(|(_, address)| address.as_str())
                     .collect();
-                let _ = writeln!(text, "          OrdererEndpoints: [{}]", own.join(", "));
+                let _ = writeln!(
+                    text,
+                    "          OrdererEndpoints: [{}]",
+                    org_endpoints.join(", ")
+                );
             } else if rng.usize(..3) != 0 {
                 let node = &org.nodes[rng.usize(..org.nodes.len())];
                 let host = if rng.usize(..5) == 0 {

@@ -91,8 +91,9 @@ fn edit_channel(project: &Project, edit: impl FnOnce(&mut ConfigGroup)) {
 /// A changed digest tells a reviewer nothing.
 fn without_digests(text: &str) -> String {
     let is_digest = |word: &str| word.bytes().take_while(u8::is_ascii_hexdigit).count() >= 16;
-    let words = text.split_inclusive([' ', '\n', ':', '-']);
-    words.filter(|word| !is_digest(word)).collect()
+    text.split_inclusive([' ', '\n', ':', '-'])
+        .filter(|word| !is_digest(word))
+        .collect()
 }
 
 /// The words in the redacted manifests.
@@ -218,9 +219,9 @@ type Variants = Vec<(String, Vec<u8>)>;
 /// Makes each wanted change, asserts that it is refused or described, and returns the latter.
 fn accepted_changes(block: &[u8], is_wanted: &mut dyn FnMut(&str) -> bool) -> Variants {
     let before = description(block).unwrap();
-    let all = Walk { is_wanted }.message(block, Block::schema(), &[]);
-    let stride = all.len() / 100 + 1;
-    sweep::cases(all, stride)
+    let mutations = Walk { is_wanted }.message(block, Block::schema(), &[]);
+    let stride = mutations.len() / 100 + 1;
+    sweep::cases(mutations, stride)
         .into_par_iter()
         // Fabric's default is the same. The entries of the metadata have their own test.
         .filter(|(label, _)| {
@@ -258,12 +259,12 @@ impl Walk<'_> {
         }
 
         let unknown = [message, &encoded(99, WireValue::Varint(1))[..]].concat();
-        let mut all = self.labelled(schema.name, vec![("99 added", unknown)]);
+        let mut mutations = self.labelled(schema.name, vec![("99 added", unknown)]);
         for (index, (tag, raw)) in fields.into_iter().enumerate() {
             let field = schema
                 .fields
                 .iter()
-                .find(|known| known.number == tag)
+                .find(|declared| declared.number == tag)
                 .unwrap();
             let name = format!("{} {}", schema.name, field.name);
             if IGNORED_BY_FABRIC.contains(&name.as_str()) {
@@ -280,10 +281,10 @@ impl Walk<'_> {
             }
             for (label, new) in variants {
                 let whole = [parts[..index].concat(), new, parts[index + 1..].concat()];
-                all.push((label, whole.concat()));
+                mutations.push((label, whole.concat()));
             }
         }
-        all
+        mutations
     }
 
     fn content(
@@ -301,11 +302,12 @@ impl Walk<'_> {
         }
         let entry = WireFields::parse(content).unwrap();
         let key = str::from_utf8(entry.bytes(1).unwrap()).unwrap();
-        let mut all = self.message(entry.bytes(2).unwrap(), schema(), &[keys, &[key]].concat());
-        for (_, value) in &mut all {
+        let mut mutations =
+            self.message(entry.bytes(2).unwrap(), schema(), &[keys, &[key]].concat());
+        for (_, value) in &mut mutations {
             *value = pair(key, &value[..]);
         }
-        all
+        mutations
     }
 
     fn labelled(&mut self, name: &str, changes: Vec<(&str, Vec<u8>)>) -> Variants {
@@ -320,7 +322,7 @@ impl Walk<'_> {
 /// What can take the place of a field. `old` is its encoding, which is empty if it is absent.
 fn replacements(of: &FieldSchema, raw: WireValue<'_>, old: &[u8]) -> Vec<(&'static str, Vec<u8>)> {
     let with = |content: &[u8]| encoded(of.number, WireValue::Bytes(content));
-    let mut all = match (raw, of.kind) {
+    let mut mutations = match (raw, of.kind) {
         (WireValue::Varint(number), _) => {
             vec![("changed", encoded(of.number, WireValue::Varint(number ^ 1)))]
         }
@@ -338,15 +340,15 @@ fn replacements(of: &FieldSchema, raw: WireValue<'_>, old: &[u8]) -> Vec<(&'stat
         _ => vec![("changed", with(b"x"))],
     };
     if !old.is_empty() {
-        all.push(("removed", Vec::new()));
+        mutations.push(("removed", Vec::new()));
         // Fabric uses these lists as sets.
         let is_set = of.name.ends_with("_certs")
             || ["addresses", "anchor_peers", "brokers"].contains(&of.name);
         if !is_set {
-            all.push(("repeated", old.repeat(2)));
+            mutations.push(("repeated", old.repeat(2)));
         }
     }
-    all
+    mutations
 }
 
 /// The type of the messages in a field.

@@ -329,10 +329,10 @@ fn opened_keys(project: &Project, command: &str) -> Vec<String> {
         log.contains(".yaml>") || ran.stdout.contains("FK0118"),
         "{ran:?}"
     );
-    let keys = files(project.path())
+    files(project.path())
         .into_iter()
-        .filter(|(_, bytes)| contains_private_key(bytes));
-    keys.map(|(path, _)| format!("/{}>", path.display()))
+        .filter(|(_, bytes)| contains_private_key(bytes))
+        .map(|(path, _)| format!("/{}>", path.display()))
         .filter(|path| log.contains(path))
         .collect()
 }

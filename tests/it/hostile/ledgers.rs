@@ -74,8 +74,12 @@ async fn only_those_who_have_signed_are_signers() {
 
     // Fabric reads the first block, whatever its label.
     let mut decoy = impostor(partner.identity());
-    let own = String::from_utf8(partner.id_bytes()).unwrap();
-    decoy.shown.id_bytes = [own.replace("CERTIFICATE", "X").into(), victim.id_bytes].concat();
+    let partner_pem = String::from_utf8(partner.id_bytes()).unwrap();
+    decoy.shown.id_bytes = [
+        partner_pem.replace("CERTIFICATE", "X").into(),
+        victim.id_bytes,
+    ]
+    .concat();
     forgery.sender = &decoy;
     let call = shown(ledger, &forgery.envelope(|_| Vec::new()), 0).await;
     assert_eq!(call.summary.sender.to_string(), "Org2MSP");
@@ -153,8 +157,8 @@ async fn a_huge_part_does_not_slow_down_many_small_ones() {
         _ => Vec::new(),
     });
 
-    let found = shown(ledger, &envelope, 0).await;
-    assert!(found.reads[0].key.collection.as_ref().unwrap().len() < 200);
-    assert_contains!(found.claimed_signers[199].to_string(), "(not verified)");
+    let details = shown(ledger, &envelope, 0).await;
+    assert!(details.reads[0].key.collection.as_ref().unwrap().len() < 200);
+    assert_contains!(details.claimed_signers[199].to_string(), "(not verified)");
     assert_eq!(history(ledger, &huge).await, ["long key"]);
 }

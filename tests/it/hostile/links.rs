@@ -143,15 +143,15 @@ fn attacks(world: &Project) -> Vec<Attack> {
         "outside/canary".into(),
         format!("{PROJECT}/{OWN_KEY}"),
     ];
-    let mut all = files(&world.join(PROJECT));
-    all.retain(|path, _| !path.starts_with(".git"));
-    let folders: BTreeSet<&Path> = all
+    let mut project_files = files(&world.join(PROJECT));
+    project_files.retain(|path, _| !path.starts_with(".git"));
+    let folders: BTreeSet<&Path> = project_files
         .keys()
         .flat_map(|path| path.ancestors().skip(1))
         .collect();
 
     let mut attacks = Vec::new();
-    for path in all.keys() {
+    for path in project_files.keys() {
         let others = secrets
             .iter()
             .filter(|secret| !Path::new(secret).ends_with(path));
@@ -173,17 +173,20 @@ fn attacks(world: &Project) -> Vec<Attack> {
     let config = format!("{PARTNER}/msp/config.yaml");
     for file in ["configtx.yaml", "network.yaml", "bolt.yaml", &config] {
         let text = world.read(&format!("{PROJECT}/{file}"));
-        let paths = text.split([' ', '\n', ',', ':', '"', '\\']).filter(|word| {
-            ["crypto-config/", "cacerts/", "msp/"]
-                .iter()
-                .any(|start| word.starts_with(start))
-        });
-        let paths = paths.map(str::to_owned).chain(
-            ["path: indexed", "path: sources", "collections.json"]
-                .into_iter()
-                .filter(|path| text.contains(path))
-                .map(str::to_owned),
-        );
+        let paths = text
+            .split([' ', '\n', ',', ':', '"', '\\'])
+            .filter(|word| {
+                ["crypto-config/", "cacerts/", "msp/"]
+                    .iter()
+                    .any(|start| word.starts_with(start))
+            })
+            .map(str::to_owned)
+            .chain(
+                ["path: indexed", "path: sources", "collections.json"]
+                    .into_iter()
+                    .filter(|path| text.contains(path))
+                    .map(str::to_owned),
+            );
         for old in paths.collect::<BTreeSet<_>>() {
             for (secret, is_absolute) in secrets
                 .iter()
@@ -264,16 +267,20 @@ impl Attack {
 /// A part of each secret, as it is and in base64 at each offset, also twice.
 fn traces(world: &Project) -> Vec<String> {
     let part = |file: &str| world.read(file).lines().nth(1).unwrap()[48..].to_owned();
-    let own = format!("{PROJECT}/{OWN_KEY}");
-    let mut all = vec![part("outside/key"), part(&own), CANARY[..23].to_owned()];
+    let key_path = format!("{PROJECT}/{OWN_KEY}");
+    let mut fragments = vec![
+        part("outside/key"),
+        part(&key_path),
+        CANARY[..23].to_owned(),
+    ];
     for _ in 0..2 {
         let encoded = |text: &String| {
             let from = |offset: usize| &text.as_bytes()[offset..][..(text.len() - offset) / 3 * 3];
             [0, 1, 2].map(|offset| BASE64_STANDARD.encode(from(offset)))
         };
-        all.extend(all.iter().flat_map(encoded).collect::<Vec<_>>());
+        fragments.extend(fragments.iter().flat_map(encoded).collect::<Vec<_>>());
     }
-    all
+    fragments
 }
 
 /// What a command has done wrong after an attack.
@@ -319,7 +326,7 @@ fn links_and_paths_reveal_nothing_and_change_nothing_outside() {
         let number = if every_command { COMMANDS.len() } else { 1 };
         commands.take(number).map(move |command| (attack, command))
     });
-    let found: Vec<String> = trials
+    let failures: Vec<String> = trials
         .par_bridge()
         .filter_map(|(attack, command)| {
             Some(format!(
@@ -328,5 +335,5 @@ fn links_and_paths_reveal_nothing_and_change_nothing_outside() {
             ))
         })
         .collect();
-    assert!(found.is_empty(), "{}", found.join("\n"));
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

@@ -285,9 +285,12 @@ fn every_way_in_names_each_right_over_our_organization() {
     let files = &prepared.deployment.payload.configs["trade"];
     let in_channel = |block: &[u8]| {
         // The first is for `plan`, `apply` and `status`, and the second for Jobs and the operator.
-        [&prepared.input.project.own_orgs["trade"], &files.own_orgs()].map(|own| {
-            let rights = running(block).foreign_rights(own).into_iter();
-            rights.map(|right| right.text).collect::<String>()
+        [&prepared.input.project.own_orgs["trade"], &files.own_orgs()].map(|own_orgs| {
+            running(block)
+                .foreign_rights(own_orgs)
+                .into_iter()
+                .map(|right| right.text)
+                .collect::<String>()
         })
     };
     let in_proposal = |block: &[u8]| {
@@ -312,8 +315,8 @@ fn every_way_in_names_each_right_over_our_organization() {
         let warned = refused(&follower, &format!("{trusting} --deny-warnings"));
         assert_contains!(warned, words);
         assert_contains!(in_proposal(&block), words);
-        for found in in_channel(&block) {
-            assert_contains!(found, words);
+        for rights in in_channel(&block) {
+            assert_contains!(rights, words);
         }
     }
 
@@ -344,10 +347,14 @@ fn our_orderer_org_is_checked_in_a_channel_without_a_profile() {
     let project = Project::empty();
     project.ok("init --org Mill --peers 1 --orderers 1");
     project.ok("channel genesis");
-    let own = project.bytes("channel-artifacts/mychannel.block");
-    let own = Block::from_bytes(&own).unwrap().config().unwrap();
-    let mut own = own.channel_group.unwrap();
-    let mut orgs = own.groups.remove("Orderer").unwrap().groups;
+    let mill_block = project.bytes("channel-artifacts/mychannel.block");
+    let mut mill_root = Block::from_bytes(&mill_block)
+        .unwrap()
+        .config()
+        .unwrap()
+        .channel_group
+        .unwrap();
+    let mut orgs = mill_root.groups.remove("Orderer").unwrap().groups;
     orgs.values_mut().next().unwrap().mod_policy = HOST.into();
     let block = edited(&genesis("trade", "orderer.harbor.test:7050"), 0, |root| {
         root.group_at_mut(&["Orderer"]).unwrap().groups = orgs;

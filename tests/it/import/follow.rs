@@ -104,11 +104,12 @@ fn following() -> Project {
 
 fn overrides(project: &Project) -> Vec<String> {
     let stream = project.stdout("render --secrets redact");
-    let lines = stream
+    stream
         .lines()
-        .map(|line| line.trim_start_matches([' ', '-']));
-    let lines = lines.filter(|line| line.starts_with("from: ") || line.starts_with("to: "));
-    lines.map(|line| line.replace('"', "")).collect()
+        .map(|line| line.trim_start_matches([' ', '-']))
+        .filter(|line| line.starts_with("from: ") || line.starts_with("to: "))
+        .map(|line| line.replace('"', ""))
+        .collect()
 }
 
 #[test]
@@ -125,13 +126,19 @@ fn only_an_imported_block_lets_a_channel_do_without_a_profile() {
     let replace = "channel genesis --replace --found";
     assert_contains!(refused(&project, replace), "belongs to other companies");
 
-    let own = Project::sample_with_stores();
-    let text = own.read("configtx.yaml");
-    own.write("configtx.yaml", text.split("\nProfiles:").next().unwrap());
-    own.write("network.yaml", "network: {channels: [mychannel]}");
-    assert_contains!(own.refusal("render"), "which configtx.yaml does not define");
-    own.ok(&send(&own, &own.bytes("channel-artifacts/mychannel.block")));
-    assert_contains!(own.refusal("render"), "orders for it");
+    let ordering_party = Project::sample_with_stores();
+    let text = ordering_party.read("configtx.yaml");
+    ordering_party.write("configtx.yaml", text.split("\nProfiles:").next().unwrap());
+    ordering_party.write("network.yaml", "network: {channels: [mychannel]}");
+    assert_contains!(
+        ordering_party.refusal("render"),
+        "which configtx.yaml does not define"
+    );
+    ordering_party.ok(&send(
+        &ordering_party,
+        &ordering_party.bytes("channel-artifacts/mychannel.block"),
+    ));
+    assert_contains!(ordering_party.refusal("render"), "orders for it");
 }
 
 #[test]

@@ -77,8 +77,10 @@ fn advice_keeps_the_channels_of_our_profiles() {
     project.remove("network.yaml");
     project.replace("configtx.yaml", "  mychannel:", "  TwoOrgs:");
     let advice = project.stderr(&import);
-    let mut quoted = advice.split('`');
-    let file = quoted.find(|text| text.starts_with("network: ")).unwrap();
+    let file = advice
+        .split('`')
+        .find(|text| text.starts_with("network: "))
+        .unwrap();
     project.write("network.yaml", file);
     let manifests = project.stdout("render");
     assert_contains!(manifests, "channel-mychannel-config");

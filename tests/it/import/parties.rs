@@ -58,7 +58,7 @@ fn each_party_renders_its_own_nodes_and_knows_all_channel_hosts() {
         let manifests = project.stdout("render --frozen --secrets omit");
         let nodes = manifests.matches("kind: StatefulSet\n").count();
         assert_eq!(nodes, if name == "harbor" { 5 } else { 2 });
-        let own = project.stdout("export");
+        let own_export = project.stdout("export");
         let others = project.read(theirs);
         for line in project
             .read("configtx.yaml")
@@ -73,7 +73,7 @@ fn each_party_renders_its_own_nodes_and_knows_all_channel_hosts() {
                 .next()
                 .unwrap();
             assert!(
-                [&own, &others]
+                [&own_export, &others]
                     .iter()
                     .any(|said| said.contains(&format!("host: {host}\n"))),
                 "{name}: {host}"
@@ -410,7 +410,7 @@ fn service_names_route_to_the_remote_cluster() {
     // A new address is reported, a file without nodes changes no address, and conflicting files are
     // rejected.
     let told = mill.read("harbor.yaml");
-    let known = mill.read("fabkube.lock");
+    let lock_before = mill.read("fabkube.lock");
     mill.write(
         "moved.yaml",
         &told.replace("203.0.113.7:30003", "203.0.113.7:30099"),
@@ -431,7 +431,7 @@ fn service_names_route_to_the_remote_cluster() {
     }
     mill.write("silent.yaml", &serde_yaml::to_string(&silent).unwrap());
     mill.ok("import silent.yaml");
-    assert_eq!(mill.read("fabkube.lock"), known);
+    assert_eq!(mill.read("fabkube.lock"), lock_before);
     // An import cannot take over a Kubernetes system Service or another node's Service.
     mill.write(
         "changed.yaml",

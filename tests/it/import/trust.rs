@@ -129,8 +129,11 @@ fn a_block_cannot_disguise_the_ca_of_the_founder() {
     harbor.ok("channel genesis --found");
     let export = harbor.stdout("export");
     let block = harbor.bytes(BLOCK);
-    let own = mill.read(&format!("{MILL}/ca/ca.mill.example.com-cert.pem"));
-    let body: String = own.lines().filter(|line| !line.starts_with('-')).collect();
+    let mill_ca = mill.read(&format!("{MILL}/ca/ca.mill.example.com-cert.pem"));
+    let body: String = mill_ca
+        .lines()
+        .filter(|line| !line.starts_with('-'))
+        .collect();
     // Go reads Harbor's CA whatever the label is, but lenient readers find Mill's in it.
     let label = format!("CERTIFICATE-----{body}-----END CERTIFICATE");
     let root = harbor.read(HARBOR_CA).replace("CERTIFICATE", &label);
@@ -167,9 +170,9 @@ fn another_ca_of_a_known_organization_needs_consent() {
     let Founders { harbor, mill, quay } = Founders::running();
     let tls = "crypto-config/peerOrganizations/quay.example.com/msp/tlscacerts";
     let ca = harbor.read(HARBOR_CA);
-    let known = quay.read(&format!("{tls}/tlsca.quay.example.com-cert.pem"));
+    let trusted_ca = quay.read(&format!("{tls}/tlsca.quay.example.com-cert.pem"));
     // Hidden behind the known one.
-    quay.write(&format!("{tls}/more.pem"), &(known + &ca));
+    quay.write(&format!("{tls}/more.pem"), &(trusted_ca + &ca));
 
     let before = mill.tree("crypto-config");
     let refusal = send(&quay, &mill, &[]);

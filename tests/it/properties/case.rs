@@ -121,18 +121,19 @@ pub fn case(
 pub fn make(folder: &Project, mode: BuildMode, context: &dyn Fn() -> String) -> Build {
     let mut problems = Problems::new();
     let project = in_folder(folder);
-    let outcome = pipeline::load_network(&project, &mut problems).and_then(|network| {
-        pipeline::build_without_deploy_checks(
-            BuildOptions::new(&project, mode),
-            network,
-            &Templates::built_in(),
-            &mut problems,
-        )
-    });
-    outcome.unwrap_or_else(|stop| {
-        let problems = unlines(problems.iter().map(ToString::to_string));
-        panic!("{stop}: {problems}{}", context())
-    })
+    pipeline::load_network(&project, &mut problems)
+        .and_then(|network| {
+            pipeline::build_without_deploy_checks(
+                BuildOptions::new(&project, mode),
+                network,
+                &Templates::built_in(),
+                &mut problems,
+            )
+        })
+        .unwrap_or_else(|stop| {
+            let problems = unlines(problems.iter().map(ToString::to_string));
+            panic!("{stop}: {problems}{}", context())
+        })
 }
 
 /// Renders the network's objects.

@@ -143,7 +143,7 @@ fn addresses_of_nodes(case: &Case) {
 pub fn external_hosts_are_in_certificates(case: &Case) {
     let Case { name, cluster, .. } = case;
     let network = &case.made.generated.network;
-    let mut known = BTreeSet::new();
+    let mut seen_addresses = BTreeSet::new();
     let mut ports = BTreeSet::new();
     let nodes = network
         .nodes()
@@ -165,7 +165,7 @@ pub fn external_hosts_are_in_certificates(case: &Case) {
             );
         }
         for port in &exposure.ports {
-            assert!(known.insert((host, port.port)), "{name}: {host}");
+            assert!(seen_addresses.insert((host, port.port)), "{name}: {host}");
             assert!(
                 port.node_port.is_none_or(|port| ports.insert(port)),
                 "{name}: {host}"
@@ -197,10 +197,9 @@ pub fn monitor_and_profile_hosts_are_in_certificates(Case { name, cluster, .. }:
         .filter_map(|object| object["data"]["connection.json"].as_str());
     for profile in profiles {
         let profile: Value = serde_json::from_str(profile).unwrap();
-        let parts = ["peers", "orderers", "certificateAuthorities"]
+        let urls: Vec<&str> = ["peers", "orderers", "certificateAuthorities"]
             .into_iter()
-            .filter_map(|key| profile[key].as_object());
-        let urls: Vec<&str> = parts
+            .filter_map(|key| profile[key].as_object())
             .flatten()
             .map(|(_, part)| part["url"].as_str().unwrap())
             .collect();

@@ -22,12 +22,12 @@ pub fn names_are_unique_and_within_limits(
             "{case}: {name}"
         );
     };
-    let mut known = BTreeSet::new();
+    let mut seen_ids = BTreeSet::new();
     for object in &cluster.objects {
         let kind = object["kind"].as_str().unwrap();
         let name = object["metadata"]["name"].as_str().unwrap();
         assert!(
-            known.insert((kind, object["metadata"]["namespace"].as_str(), name)),
+            seen_ids.insert((kind, object["metadata"]["namespace"].as_str(), name)),
             "{case}: duplicate {kind} {name}"
         );
         label(name, if kind == "StatefulSet" { 52 } else { 63 });
@@ -64,11 +64,10 @@ pub fn namespaces_and_orderer_budgets_are_consistent(case: &Case) {
         .of_kind("Namespace")
         .map(|object| text(&object["metadata"]["name"]))
         .collect();
-    let others = cluster
+    let used: BTreeSet<String> = cluster
         .objects
         .iter()
-        .filter(|object| object["kind"] != "Namespace");
-    let used: BTreeSet<String> = others
+        .filter(|object| object["kind"] != "Namespace")
         .map(|object| text(&object["metadata"]["namespace"]))
         .collect();
     // Every cluster already has the `default` namespace.

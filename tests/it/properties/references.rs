@@ -240,18 +240,18 @@ fn assert_path_exists(
     let Some(files) = &files[volume.as_str().unwrap()] else {
         return;
     };
-    let found = files
-        .iter()
-        .any(|known| file.is_empty() || *known == file || known.starts_with(&format!("{file}/")));
-    assert!(found, "{name}: {path} does not exist ({of})");
+    let exists = files.iter().any(|mounted| {
+        file.is_empty() || *mounted == file || mounted.starts_with(&format!("{file}/"))
+    });
+    assert!(exists, "{name}: {path} does not exist ({of})");
 }
 
 /// A pod's volumes, with the files in each Secret or ConfigMap volume. `None` if a program or the
 /// user supplies the contents.
 fn volumes(case: &Case, set: &Value) -> BTreeMap<String, Option<BTreeSet<String>>> {
-    let mut found = BTreeMap::new();
+    let mut files_by_volume = BTreeMap::new();
     let claims = entries(&set["spec"]["volumeClaimTemplates"]);
-    found
+    files_by_volume
         .extend(claims.map(|claim| (claim["metadata"]["name"].as_str().unwrap().to_owned(), None)));
     for volume in set["spec"]["template"]["spec"]["volumes"]
         .as_array()
@@ -261,7 +261,7 @@ fn volumes(case: &Case, set: &Value) -> BTreeMap<String, Option<BTreeSet<String>
             (Value::Object(secret), _) => ("Secret", secret, &secret["secretName"]),
             (_, Value::Object(map)) => ("ConfigMap", map, &map["name"]),
             _ => {
-                found.insert(volume["name"].as_str().unwrap().to_owned(), None);
+                files_by_volume.insert(volume["name"].as_str().unwrap().to_owned(), None);
                 continue;
             }
         };
@@ -282,13 +282,15 @@ fn volumes(case: &Case, set: &Value) -> BTreeMap<String, Option<BTreeSet<String>
         } else if case.brought.contains(&object.as_str().unwrap()) {
             None
         } else {
-            let there = case.cluster.find(set, kind, object.as_str().unwrap());
-            let there = there.unwrap_or_else(|| {
-                panic!("{}: {volume} of {}", case.name, set["metadata"]["name"])
-            });
+            let there = case
+                .cluster
+                .find(set, kind, object.as_str().unwrap())
+                .unwrap_or_else(|| {
+                    panic!("{}: {volume} of {}", case.name, set["metadata"]["name"])
+                });
             Some(there["data"].as_object().unwrap().keys().cloned().collect())
         };
-        found.insert(volume["name"].as_str().unwrap().to_owned(), files);
+        files_by_volume.insert(volume["name"].as_str().unwrap().to_owned(), files);
     }
-    found
+    files_by_volume
 }

@@ -37,9 +37,9 @@ pub fn pods_are_restricted_unless_they_use_docker(Case { name, cluster, .. }: &C
             );
             let is_read_only = container["securityContext"]["readOnlyRootFilesystem"] == true;
             // The user's chaincode image may need a writable root filesystem.
-            let own = container["name"] == "chaincode";
+            let is_chaincode = container["name"] == "chaincode";
             assert!(
-                is_read_only || docker || own,
+                is_read_only || docker || is_chaincode,
                 "{name}: {of}: {what} has a writable root"
             );
             let lives = container.get("ports").is_some();
@@ -77,8 +77,8 @@ pub fn pods_are_restricted_unless_they_use_docker(Case { name, cluster, .. }: &C
 pub fn violations(pod: &Value, level: &str) -> Vec<String> {
     let is_strict = level == "restricted";
     assert!(is_strict || level == "baseline", "{level}");
-    let mut found = Vec::new();
-    let mut say = |bad: bool, what: String| found.extend(bad.then_some(what));
+    let mut violations = Vec::new();
+    let mut say = |bad: bool, what: String| violations.extend(bad.then_some(what));
     for field in ["hostNetwork", "hostPID", "hostIPC", "hostUsers"] {
         say(pod[field] == true, field.to_owned());
     }
@@ -108,16 +108,16 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
         }
     }
     let of_pod = &pod["securityContext"];
-    let all = ["initContainers", "containers"]
+    let containers = ["initContainers", "containers"]
         .into_iter()
         .flat_map(|key| entries(&pod[key]));
-    for container in all {
+    for container in containers {
         let name = &container["name"];
-        let own = &container["securityContext"];
+        let context = &container["securityContext"];
         // Container settings override pod settings.
         let said = |key: &str| {
-            if own.get(key).is_some() {
-                own[key].clone()
+            if context.get(key).is_some() {
+                context[key].clone()
             } else {
                 of_pod[key].clone()
             }
@@ -135,34 +135,32 @@ pub fn violations(pod: &Value, level: &str) -> Vec<String> {
             seccomp == "Unconfined" || is_strict && seccomp.is_null(),
             format!("{name}: seccomp"),
         );
-        say(own["privileged"] == true, format!("{name}: privileged"));
+        say(context["privileged"] == true, format!("{name}: privileged"));
         say(
-            is_strict && own["allowPrivilegeEscalation"] != false,
+            is_strict && context["allowPrivilegeEscalation"] != false,
             format!("{name}: may gain privileges"),
         );
         say(
-            is_strict && own["capabilities"]["drop"] != json!(["ALL"]),
+            is_strict && context["capabilities"]["drop"] != json!(["ALL"]),
             format!("{name}: keeps capabilities"),
         );
-        let mut added = entries(&own["capabilities"]["add"]);
         say(
-            added.any(|one| one != "NET_BIND_SERVICE"),
+            entries(&context["capabilities"]["add"]).any(|one| one != "NET_BIND_SERVICE"),
             format!("{name}: adds capabilities"),
         );
         say(
-            !own["procMount"].is_null() && own["procMount"] != "Default",
+            !context["procMount"].is_null() && context["procMount"] != "Default",
             format!("{name}: procMount"),
         );
         for key in ["seLinuxOptions", "appArmorProfile", "windowsOptions"] {
             say(!said(key).is_null(), format!("{name}: {key}"));
         }
-        let mut ports = entries(&container["ports"]);
         say(
-            ports.any(|port| port.get("hostPort").is_some()),
+            entries(&container["ports"]).any(|port| port.get("hostPort").is_some()),
             format!("{name}: uses a host port"),
         );
     }
-    found
+    violations
 }
 
 #[test]

@@ -20,17 +20,16 @@ struct Confidential {
 impl Confidential {
     /// Strings that reveal a leak: the plaintext lines and the encoded value.
     fn traces(&self) -> impl Iterator<Item = &str> {
-        let lines = self
-            .plain
+        self.plain
             .lines()
-            .filter(|line| !line.starts_with("-----") && line.len() > 8);
-        lines.chain([self.encoded.as_str()])
+            .filter(|line| !line.starts_with("-----") && line.len() > 8)
+            .chain([self.encoded.as_str()])
     }
 }
 
 /// All private keys and passwords in Secrets.
 fn confidential(Case { name, cluster, .. }: &Case) -> Vec<Confidential> {
-    let mut found = Vec::new();
+    let mut secrets = Vec::new();
     for secret in cluster.of_kind("Secret") {
         for (key, value) in secret["data"].as_object().unwrap() {
             let encoded = value.as_str().unwrap().to_owned();
@@ -41,7 +40,7 @@ fn confidential(Case { name, cluster, .. }: &Case) -> Vec<Confidential> {
                 continue;
             };
             if plain.contains(ARMOR) || key == "password" {
-                found.push(Confidential {
+                secrets.push(Confidential {
                     name: format!("{key} of {}", secret["metadata"]["name"]),
                     encoded,
                     plain,
@@ -49,8 +48,8 @@ fn confidential(Case { name, cluster, .. }: &Case) -> Vec<Confidential> {
             }
         }
     }
-    assert!(found.len() > 1, "{name}: no private keys");
-    found
+    assert!(secrets.len() > 1, "{name}: no private keys");
+    secrets
 }
 
 /// Private keys and passwords appear only in Secrets.
@@ -87,13 +86,13 @@ fn lacks(case: &Case, confidential: &[Confidential], what: &str, text: &str) {
 
 /// No private key is in two Secrets, so none is copied to another namespace.
 pub fn private_keys_are_in_one_secret(case: &Case) {
-    let mut known = BTreeSet::new();
+    let mut seen_values = BTreeSet::new();
     for one in confidential(case)
         .iter()
         .filter(|one| one.plain.contains(ARMOR))
     {
         assert!(
-            known.insert(one.plain.clone()),
+            seen_values.insert(one.plain.clone()),
             "{}: {}",
             case.name,
             one.name

@@ -69,12 +69,16 @@ pub fn services_select_only_their_pods(case: &Case) {
     let mut meant = meant(network);
     for service in cluster.of_kind("Service") {
         let (namespace, service_name) = name_of(service);
-        let found = selected(cluster, service);
+        let selected_pods = selected(cluster, service);
         // An external Service selects the same pods as the internal one, and exposes only public
         // ports.
         if let Some(inner) = service_name.strip_suffix("-external") {
             let inner = cluster.find(service, "Service", inner).unwrap();
-            assert_eq!(found, selected(cluster, inner), "{name}: {service_name}");
+            assert_eq!(
+                selected_pods,
+                selected(cluster, inner),
+                "{name}: {service_name}"
+            );
             let targets = service["spec"]["ports"]
                 .as_array()
                 .unwrap()
@@ -88,7 +92,7 @@ pub fn services_select_only_their_pods(case: &Case) {
             );
         } else {
             assert_eq!(
-                Some(found),
+                Some(selected_pods),
                 meant.remove(&(namespace, service_name.clone())),
                 "{name}: {service_name}"
             );
@@ -96,8 +100,8 @@ pub fn services_select_only_their_pods(case: &Case) {
     }
     assert!(meant.is_empty(), "{name}: no Service for {meant:?}");
     for set in cluster.workloads() {
-        let own = cluster.selected(set, &set["spec"]["selector"]["matchLabels"]);
-        assert_eq!(names(own), names(vec![set]), "{name}");
+        let matched = cluster.selected(set, &set["spec"]["selector"]["matchLabels"]);
+        assert_eq!(names(matched), names(vec![set]), "{name}");
         check_anti_affinity(name, cluster, set);
     }
 }
@@ -175,8 +179,8 @@ pub fn policies_and_monitors_select_their_targets(case: &Case) {
     let Case { name, cluster, .. } = case;
     let network = &case.made.generated.network;
     for policy in cluster.of_kind("NetworkPolicy") {
-        let found = cluster.selected(policy, &policy["spec"]["podSelector"]["matchLabels"]);
-        let components: BTreeSet<&str> = found
+        let selected_pods = cluster.selected(policy, &policy["spec"]["podSelector"]["matchLabels"]);
+        let components: BTreeSet<&str> = selected_pods
             .iter()
             .map(|set| {
                 set["metadata"]["labels"]["app.kubernetes.io/component"]
@@ -196,7 +200,7 @@ pub fn policies_and_monitors_select_their_targets(case: &Case) {
                 .workloads()
                 .filter(|set| set["metadata"]["namespace"] == policy["metadata"]["namespace"]);
             assert_eq!(
-                names(found),
+                names(selected_pods),
                 names(beside.collect()),
                 "{name}: {}",
                 policy["metadata"]["name"]
@@ -209,7 +213,7 @@ pub fn policies_and_monitors_select_their_targets(case: &Case) {
                 && monitor["metadata"]["labels"]["org"] == org.name.as_str()
         });
         for monitor in monitors {
-            let found = names(services_of_monitor(cluster, monitor));
+            let scraped = names(services_of_monitor(cluster, monitor));
             let of_ca = org
                 .fabric_ca
                 .iter()
@@ -221,7 +225,7 @@ pub fn policies_and_monitors_select_their_targets(case: &Case) {
                 Some(ca) => [ca].into(),
                 None => org.nodes.iter().map(named).collect(),
             };
-            assert_eq!(found, wanted, "{name}: scrape targets of {}", org.name);
+            assert_eq!(scraped, wanted, "{name}: scrape targets of {}", org.name);
         }
     }
 }

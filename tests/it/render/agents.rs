@@ -32,14 +32,15 @@ fn name(object: &Value) -> &str {
 
 /// The ConfigMaps that hold the parts of a bundle.
 fn parts(cluster: &Cluster) -> Vec<&Value> {
-    let all = cluster.of_kind("ConfigMap");
-    all.filter(|map| map["data"]["files.json"].is_string())
+    cluster
+        .of_kind("ConfigMap")
+        .filter(|map| map["data"]["files.json"].is_string())
         .collect()
 }
 
 fn bundle(cluster: &Cluster) -> String {
-    let parts = parts(cluster).into_iter();
-    parts
+    parts(cluster)
+        .into_iter()
         .map(|part| part["data"]["files.json"].as_str().unwrap())
         .collect()
 }
@@ -82,23 +83,23 @@ fn manifests_match_golden_files_and_pods_are_restricted() {
             matches!(component, Some("operator" | "backup" | "flow"))
                 && object["kind"] != "ConfigMap"
         };
-        let own = stream
+        let manifests = stream
             .split("---\n")
             .filter(is_own)
             .collect::<Vec<_>>()
             .join("---\n");
         // The checksum changes whenever any manifest of the network does.
         let cluster = Cluster::read(&stream);
-        let mut own = own.replace(checksum(&cluster), "CHECKSUM");
+        let mut manifests = manifests.replace(checksum(&cluster), "CHECKSUM");
         for job in cluster.of_kind("Job") {
-            own = own.replace(name(job), "job-with-digest");
+            manifests = manifests.replace(name(job), "job-with-digest");
         }
         compare_with_file(
             &root().join(format!("tests/golden/agents/{golden}.yaml")),
-            &own,
+            &manifests,
         );
 
-        let objects = Cluster::read(&own).objects;
+        let objects = Cluster::read(&manifests).objects;
         let (object, pod) = objects
             .iter()
             .find_map(|object| Some((object, object.pointer(path)?)))
@@ -170,10 +171,9 @@ fn operator_gets_only_keys_of_its_namespace_and_no_ca_keys() {
         .collect();
     assert!(of_cas.len() >= 2, "{of_cas:?}");
 
-    let rules = cluster
+    let rules: Vec<_> = cluster
         .of_kind("Role")
-        .flat_map(|role| role["rules"].as_array().unwrap());
-    let rules: Vec<_> = rules
+        .flat_map(|role| role["rules"].as_array().unwrap())
         .filter(|rule| rule["resources"].to_string().contains("secrets"))
         .collect();
     assert_eq!(rules.len(), 2);
@@ -220,8 +220,9 @@ fn admin_keys_are_rendered_only_when_needed() {
     let project = Project::sample_with_stores();
     let admins = |command: &[&str]| -> BTreeSet<String> {
         let cluster = printed(&project, command, &[]);
-        let names = cluster.of_kind("Secret").map(name);
-        names
+        cluster
+            .of_kind("Secret")
+            .map(name)
             .filter(|secret| secret.contains("-admin-"))
             .map(String::from)
             .collect()
@@ -232,7 +233,7 @@ fn admin_keys_are_rendered_only_when_needed() {
     );
     assert_eq!(admins(BACKUP), BTreeSet::new());
 
-    let all = ["orderer", "org1", "org2"]
+    let admin_secrets = ["orderer", "org1", "org2"]
         .map(|org| ["msp", "tls"].map(|folder| format!("{org}-admin-{folder}")));
     for command in [
         &["render"][..],
@@ -247,7 +248,7 @@ fn admin_keys_are_rendered_only_when_needed() {
     ] {
         assert_eq!(
             admins(command),
-            all.concat().into_iter().collect::<BTreeSet<_>>(),
+            admin_secrets.concat().into_iter().collect::<BTreeSet<_>>(),
             "{command:?}"
         );
     }

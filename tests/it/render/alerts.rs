@@ -55,8 +55,10 @@ fn a_test_file_expects_each_alert_and_no_other() {
         .filter_map(|rule| rule["alert"].as_str())
         .collect();
     let text = TEST_FILES.map(test_file).concat();
-    let expected = text.split("labels: '{alertname=\"").skip(1);
-    let expected = expected.map(|rest| rest.split_once('"').unwrap().0);
+    let expected = text
+        .split("labels: '{alertname=\"")
+        .skip(1)
+        .map(|rest| rest.split_once('"').unwrap().0);
     assert_eq!(rendered, expected.collect());
 }
 
@@ -120,8 +122,9 @@ fn with_agents(project: &Project) -> Cluster {
 }
 
 fn groups(cluster: &Cluster) -> impl Iterator<Item = &Value> {
-    let objects = cluster.of_kind("PrometheusRule");
-    objects.flat_map(|object| entries(&object["spec"]["groups"]))
+    cluster
+        .of_kind("PrometheusRule")
+        .flat_map(|object| entries(&object["spec"]["groups"]))
 }
 
 fn rules(cluster: &Cluster) -> impl Iterator<Item = &Value> {
@@ -161,19 +164,19 @@ fn run_promtool(file: &str, change: impl Fn(Value) -> Value) {
 /// A series as Prometheus stores it. If the series and its target have the same label, that of the
 /// series gets the prefix `exported_`.
 fn scraped(cluster: &Cluster, series: &str) -> String {
-    let (metric, own) = series.trim_end_matches('}').split_once('{').unwrap();
-    let mut own: BTreeMap<_, _> = own
+    let (metric, series_labels) = series.trim_end_matches('}').split_once('{').unwrap();
+    let mut series_labels: BTreeMap<_, _> = series_labels
         .split(',')
         .map(|label| label.split_once('=').unwrap())
         .map(|(name, value)| (name, value.trim_matches('"')))
         .collect();
-    let Some(service) = own.remove("target") else {
+    let Some(service) = series_labels.remove("target") else {
         return series.to_owned();
     };
 
     let target = target_labels(cluster, service);
     let mut labels = Vec::new();
-    for (name, value) in own {
+    for (name, value) in series_labels {
         let prefix = if target.contains_key(name) {
             "exported_"
         } else {
@@ -192,13 +195,15 @@ fn scraped(cluster: &Cluster, series: &str) -> String {
 /// The labels that the Prometheus Operator gives the pod of a Service (its
 /// `pkg/prometheus/promcfg.go`, generateServiceMonitorConfig).
 fn target_labels(cluster: &Cluster, name: &str) -> BTreeMap<String, String> {
-    let mut monitors = cluster.of_kind("ServiceMonitor");
-    let found = monitors.find_map(|monitor| {
-        let mut services = services_of_monitor(cluster, monitor).into_iter();
-        let service = services.find(|service| service["metadata"]["name"] == name)?;
-        Some((&monitor["spec"], &service["metadata"]))
-    });
-    let (monitor, service) = found.expect(name);
+    let (monitor, service) = cluster
+        .of_kind("ServiceMonitor")
+        .find_map(|monitor| {
+            let service = services_of_monitor(cluster, monitor)
+                .into_iter()
+                .find(|service| service["metadata"]["name"] == name)?;
+            Some((&monitor["spec"], &service["metadata"]))
+        })
+        .expect(name);
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let endpoint = &monitor["endpoints"][0];
 

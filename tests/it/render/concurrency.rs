@@ -169,10 +169,11 @@ fn certificates(tree: &BTreeMap<PathBuf, Vec<u8>>) -> BTreeMap<&Path, &[u8]> {
             .any(|part| part.to_str().unwrap().starts_with("renewed-"))
     };
     let is_certificate = |path: &Path| path.extension().is_some_and(|e| e == "pem" || e == "crt");
-    let all = tree.iter().filter(|(path, _)| {
-        is_certificate(path) && !is_kept(path) && !path.starts_with(".fabkube-new")
-    });
-    all.map(|(path, bytes)| (path.as_path(), bytes.as_slice()))
+    tree.iter()
+        .filter(|(path, _)| {
+            is_certificate(path) && !is_kept(path) && !path.starts_with(".fabkube-new")
+        })
+        .map(|(path, bytes)| (path.as_path(), bytes.as_slice()))
         .collect()
 }
 
@@ -182,7 +183,7 @@ fn is_own_place(path: &Path) -> bool {
     let is_pair = |name: &str| path.file_name().unwrap() == name;
     ["ca", "tlsca", "signcerts"]
         .iter()
-        .any(|own| folder == *own)
+        .any(|name| folder == *name)
         || is_pair("server.crt")
         || is_pair("client.crt")
 }
@@ -254,7 +255,7 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
     let takes = begun.elapsed();
     let replacing = replacing.elapsed();
     let after = project.tree("crypto-config");
-    let all = certificates(&before)
+    let total = certificates(&before)
         .iter()
         .filter(|(path, bytes)| certificates(&after)[*path] != **bytes)
         .count();
@@ -266,7 +267,7 @@ fn a_killed_renewal_loses_nothing_and_can_be_resumed() {
     let before = project.tree("crypto-config");
     kill_at_large_file(&project, &line(kills + 1));
     let changed = assert_nothing_lost(&before, &project.tree("crypto-config"));
-    assert!(0 < changed && changed < all, "{changed} of {all}");
+    assert!(0 < changed && changed < total, "{changed} of {total}");
 
     // These runs are killed at other points, wherever their delays end.
     for part in 1..=kills {

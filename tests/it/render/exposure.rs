@@ -52,8 +52,9 @@ pub fn object(project: &Project, name: &str) -> String {
 
 /// The addresses in the channel's block.
 pub fn addresses(project: &Project) -> BTreeSet<String> {
-    let all = block::addresses_in(project, "channel-artifacts/mychannel.block");
-    all.into_iter().collect()
+    block::addresses_in(project, "channel-artifacts/mychannel.block")
+        .into_iter()
+        .collect()
 }
 
 #[test]

@@ -14,8 +14,8 @@ fn rendered(project: &Project, secrets: &str) -> String {
 
 /// The objects of one kind, by namespace and name.
 fn of_kind(stream: &str, kind: &str) -> BTreeMap<String, Value> {
-    let objects = serde_yaml::Deserializer::from_str(stream);
-    let objects = objects.map(|object| Value::deserialize(object).unwrap());
+    let objects = serde_yaml::Deserializer::from_str(stream)
+        .map(|object| Value::deserialize(object).unwrap());
     let name = |object: &Value| {
         let part = |key: &str| object["metadata"][key].as_str().unwrap().to_owned();
         format!("{}-{}", part("namespace"), part("name"))

@@ -104,9 +104,10 @@ fn image_tag_follows_the_fabric_version() {
 fn config_overrides_apply_and_restart_the_pod() {
     let project = with(ON);
     let config = |project: &Project| {
-        let all = objects(project, &[]);
+        let rendered = objects(project, &[]);
         let named = |kind: &str, name: &str| {
-            all.iter()
+            rendered
+                .iter()
                 .find(|object| object["kind"] == kind && object["metadata"]["name"] == name)
                 .unwrap()
                 .clone()

@@ -41,7 +41,7 @@ fn orderer_yaml_overrides_can_add_keys() {
 #[test]
 fn dependent_settings_follow_overrides() {
     let project = crate::support::Project::sample_with_stores();
-    let own = "
+    let values = "
 peer:
   extraEnv: [{name: CORE_CHAINCODE_EXECUTETIMEOUT, value: 50s}]
   config:
@@ -49,7 +49,7 @@ peer:
       keepalive: {client: {interval: 20s}}
       gossip: {useLeaderElection: true, aliveTimeInterval: 30s}
 ";
-    project.write("own.yaml", own);
+    project.write("own.yaml", values);
     let ran = project.ok("render -f own.yaml");
     assert_lacks!(ran.stderr, "FK0774");
     for line in [

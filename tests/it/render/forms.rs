@@ -17,16 +17,16 @@ fn with_secret(fields: &str) -> Project {
 
 #[test]
 fn redaction_hides_the_values_of_a_users_secret_but_shows_that_they_change() {
-    let own = |fields| with_secret(fields).stdout("render --secrets redact -s peer/own*");
+    let render_secret = |fields| with_secret(fields).stdout("render --secrets redact -s peer/own*");
     // `fabric` is also the public name of CouchDB's user.
     let redacted =
-        own("data: {password: {{ 'fabric' | b64encode }}}\nstringData: {token: made-up}");
+        render_secret("data: {password: {{ 'fabric' | b64encode }}}\nstringData: {token: made-up}");
     for value in ["text: fabric", "ZmFicmlj", "made-up", "stringData"] {
         assert_lacks!(redacted, value);
     }
     assert_ne!(
         redacted,
-        own("data: {password: {{ 'fabric' | b64encode }}}\nstringData: {token: other}")
+        render_secret("data: {password: {{ 'fabric' | b64encode }}}\nstringData: {token: other}")
     );
 }
 

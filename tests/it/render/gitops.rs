@@ -15,8 +15,8 @@ fn other_volumes_render_after_the_first_render() {
 #[test]
 fn no_tool_deletes_more_than_the_job() {
     let project = Project::sample_with_stores();
-    let all = project.stdout("render --set jobs.enabled=true");
-    let (of_job, kept): (Vec<_>, Vec<_>) = all
+    let manifests = project.stdout("render --set jobs.enabled=true");
+    let (of_job, kept): (Vec<_>, Vec<_>) = manifests
         .split("\n---\n")
         .partition(|object| object.contains("# Source: job/"));
     for object in kept {

@@ -143,10 +143,11 @@ fn jobs_are_valid_and_restricted() {
             // Argo CD and Flux would create a deleted Job again.
             assert!(job["spec"]["ttlSecondsAfterFinished"].is_null());
             for volume in pod(job)["volumes"].as_array().unwrap() {
-                let maps = entries(&volume["projected"]["sources"]);
-                let maps = maps.map(|source| match source.get("secret") {
-                    Some(secret) => ("Secret", &secret["name"]),
-                    None => ("ConfigMap", &source["configMap"]["name"]),
+                let maps = entries(&volume["projected"]["sources"]).map(|source| {
+                    match source.get("secret") {
+                        Some(secret) => ("Secret", &secret["name"]),
+                        None => ("ConfigMap", &source["configMap"]["name"]),
+                    }
                 });
                 let secret = volume
                     .pointer("/secret/secretName")

@@ -31,7 +31,7 @@ impl End {
     fn port(&self, name: &str) -> Option<u64> {
         self.ports
             .iter()
-            .find(|(known, _)| known == name)
+            .find(|(id, _)| id == name)
             .map(|(_, port)| *port)
     }
 }
@@ -74,8 +74,9 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let of_kind = |kind: &'static str| objects.iter().filter(move |object| object["kind"] == kind);
     let namespace_labels = |name: &str| {
-        let found = of_kind("Namespace").find(|namespace| namespace["metadata"]["name"] == name);
-        let mut labels = found.map_or(json!({}), |namespace| {
+        let namespace_object =
+            of_kind("Namespace").find(|namespace| namespace["metadata"]["name"] == name);
+        let mut labels = namespace_object.map_or(json!({}), |namespace| {
             namespace["metadata"]["labels"].clone()
         });
         // Kubernetes adds this label to every namespace.
@@ -87,8 +88,11 @@ operator: {enabled: true}\nbackup: {schedule: '@daily', claim: backups}";
         .flat_map(of_kind)
         .map(|set| {
             let template = &set.pointer("/spec/jobTemplate").unwrap_or(set)["spec"]["template"];
-            let containers = template["spec"]["containers"].as_array().unwrap().iter();
-            let ports = containers.flat_map(|container| entries(&container["ports"]));
+            let ports = template["spec"]["containers"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .flat_map(|container| entries(&container["ports"]));
             let namespace = text(&set["metadata"]["namespace"]);
             End {
                 name: text(&set["metadata"]["name"]),
@@ -265,12 +269,12 @@ fn required_internal_traffic_is_allowed() {
         "clients: [{namespaceSelector: {matchLabels: {team: none}}}]",
     ]
     .map(|clients| rendered(&without_tls, clients));
-    let all = OPEN
+    let cases = OPEN
         .iter()
         .chain(NARROW.iter())
         .map(|(name, rendered)| (*name, rendered))
         .chain(without_tls.iter().map(|one| ("without TLS", one)));
-    for (name, rendered) in all {
+    for (name, rendered) in cases {
         for (from, to, name_of_port) in DIALLED {
             for dialling in rendered.of(from) {
                 for (dialled, port) in rendered

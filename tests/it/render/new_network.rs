@@ -102,17 +102,18 @@ fn go_back(project: &Project, said: &str, original: &Project) {
 }
 
 fn private_keys(project: &Project, folder: &str) -> BTreeSet<Vec<u8>> {
-    let files = project.tree(folder).into_values();
-    files
+    project
+        .tree(folder)
+        .into_values()
         .filter(|bytes| fabkube_model::guard::contains_private_key(bytes))
         .collect()
 }
 
 fn fingerprints(lock: &str) -> BTreeSet<String> {
-    let hashes = lock
-        .split_whitespace()
-        .filter(|word| word.starts_with("sha256:"));
-    hashes.map(str::to_owned).collect()
+    lock.split_whitespace()
+        .filter(|word| word.starts_with("sha256:"))
+        .map(str::to_owned)
+        .collect()
 }
 
 #[test]
@@ -157,9 +158,10 @@ fn only_the_block_and_the_keys_that_do_not_fit_are_replaced() {
 fn volumes_recognize_a_replaced_block_but_not_a_new_network() {
     let project = rendered();
     let lock = project.read("fabkube.lock");
-    let mut lines = lock.lines();
-    let first = lines.find_map(|line| line.trim().strip_prefix("block: "));
-    let first = first.unwrap();
+    let first = lock
+        .lines()
+        .find_map(|line| line.trim().strip_prefix("block: "))
+        .unwrap();
     project.ok("channel genesis --replace");
     assert!(project.stdout("render").contains(first));
     assert!(!project.stdout(AGAIN).contains(first));
@@ -197,12 +199,12 @@ fn the_way_back_gives_the_same_manifests_and_loses_no_key() {
     make(&project, DOMAIN);
     make(&project, NAMESPACE);
     project.ok(AGAIN);
-    let all = private_keys(&project, "crypto-config");
+    let keys_before = private_keys(&project, "crypto-config");
 
     go_back(&project, &said, &original);
     assert!(project.stdout("render --frozen") == original.stdout("render"));
     assert!(project.tree(ORG1) == original.tree(ORG1));
-    assert!(private_keys(&project, "crypto-config") == all);
+    assert!(private_keys(&project, "crypto-config") == keys_before);
 }
 
 #[test]

@@ -206,14 +206,14 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
         "orderer-orderer2 30002",
     ];
     let gateways = ["org1-peer-gateway-svc 30003", "org2-peer-gateway-svc 30004"];
-    let all = |gateways: [&str; 2]| {
+    let expected_ports = |gateways: [&str; 2]| {
         first
             .into_iter()
             .chain(gateways)
             .map(str::to_owned)
             .collect::<BTreeSet<_>>()
     };
-    assert_eq!(node_ports(&project), all(gateways));
+    assert_eq!(node_ports(&project), expected_ports(gateways));
     let keys = project.tree("crypto-config/ordererOrganizations");
     project.remove("fabkube.lock");
     for command in [
@@ -261,7 +261,7 @@ fn ports_are_not_silently_reallocated_when_the_lock_is_lost() {
         "},
     );
     project.ok("render --new-network --secrets omit -f own.yaml");
-    assert_eq!(node_ports(&project), all(gateways));
+    assert_eq!(node_ports(&project), expected_ports(gateways));
     assert!(project.tree("crypto-config/ordererOrganizations") == keys);
 }
 

@@ -69,7 +69,7 @@ fn paths(org: &str, node: &str) -> Vec<Vec<String>> {
         schema: &Value,
         path: &[String],
         (org, node): (&str, &str),
-        found: &mut Vec<Vec<String>>,
+        paths: &mut Vec<Vec<String>>,
     ) {
         for (key, schema) in schema["properties"].as_object().into_iter().flatten() {
             let path = [path, std::slice::from_ref(key)].concat();
@@ -81,17 +81,17 @@ fn paths(org: &str, node: &str) -> Vec<Vec<String>> {
             match one {
                 Some(one) => {
                     let path = [path.as_slice(), &[one.to_owned()]].concat();
-                    below(&schema["additionalProperties"], &path, (org, node), found);
-                    found.push(path);
+                    below(&schema["additionalProperties"], &path, (org, node), paths);
+                    paths.push(path);
                 }
-                None => below(schema, &path, (org, node), found),
+                None => below(schema, &path, (org, node), paths),
             }
-            found.push(path);
+            paths.push(path);
         }
     }
-    let mut found = Vec::new();
-    below(&schema().unwrap(), &[], (org, node), &mut found);
-    found
+    let mut paths = Vec::new();
+    below(&schema().unwrap(), &[], (org, node), &mut paths);
+    paths
 }
 
 /// A values file that sets all of these paths to the same value.
@@ -159,8 +159,8 @@ fn empty_value_is_ignored_and_null_unsets() {
                 paths.retain(|path| path.len() == depth);
                 file(&paths, value)
             };
-            let all: Vec<_> = paths.iter().map(Vec::as_slice).collect();
-            for nothing in [at_depth(&all, ""), at_depth(&unsaid, "null")] {
+            let every_path: Vec<_> = paths.iter().map(Vec::as_slice).collect();
+            for nothing in [at_depth(&every_path, ""), at_depth(&unsaid, "null")] {
                 assert!(
                     resolved(sample, &values, &nothing) == as_it_is,
                     "{sample}: {nothing}"
@@ -169,12 +169,12 @@ fn empty_value_is_ignored_and_null_unsets() {
         });
         said.into_par_iter().for_each(|path| {
             let null = file(&[path], "null");
-            let found = resolved(sample, &values, &null);
+            let with_null = resolved(sample, &values, &null);
             let taken_back = resolved(sample, &without(&values, path), "");
             assert!(
-                found == taken_back,
+                with_null == taken_back,
                 "{sample}: {null}\n{:#?}\n{:#?}",
-                found.said,
+                with_null.said,
                 taken_back.said
             );
         });

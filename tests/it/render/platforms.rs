@@ -51,8 +51,10 @@ fn server_names_are_shortened_only_when_they_outgrow_the_limit() {
         let file = format!("code/META-INF/statedb/couchdb/indexes/{field}.json");
         project.write(&file, r#"{"index": {"fields": ["a"]}, "type": "json"}"#);
         let text = project.stdout("render -s Deployment/*");
-        let server = text.lines().find_map(|line| line.strip_prefix("  name: "));
-        server.unwrap().to_owned()
+        text.lines()
+            .find_map(|line| line.strip_prefix("  name: "))
+            .unwrap()
+            .to_owned()
     });
     assert!(first != second && second != third);
     assert_eq!(third.len(), 63);

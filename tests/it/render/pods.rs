@@ -194,8 +194,10 @@ fn built_in_pod_names_are_reserved() {
 #[test]
 fn a_stopping_orderer_leaves_its_service_before_its_pod_disappears() {
     let object = |name: &str| -> serde_yaml::Value {
-        let mut objects = crate::render::values::sample().iter();
-        let (_, yaml) = objects.find(|(id, _)| id == name).unwrap();
+        let (_, yaml) = crate::render::values::sample()
+            .iter()
+            .find(|(id, _)| id == name)
+            .unwrap();
         serde_yaml::from_str(yaml).unwrap()
     };
     assert!(object("Service/orderer-orderer0")["spec"]["publishNotReadyAddresses"].is_null());
@@ -204,10 +206,12 @@ fn a_stopping_orderer_leaves_its_service_before_its_pod_disappears() {
     let orderer = &set["spec"]["template"]["spec"]["containers"][0];
     let probe = |key: &str| orderer["readinessProbe"][key].as_u64().unwrap();
     let script = read(&root().join("templates/orderer/_start.sh"));
-    let seconds = script
+    let seconds: u64 = script
         .split("; ")
-        .find_map(|command| command.strip_prefix("sleep "));
-    let seconds: u64 = seconds.unwrap().parse().unwrap();
+        .find_map(|command| command.strip_prefix("sleep "))
+        .unwrap()
+        .parse()
+        .unwrap();
     assert!(probe("periodSeconds") * probe("failureThreshold") < seconds);
 }
 

@@ -19,9 +19,9 @@ fn quoted() -> String {
 
 /// The first container's environment, as the kubelet passes it. No variable may refer to another.
 fn env(object: &Value) -> BTreeMap<&str, String> {
-    let all = &object["spec"]["template"]["spec"]["containers"][0]["env"];
+    let variables = &object["spec"]["template"]["spec"]["containers"][0]["env"];
     let mut env = BTreeMap::new();
-    for variable in all.as_array().unwrap() {
+    for variable in variables.as_array().unwrap() {
         let value = variable["value"].as_str().unwrap_or_default();
         assert!(!value.replace("$$", "").contains("$("), "{value}");
         env.insert(variable["name"].as_str().unwrap(), value.replace("$$", "$"));

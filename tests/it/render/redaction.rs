@@ -204,17 +204,17 @@ fn replacements(value: &Value) -> Vec<Value> {
 }
 
 /// The path of each field that has no parts.
-fn fields(value: &Value, path: &[Value], all: &mut Vec<Vec<Value>>) {
+fn fields(value: &Value, path: &[Value], paths: &mut Vec<Vec<Value>>) {
     let parts: Vec<(Value, &Value)> = match value {
         Value::Mapping(map) => map.iter().map(|(key, part)| (key.clone(), part)).collect(),
         Value::Sequence(list) => (0..).map(Value::from).zip(list).collect(),
         _ => Vec::new(),
     };
     if parts.is_empty() {
-        all.push(path.to_vec());
+        paths.push(path.to_vec());
     }
     for (key, part) in parts {
-        fields(part, &[path, &[key]].concat(), all);
+        fields(part, &[path, &[key]].concat(), paths);
     }
 }
 
@@ -241,17 +241,17 @@ fn check_edits(stride: usize) {
     ] {
         let text = project.read(file);
         let original: Value = serde_yaml::from_str(&text).unwrap();
-        let mut known = original.clone();
+        let mut reference = original.clone();
         if file == "values.yaml" {
-            known = serde_yaml::from_str(&read(&root().join(file))).unwrap();
+            reference = serde_yaml::from_str(&read(&root().join(file))).unwrap();
         }
         let mut paths = Vec::new();
-        fields(&known, &[], &mut paths);
+        fields(&reference, &[], &mut paths);
 
         let mut accepted = 0;
         let mut effective = 0;
         for path in paths.iter().step_by(stride) {
-            let edited = replacements(field(&mut known, path))
+            let edited = replacements(field(&mut reference, path))
                 .into_iter()
                 .find_map(|value| {
                     let mut edited = original.clone();

@@ -53,8 +53,10 @@ fn kubernetes_and_flux_find_nothing_to_substitute() {
 fn a_users_script_is_inserted_without_comments_and_without_jinja() {
     let project = Project::sample_with_stores();
     project.write("own/peer/_start.sh", "# a remark\necho '{{'\n");
-    let run = project.run(&["render", "--frozen", "--templates", "own"]);
-    let manifests = run.ok().stdout;
+    let manifests = project
+        .run(&["render", "--frozen", "--templates", "own"])
+        .ok()
+        .stdout;
     assert!(manifests.contains(" echo '{{'\n") && !manifests.contains("a remark"));
 }
 

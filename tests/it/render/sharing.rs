@@ -7,9 +7,12 @@ use insta::assert_snapshot;
 use std::process::Command;
 
 fn config_maps(objects: &Objects) -> Vec<&str> {
-    let names = objects.iter().map(|(name, _)| name);
-    let names = names.filter_map(|name| name.strip_prefix("ConfigMap/org1-"));
-    names.filter(|name| !name.contains("-scripts-")).collect()
+    objects
+        .iter()
+        .map(|(name, _)| name)
+        .filter_map(|name| name.strip_prefix("ConfigMap/org1-"))
+        .filter(|name| !name.contains("-scripts-"))
+        .collect()
 }
 
 #[test]

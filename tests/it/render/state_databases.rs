@@ -54,10 +54,10 @@ fn external_couchdb_uses_an_existing_secret() {
 
 #[test]
 fn node_can_override_the_state_database() {
-    let all = with_values(indoc! {"
+    let on_leveldb = with_values(indoc! {"
         peer: {stateDatabase: leveldb}
         orgs: {org1.example.com: {nodes: {peer0: {stateDatabase: couchdb}}}}
     "});
-    assert_contains!(all, "org1-peer1");
-    assert_lacks!(all, "org1-peer0");
+    assert_contains!(on_leveldb, "org1-peer1");
+    assert_lacks!(on_leveldb, "org1-peer0");
 }

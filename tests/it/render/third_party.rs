@@ -104,7 +104,7 @@ fn hosts(network: &Network) -> BTreeSet<String> {
 
 /// Every broker host in the channels, paired with each namespace that has orderers.
 fn brokers(network: &Network) -> BTreeSet<(String, String)> {
-    let mut found = BTreeSet::new();
+    let mut hosts = BTreeSet::new();
     for channel in &network.channels {
         let Some(Consensus::Kafka { brokers }) = channel.config.consensus() else {
             continue;
@@ -112,11 +112,11 @@ fn brokers(network: &Network) -> BTreeSet<(String, String)> {
         for broker in brokers {
             let (host, _) = broker.value.rsplit_once(':').expect("a broker has a port");
             for orderer in network.nodes().filter(|node| node.role == Role::Orderer) {
-                found.insert((orderer.namespace.clone(), host.to_owned()));
+                hosts.insert((orderer.namespace.clone(), host.to_owned()));
             }
         }
     }
-    found
+    hosts
 }
 
 /// The DNS names that the manifests create for Services and StatefulSet pods.

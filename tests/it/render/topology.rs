@@ -71,9 +71,9 @@ fn fresh(change: impl Fn(&Project), more: &[&str]) -> (Project, String) {
 #[test]
 fn names_follow_namespace_cluster_domain_and_org_name() {
     let (_, usual) = fresh(|_| {}, &[]);
-    let own = "clusterDomain: k8s.test\norgs: {org1.example.com: {name: acme}}\n";
+    let values = "clusterDomain: k8s.test\norgs: {org1.example.com: {name: acme}}\n";
     let (project, other) = fresh(
-        |project| project.write("own.yaml", own),
+        |project| project.write("own.yaml", values),
         &["-n", "trade", "-f", "own.yaml"],
     );
     let renamed = [

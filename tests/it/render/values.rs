@@ -50,8 +50,11 @@ fn without_checksum(text: &str) -> String {
 
 /// The text of the object `Kind/name`.
 pub fn find<'a>(objects: &'a Objects, name: &str) -> &'a str {
-    let found = objects.iter().find(|(known, _)| known == name);
-    &found.unwrap_or_else(|| panic!("no {name}")).1
+    &objects
+        .iter()
+        .find(|(id, _)| id == name)
+        .unwrap_or_else(|| panic!("no {name}"))
+        .1
 }
 
 /// The objects without the lines that contain `part`.
@@ -91,7 +94,10 @@ pub fn changes(old: &Objects, new: &Objects) -> String {
             },
             (Some(old), Some(new)) => difference(old, new),
         };
-        match changes.iter_mut().find(|(_, known)| *known == lines) {
+        match changes
+            .iter_mut()
+            .find(|(_, seen_lines)| *seen_lines == lines)
+        {
             _ if lines.is_empty() => {}
             Some((names, _)) => names.push(name),
             None => changes.push((vec![name], lines)),

@@ -18,31 +18,33 @@ pub struct Dialled {
 /// All addresses in the block.
 pub fn addresses(block: &[u8]) -> Vec<Dialled> {
     let config = Block::from_bytes(block).unwrap().config().unwrap();
-    let mut found = Vec::new();
-    collect(&config.channel_group.unwrap(), &mut found);
-    found
+    let mut dialled = Vec::new();
+    collect(&config.channel_group.unwrap(), &mut dialled);
+    dialled
 }
 
 /// The addresses in a block of a project.
 pub fn addresses_in(project: &crate::support::Project, file: &str) -> Vec<String> {
-    let all = addresses(&project.bytes(file));
-    all.into_iter().map(|dialled| dialled.address).collect()
+    addresses(&project.bytes(file))
+        .into_iter()
+        .map(|dialled| dialled.address)
+        .collect()
 }
 
-fn collect(group: &ConfigGroup, found: &mut Vec<Dialled>) {
+fn collect(group: &ConfigGroup, dialled: &mut Vec<Dialled>) {
     for (name, value) in &group.values {
         let bytes = value.value.as_slice();
         match name.as_str() {
             "Endpoints" | "OrdererAddresses" => {
                 let addresses = OrdererAddresses::decode(bytes).unwrap().addresses;
-                found.extend(addresses.into_iter().map(|address| Dialled {
+                dialled.extend(addresses.into_iter().map(|address| Dialled {
                     address,
                     certificate: None,
                 }));
             }
             "AnchorPeers" => {
                 let peers = AnchorPeers::decode(bytes).unwrap().anchor_peers;
-                found.extend(peers.into_iter().map(|peer| Dialled {
+                dialled.extend(peers.into_iter().map(|peer| Dialled {
                     address: format!("{}:{}", peer.host, peer.port),
                     certificate: None,
                 }));
@@ -53,14 +55,14 @@ fn collect(group: &ConfigGroup, found: &mut Vec<Dialled>) {
                     continue;
                 }
                 let raft = RaftMetadata::decode(consensus.metadata.as_slice()).unwrap();
-                found.extend(raft.consenters.into_iter().map(|consenter| Dialled {
+                dialled.extend(raft.consenters.into_iter().map(|consenter| Dialled {
                     address: format!("{}:{}", consenter.host, consenter.port),
                     certificate: Some(consenter.server_tls_cert),
                 }));
             }
             "Orderers" => {
                 let consenters = Orderers::decode(bytes).unwrap().consenter_mapping;
-                found.extend(consenters.into_iter().map(|consenter| Dialled {
+                dialled.extend(consenters.into_iter().map(|consenter| Dialled {
                     address: format!("{}:{}", consenter.host, consenter.port),
                     certificate: Some(consenter.server_tls_cert),
                 }));
@@ -69,6 +71,6 @@ fn collect(group: &ConfigGroup, found: &mut Vec<Dialled>) {
         }
     }
     for group in group.groups.values() {
-        collect(group, found);
+        collect(group, dialled);
     }
 }

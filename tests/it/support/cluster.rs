@@ -242,18 +242,22 @@ pub fn services_of_monitor<'a>(cluster: &'a Cluster, monitor: &'a Value) -> Vec<
     let [endpoint] = monitor["spec"]["endpoints"].as_array().unwrap().as_slice() else {
         panic!("{monitor}")
     };
-    let services = cluster.of_kind("Service").filter(|service| {
-        service["metadata"]["namespace"] == monitor["metadata"]["namespace"]
-            && selects(&monitor["spec"]["selector"], &service["metadata"]["labels"])
-            && entries(&service["spec"]["ports"]).any(|port| port["name"] == endpoint["port"])
-    });
-    services.collect()
+    cluster
+        .of_kind("Service")
+        .filter(|service| {
+            service["metadata"]["namespace"] == monitor["metadata"]["namespace"]
+                && selects(&monitor["spec"]["selector"], &service["metadata"]["labels"])
+                && entries(&service["spec"]["ports"]).any(|port| port["name"] == endpoint["port"])
+        })
+        .collect()
 }
 
 /// The environment variables with literal values in a node's main container.
 pub fn environment(set: &Value) -> BTreeMap<&str, &str> {
-    let variables = main_container(set)["env"].as_array().unwrap().iter();
-    variables
+    main_container(set)["env"]
+        .as_array()
+        .unwrap()
+        .iter()
         .filter_map(|variable| Some((variable["name"].as_str()?, variable["value"].as_str()?)))
         .collect()
 }

@@ -34,8 +34,9 @@ pub fn peer(project: &Project, org: u8) -> SigningIdentity {
     let domain = format!("org{org}.example.com");
     let path = format!("crypto-config/peerOrganizations/{domain}/peers/peer0.{domain}/msp");
     let dir = Store::open_for_private_keys(&UserPath::without_project(project.join(path))).unwrap();
-    let read = SigningIdentity::read(&dir, &format!("Org{org}MSP"), &mut Problems::new());
-    read.unwrap().remove(0)
+    SigningIdentity::read(&dir, &format!("Org{org}MSP"), &mut Problems::new())
+        .unwrap()
+        .remove(0)
 }
 
 /// A transaction of the chaincode `store`.

@@ -299,7 +299,7 @@ impl Project {
 
     /// Every file and link with its ctime, which programs cannot reset.
     pub fn state(&self) -> BTreeMap<PathBuf, (i64, i64)> {
-        let mut found = BTreeMap::new();
+        let mut change_times = BTreeMap::new();
         let mut pending = vec![self.path().to_path_buf()];
         while let Some(path) = pending.pop() {
             let metadata = path.symlink_metadata().unwrap();
@@ -307,10 +307,10 @@ impl Project {
                 let entries = std::fs::read_dir(&path).unwrap();
                 pending.extend(entries.map(|entry| entry.unwrap().path()));
             } else {
-                found.insert(path, (metadata.ctime(), metadata.ctime_nsec()));
+                change_times.insert(path, (metadata.ctime(), metadata.ctime_nsec()));
             }
         }
-        found
+        change_times
     }
 
     /// The contents of every file under a project folder.
@@ -391,7 +391,7 @@ pub fn read(path: &Path) -> String {
 
 /// Every file under a folder, by relative path. Empty if the folder does not exist.
 pub fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
-    let mut found = BTreeMap::new();
+    let mut contents = BTreeMap::new();
     let mut pending = vec![dir.to_path_buf()];
     while let Some(folder) = pending.pop() {
         let Ok(entries) = std::fs::read_dir(&folder) else {
@@ -402,14 +402,14 @@ pub fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
             if path.is_dir() {
                 pending.push(path);
             } else {
-                found.insert(
+                contents.insert(
                     path.strip_prefix(dir).unwrap().to_path_buf(),
                     std::fs::read(&path).unwrap(),
                 );
             }
         }
     }
-    found
+    contents
 }
 
 /// Copies a folder. The copies are writable.

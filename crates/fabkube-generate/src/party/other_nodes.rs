@@ -194,10 +194,10 @@ mod tests {
             ),
             ("peer0.near", ""),
         ] {
-            let found = nodes
+            let conflict = nodes
                 .iter()
                 .find_map(|node| known(other).describe_conflict(node));
-            assert_eq!(found.unwrap_or_default(), shared, "{other}");
+            assert_eq!(conflict.unwrap_or_default(), shared, "{other}");
         }
     }
 }

@@ -296,9 +296,9 @@ mod tests {
             "env": [{"name": "INJECTED"}, {"name": "OLD"}],
             "ports": [{"port": 1, "protocol": "TCP"}],
         });
-        let found = leftover_fields(&owned, &live, &json!({"ports": [{"port": 1}]}));
+        let leftovers = leftover_fields(&owned, &live, &json!({"ports": [{"port": 1}]}));
         assert_eq!(
-            describe(&found, "Pod"),
+            describe(&leftovers, "Pod"),
             ["annotations.old (removed)", "env[OLD] (removed)"]
         );
     }

@@ -240,8 +240,11 @@ mod tests {
         // These hold data, or run once; `destroy` deletes Jobs and Workflows by their labels.
         let exempt = ["Namespace", "PersistentVolumeClaim", "Job", "Workflow"];
         for template in Templates::built_in().iter() {
-            let lines = template.text.lines();
-            for kind in lines.filter_map(|line| line.strip_prefix("kind: ")) {
+            for kind in template
+                .text
+                .lines()
+                .filter_map(|line| line.strip_prefix("kind: "))
+            {
                 let is_pruned = PRUNED_KINDS.iter().any(|(pruned, _)| *pruned == kind);
                 assert!(is_pruned || exempt.contains(&kind), "{kind}");
             }

@@ -97,12 +97,13 @@ mod tests {
             "NO_PROXY" => Some(no_proxy.to_owned()),
             _ => None,
         };
-        let chosen = choose_proxy(
+        choose_proxy(
             &server.parse().unwrap(),
             configured.map(Into::into),
             variable,
-        );
-        chosen.unwrap().map(|proxy| proxy.to_string())
+        )
+        .unwrap()
+        .map(|proxy| proxy.to_string())
     }
 
     #[test]

@@ -372,21 +372,23 @@ mod tests {
         ]);
         let set = json!({"spec": {"template": {"spec": {"volumes": volumes}}}});
         let of = |node| json!({"metadata": {"labels": {"app": node}}});
-        let mut all = BTreeMap::from([
+        let mut rendered = BTreeMap::from([
             (object("ConfigMap", "hosts"), json!({})),
             (object("ConfigMap", "peers"), json!({})),
             (object("Secret", "peer0-couchdb"), of("peer0")),
             (object("StatefulSet", "peer0"), set.clone()),
         ]);
-        let expected: Vec<_> = all.keys().cloned().collect();
-        all.extend([
+        let expected: Vec<_> = rendered.keys().cloned().collect();
+        rendered.extend([
             (object("ConfigMap", "orderers"), json!({})),
             (object("Secret", "peer1-couchdb"), of("peer1")),
             (object("StatefulSet", "peer1"), set),
         ]);
         let peer = Key::new("fabric", "peer0");
         assert_eq!(
-            Manifests::from(all).for_stopped_workloads(&[&peer]).keys(),
+            Manifests::from(rendered)
+                .for_stopped_workloads(&[&peer])
+                .keys(),
             expected
         );
     }

@@ -184,8 +184,11 @@ impl World {
         // them.
         let nodes = self.files.nodes();
         working.retain(|name| {
-            let mut consenters = self.channels[*name].config.consenters.iter();
-            consenters.all(|node| nodes.contains(node) || self.can_vote(node, name))
+            self.channels[*name]
+                .config
+                .consenters
+                .iter()
+                .all(|node| nodes.contains(node) || self.can_vote(node, name))
         });
         // Once a channel has a consenter's new key, the others must follow, or it could not
         // restart.
@@ -195,10 +198,13 @@ impl World {
         } = action
             && let SettingPart::Consenter(key) = &keys[0].part
             && key.contains('#')
-            && self
-                .channels
-                .values()
-                .any(|channel| channel.config.keys.values().any(|known| known == key))
+            && self.channels.values().any(|channel| {
+                channel
+                    .config
+                    .keys
+                    .values()
+                    .any(|consenter_key| consenter_key == key)
+            })
         {
             working.clear();
         }
@@ -298,9 +304,11 @@ impl World {
                 !is_raft || is_unrecorded || !channel.followers.contains(node),
                 "{node} has forgotten its votes, and crashes"
             );
-            let mut consenters = channel.config.consenters.iter();
-            let is_kept =
-                consenters.any(|consenter| self.height(consenter, name) == Some(channel.height));
+            let is_kept = channel
+                .config
+                .consenters
+                .iter()
+                .any(|consenter| self.height(consenter, name) == Some(channel.height));
             assert!(
                 is_kept || channel.height == 1,
                 "{node} would create other blocks"

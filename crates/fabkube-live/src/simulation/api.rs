@@ -89,12 +89,12 @@ impl<C: Controller> Api<C> {
         let query = request.uri().query().unwrap_or_default();
         let path = path.strip_suffix("/scale").unwrap_or(path);
         let is_collection = path.rsplit('/').nth(2) == Some("namespaces");
-        let found = self.objects.get(path).cloned();
+        let stored = self.objects.get(path).cloned();
         let holds = |given: &Value, field: &str| {
             given[field].is_null()
-                || found
+                || stored
                     .as_ref()
-                    .is_some_and(|found| found["metadata"][field] == given[field])
+                    .is_some_and(|stored| stored["metadata"][field] == given[field])
         };
 
         match *request.method() {
@@ -102,13 +102,13 @@ impl<C: Controller> Api<C> {
                 if path.ends_with("/pods") {
                     self.controller.sync(&mut self.objects, None);
                 }
-                let all = self.objects.range(format!("{path}/")..format!("{path}0"));
-                let items = all
+                let under_path = self.objects.range(format!("{path}/")..format!("{path}0"));
+                let items = under_path
                     .map(|(_, object)| object)
                     .filter(|object| is_selected(object, query));
                 Ok(json!({"items": items.collect::<Vec<_>>()}))
             }
-            Method::GET => found.ok_or(404),
+            Method::GET => stored.ok_or(404),
             _ if query.contains("dryRun") => Ok(body.clone()),
             Method::POST => {
                 let name = body["metadata"]["name"]
@@ -125,10 +125,10 @@ impl<C: Controller> Api<C> {
             Method::PUT if !holds(&body["metadata"], "resourceVersion") => Err(409),
             Method::PUT => Ok(self.put(path, body.clone())),
             Method::PATCH if query.contains("force") => Ok(self.put(path, body.clone())),
-            Method::PATCH => Ok(self.put(path, merged(found.ok_or(404u16)?, body))),
+            Method::PATCH => Ok(self.put(path, merged(stored.ok_or(404u16)?, body))),
             // This server has no Jobs, so deleting a collection has nothing to do.
             _ if is_collection => Ok(json!({})),
-            _ if found.is_none() => Err(404),
+            _ if stored.is_none() => Err(404),
             _ if !["uid", "resourceVersion"]
                 .iter()
                 .all(|field| holds(&body["preconditions"], field)) =>
@@ -249,17 +249,17 @@ async fn stream(request: Request<Value>, fault: Option<Fault>) -> Response<Full<
         .await
         .unwrap();
     tokio::spawn(connection.with_upgrades());
-    let response = sender
+    sender
         .send_request(request.map(|_| Full::<Bytes>::default()))
-        .await;
-    response.unwrap().map(|_| Full::default())
+        .await
+        .unwrap()
+        .map(|_| Full::default())
 }
 
 fn is_selected(object: &Value, query: &str) -> bool {
     let selector = query
         .split('&')
-        .find_map(|part| part.strip_prefix("labelSelector="));
-    let selector = selector
+        .find_map(|part| part.strip_prefix("labelSelector="))
         .unwrap_or_default()
         .replace("%2F", "/")
         .replace("%21", "!");

@@ -210,13 +210,15 @@ async fn call(live: &Live, node: &Key) -> Result<(), Error> {
             .port_forward_dialer(&node.namespace, format!("{node}-0"), 0)
             .dial()
             .await?;
-        let answer = connection.read_u8().await;
-        answer
+        connection
+            .read_u8()
+            .await
             .map(drop)
             .map_err(|error| Error::Connection(error.to_string()))
     };
-    let answer = tokio::time::timeout(REQUEST_TIMEOUT, call).await;
-    answer.unwrap_or(Err(Error::Timeout(REQUEST_TIMEOUT)))
+    tokio::time::timeout(REQUEST_TIMEOUT, call)
+        .await
+        .unwrap_or(Err(Error::Timeout(REQUEST_TIMEOUT)))
 }
 
 impl Nodes for Fake {

@@ -83,16 +83,20 @@ fn no_node_restarts_before_its_secret_has_the_files_that_it_mounts() {
 #[test]
 fn a_restore_finds_the_secrets_that_it_may_not_write() {
     let fake = with_store();
-    let mut all = manifests(&fake.api().controller.files);
-    all.get_mut(&object("o1-tls")).unwrap()["data"]["tls.crt"] = "b2xk".into();
-    let all = Manifests::from(all);
+    let mut rendered = manifests(&fake.api().controller.files);
+    rendered.get_mut(&object("o1-tls")).unwrap()["data"]["tls.crt"] = "b2xk".into();
+    let rendered = Manifests::from(rendered);
 
     block_on(async {
         let LoadedAgent { live, .. } = fake.process(None);
         let sets = [&key("o0"), &key("o1")];
-        let found = live.cluster.unwritable_secrets(&all, &sets).await.unwrap();
-        assert!(found.keys().eq([&key("o1-tls")]));
-        live.cluster.apply_stopped(&all, &sets).await.unwrap();
+        let unwritable = live
+            .cluster
+            .unwritable_secrets(&rendered, &sets)
+            .await
+            .unwrap();
+        assert!(unwritable.keys().eq([&key("o1-tls")]));
+        live.cluster.apply_stopped(&rendered, &sets).await.unwrap();
     });
     assert_only_reads_secrets(&fake);
 }

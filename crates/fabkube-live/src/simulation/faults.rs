@@ -50,7 +50,7 @@ fn survives_each_fault(
     for (index, request) in requests.iter().enumerate() {
         if seen.insert(request) || sweep::is_full() {
             let is_stream = request.ends_with("/exec") || request.ends_with("/portforward");
-            let all = [
+            let common_faults = [
                 FORBIDDEN,
                 Fault::Status(409),
                 Fault::Status(500),
@@ -58,7 +58,8 @@ fn survives_each_fault(
                 Fault::LostAnswer,
             ];
             faults.extend(
-                all.into_iter()
+                common_faults
+                    .into_iter()
                     .chain(is_stream.then_some(Fault::Silence))
                     .map(|fault| (index, fault)),
             );
@@ -121,11 +122,9 @@ fn history(fake: &Fake) -> Vec<HistoryEntry> {
         .objects
         .get(&path("ConfigMap", "fabric-history"))
         .and_then(|map| map["data"].as_object());
-    let texts = data
-        .into_iter()
+    data.into_iter()
         .flatten()
-        .filter_map(|(_, text)| text.as_str());
-    texts
+        .filter_map(|(_, text)| text.as_str())
         .filter_map(|text| serde_json::from_str(text).ok())
         .collect()
 }

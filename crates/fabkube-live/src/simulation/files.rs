@@ -149,8 +149,9 @@ impl Files {
     }
 
     fn revoked(&self) -> BTreeSet<String> {
-        let all = self.keys.iter();
-        all.flat_map(|(node, count)| (0..*count).map(move |number| format!("{number} of {node}")))
+        self.keys
+            .iter()
+            .flat_map(|(node, count)| (0..*count).map(move |number| format!("{number} of {node}")))
             .collect()
     }
 
@@ -327,8 +328,12 @@ impl Files {
             }
         }
         for channel in &self.channels {
-            let orgs = self.peers.keys().copied();
-            let packages = orgs.map(|org| (org.into(), self.server(org))).collect();
+            let packages = self
+                .peers
+                .keys()
+                .copied()
+                .map(|org| (org.into(), self.server(org)))
+                .collect();
             facts
                 .packages
                 .insert(channel.to_string(), [("cc".into(), packages)].into());
@@ -414,16 +419,20 @@ impl Config {
             .members
             .iter()
             .map(|member| Rule::SignedBy(Principal::new(member.clone(), role)));
-        let all = u32::try_from(self.members.len()).unwrap();
+        let member_count = u32::try_from(self.members.len()).unwrap();
         let is_shared = self.members.contains(PARTNER);
         Rule::OutOf {
-            n: if is_shared { all } else { all / 2 + 1 },
+            n: if is_shared {
+                member_count
+            } else {
+                member_count / 2 + 1
+            },
             rules: rules.collect(),
         }
     }
 
     fn settings(&self, listed_key: impl Fn(&String) -> String) -> ChannelSettings {
-        let mut all = ChannelSettings::new();
+        let mut settings = ChannelSettings::new();
         let mut add = |group: &[&str], part, content, digest: &str| {
             let guard = match group.first() {
                 Some(&"Application") => self.majority(PrincipalRole::Admin),
@@ -435,7 +444,7 @@ impl Config {
                 digest: digest.into(),
                 required_signers: guard,
             };
-            all.insert(SettingKey::new(group, part), setting);
+            settings.insert(SettingKey::new(group, part), setting);
         };
         let value = |name: &str| SettingPart::Value(name.into());
 
@@ -493,6 +502,6 @@ impl Config {
                 &address,
             );
         }
-        all
+        settings
     }
 }

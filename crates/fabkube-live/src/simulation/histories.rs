@@ -217,13 +217,13 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
                 Verdict::ChangeOfOthers,
                 world.channels["one"].config.batch_size >= 100 || world.has_unrecorded_difference(),
             ),
-            Code::UnusableBlock => {
-                let mut blocks = world.blocks.values();
-                (
-                    Verdict::GenesisUnusable,
-                    blocks.any(|block| block.consenters.len() > world.files.orderers),
-                )
-            }
+            Code::UnusableBlock => (
+                Verdict::GenesisUnusable,
+                world
+                    .blocks
+                    .values()
+                    .any(|block| block.consenters.len() > world.files.orderers),
+            ),
             Code::Damage => (Verdict::QuorumLost, has_lost_quorum),
             Code::ChangeNotPermitted => (
                 Verdict::SharedChannelDropped,

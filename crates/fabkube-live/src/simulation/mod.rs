@@ -23,8 +23,7 @@ pub(crate) use world::World;
 
 /// Runs a future with paused time, so that its waits cost nothing.
 fn block_on<T>(work: impl Future<Output = T>) -> T {
-    let mut builder = tokio::runtime::Builder::new_current_thread();
-    builder
+    tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
         .build()

@@ -109,8 +109,11 @@ impl Channel {
     }
 
     fn with_approvals(&self, definition: &Definition) -> observed::ObservedDefinition {
-        let orgs = self.config.members.iter();
-        let approvals = orgs.map(|org| (org.clone(), self.has_approved(org, definition)));
+        let approvals = self
+            .config
+            .members
+            .iter()
+            .map(|org| (org.clone(), self.has_approved(org, definition)));
         observed::ObservedDefinition::new(definition.clone(), approvals.collect())
     }
 }
@@ -139,8 +142,12 @@ impl World {
     }
 
     pub(crate) fn votes(&self, name: &str) -> usize {
-        let consenters = self.channels[name].config.consenters.iter();
-        consenters.filter(|node| self.can_vote(node, name)).count()
+        self.channels[name]
+            .config
+            .consenters
+            .iter()
+            .filter(|node| self.can_vote(node, name))
+            .count()
     }
 
     /// Replaces a workload's pod. The new pod has the newest template, and reads its Secret.
@@ -316,8 +323,9 @@ impl World {
                 continue;
             };
             let orgs = heights.filter(|(node, reached)| *reached == height && node.org != "o");
-            let found = self.channel(name, height, &orgs.map(|(node, _)| &*node.org).collect());
-            observed.channels.insert(name.clone(), found);
+            let observed_channel =
+                self.channel(name, height, &orgs.map(|(node, _)| &*node.org).collect());
+            observed.channels.insert(name.clone(), observed_channel);
         }
     }
 
@@ -409,15 +417,15 @@ impl World {
     /// the channel, the result has only the height, because the configuration would be an old one.
     fn channel(&self, name: &str, height: u64, orgs: &BTreeSet<&str>) -> observed::ObservedChannel {
         let channel = &self.channels[name];
-        let mut found = observed::ObservedChannel {
+        let mut observed_channel = observed::ObservedChannel {
             height,
             ..Default::default()
         };
         if height < channel.height {
-            return found;
+            return observed_channel;
         }
-        found.config = Some(Ok(channel.config.membership()));
-        found.comparison = Some(Ok(ComparedConfig {
+        observed_channel.config = Some(Ok(channel.config.membership()));
+        observed_channel.comparison = Some(Ok(ComparedConfig {
             sequence: channel.sequence,
             current: RunningConfig::new("", configtx::Config::default()),
             comparison: channel.config.compare(&self.files),
@@ -452,8 +460,10 @@ impl World {
             is_instantiated: false,
         };
         if !orgs.is_empty() {
-            found.chaincodes.insert("cc".into(), Ok(chaincode));
+            observed_channel
+                .chaincodes
+                .insert("cc".into(), Ok(chaincode));
         }
-        found
+        observed_channel
     }
 }

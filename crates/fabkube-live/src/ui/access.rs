@@ -133,26 +133,30 @@ mod tests {
         let guard = Guard::new(8080);
         let cookie = format!("a=b; fabkube={}", guard.token);
         let check = |method: &str, host: &str, path: &str, cookie: &str| {
-            let request = Request::builder().method(method).uri(path);
             guard.check(
-                &request
+                &Request::builder()
+                    .method(method)
+                    .uri(path)
                     .header(HOST, host)
                     .header(COOKIE, cookie)
                     .body(())
                     .unwrap(),
             )
         };
-        let own = "localhost:8080";
+        let own_host = "localhost:8080";
         let events = format!("{}/events", guard.root_path);
         assert_eq!(
-            check("GET", own, &events, &cookie),
+            check("GET", own_host, &events, &cookie),
             Access::Granted(Uri::from_static("/events"))
         );
-        assert_eq!(check("GET", own, &events, ""), Access::NoToken);
-        assert_eq!(check("GET", own, "/events", &cookie), Access::NoToken);
-        assert_eq!(check("GET", own, &guard.url(), ""), Access::Login);
-        assert_eq!(check("GET", own, "/?token=", "fabkube="), Access::NoToken);
-        assert_eq!(check("POST", own, "/", &cookie), Access::NotGet);
+        assert_eq!(check("GET", own_host, &events, ""), Access::NoToken);
+        assert_eq!(check("GET", own_host, "/events", &cookie), Access::NoToken);
+        assert_eq!(check("GET", own_host, &guard.url(), ""), Access::Login);
+        assert_eq!(
+            check("GET", own_host, "/?token=", "fabkube="),
+            Access::NoToken
+        );
+        assert_eq!(check("POST", own_host, "/", &cookie), Access::NotGet);
         for host in [
             "localhost",
             "localhost:8080.example.com",

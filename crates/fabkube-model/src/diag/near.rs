@@ -38,7 +38,7 @@ mod tests {
 
     #[test]
     fn the_nearest_known_name_is_found() {
-        let known = ["PeerOrgs", "OrdererOrgs", "image", "x"];
+        let candidates = ["PeerOrgs", "OrdererOrgs", "image", "x"];
         let table = [
             ("PeerOrg", Some("PeerOrgs")),
             ("peerorgs", Some("PeerOrgs")),
@@ -50,7 +50,7 @@ mod tests {
             ("y", None),
         ];
         for (word, wanted) in table {
-            assert_eq!(closest_match(word, &known), wanted, "{word}");
+            assert_eq!(closest_match(word, &candidates), wanted, "{word}");
         }
     }
 }

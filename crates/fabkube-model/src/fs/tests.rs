@@ -36,15 +36,15 @@ fn outcome<T>(result: Result<T, Error>) -> String {
 /// The outcomes of all ways to read a path, if they are equal.
 fn look(dir: &Dir, path: &str) -> String {
     let path = Path::new(path);
-    let mut all = vec![
+    let mut outcomes = vec![
         outcome(dir.read(path)),
         outcome(super::KeyDir::new(dir).read(path)),
         outcome(dir.exists(path)),
         outcome(dir.is_dir(path)),
         outcome(dir.list(path)),
     ];
-    all.dedup();
-    all.join(", ")
+    outcomes.dedup();
+    outcomes.join(", ")
 }
 
 #[test]

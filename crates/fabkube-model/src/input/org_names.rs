@@ -86,12 +86,12 @@ mod tests {
             domain,
             names: names.to_vec(),
         };
-        let known = [
+        let orgs = [
             org("org1.example.com", &["org1.example.com", "Org1", "Org1MSP"]),
             org("org2.example.com", &["org2.example.com", "Org2", "Org2MSP"]),
             org("other.example.com", &["other.example.com", "ORG2"]),
         ];
-        let meant = |word| domain_for_alias(word, &known);
+        let meant = |word| domain_for_alias(word, &orgs);
         for word in ["org1", "Org1", "ORG1MSP", "Org1.example.com"] {
             assert_eq!(meant(word).as_deref(), Some("org1.example.com"), "{word}");
         }

@@ -137,10 +137,10 @@ mod tests {
             place: Place::cli_option(folder),
         };
         network.new_port_allocations = vec![port("a", 30000), port("b", 30001)];
-        let codes = |known: &[(&str, u16)]| {
+        let codes = |allotted: &[(&str, u16)]| {
             let mut problems = Problems::new();
             network.check_new_ports_are_free(
-                &ports(known),
+                &ports(allotted),
                 Path::new("fabkube.lock"),
                 &mut problems,
             );

@@ -223,12 +223,12 @@ mod tests {
     /// The assignments as `path=value`, with strings in quotes.
     fn set(text: &str, kind: SetKind) -> Result<Vec<String>, String> {
         let mut problems = Problems::new();
-        let found = parse_assignments(text, kind, &mut problems);
-        let Some(found) = found else {
+        let assignments = parse_assignments(text, kind, &mut problems);
+        let Some(assignments) = assignments else {
             return Err(problems.iter().map(|p| p.message.clone()).collect());
         };
         assert!(problems.is_empty());
-        Ok(found
+        Ok(assignments
             .iter()
             .map(|a| format!("{:?}={}", a.path, value(&a.value)))
             .collect())
@@ -259,9 +259,9 @@ mod tests {
 
     #[test]
     fn path_consists_of_keys_and_indexes() {
-        let found = set(r"a.b=1,d[0].e[2]=x,f\.g=y", SetKind::Typed).unwrap();
+        let assignments = set(r"a.b=1,d[0].e[2]=x,f\.g=y", SetKind::Typed).unwrap();
         assert_eq!(
-            found,
+            assignments,
             [
                 r#"[Key("a"), Key("b")]=1"#,
                 r#"[Key("d"), Index(0), Key("e"), Index(2)]='x'"#,
@@ -274,8 +274,8 @@ mod tests {
     fn location_shows_the_path_without_the_value() {
         let mut problems = Problems::new();
         let text = r"a.b[0]=secret,f\.g={x,y}";
-        let found = parse_assignments(text, SetKind::Typed, &mut problems).unwrap();
-        let places: Vec<&str> = found
+        let assignments = parse_assignments(text, SetKind::Typed, &mut problems).unwrap();
+        let places: Vec<&str> = assignments
             .iter()
             .map(|one| one.value.place.source_name())
             .collect();

@@ -116,9 +116,9 @@ mod tests {
 
     #[test]
     fn documents_are_parsed_and_empty_ones_skipped() {
-        let found = parse_documents("---\na: yes\n---\n# nothing\n---\nb: 1\n").unwrap();
-        assert_eq!(found.len(), 2);
-        assert_eq!(found[0].get("a"), Some(&Value::from("yes")));
+        let documents = parse_documents("---\na: yes\n---\n# nothing\n---\nb: 1\n").unwrap();
+        assert_eq!(documents.len(), 2);
+        assert_eq!(documents[0].get("a"), Some(&Value::from("yes")));
         assert_eq!(parse_documents(""), Ok(vec![]));
         assert_eq!(parse_documents("# nothing\n"), Ok(vec![]));
     }

@@ -179,7 +179,7 @@ mod tests {
     /// Strings that some reader might misread, cut, fold or trim.
     #[expect(clippy::too_many_lines, reason = "a flat list of test data")]
     fn nasty() -> Vec<String> {
-        let mut all: Vec<String> = [
+        let mut texts: Vec<String> = [
             "",
             "y",
             "Y",
@@ -309,9 +309,9 @@ mod tests {
         .iter()
         .map(|s| (*s).to_string())
         .collect();
-        all.push("long ".repeat(400));
-        all.push("k".repeat(2000));
-        all
+        texts.push("long ".repeat(400));
+        texts.push("k".repeat(2000));
+        texts
     }
 
     fn strings() -> Value {

@@ -66,7 +66,7 @@ impl Changes {
     }
 
     fn policy(&mut self, root: &mut Value) {
-        let (org, own) = self.rng.choice(ORGS).unwrap();
+        let (org, org_msp) = self.rng.choice(ORGS).unwrap();
         let section = self.rng.choice(SECTIONS).unwrap();
         let path = self.rng.choice([org, org, section]).unwrap();
         let policies = root.pointer_mut(path).unwrap()["policies"]
@@ -84,25 +84,25 @@ impl Changes {
             }
             _ => {
                 let mut principals = Vec::new();
-                let rule = self.gate(own, 1, &mut principals);
+                let rule = self.gate(org_msp, 1, &mut principals);
                 policies[&name]["policy"] =
                     json!({"type": 1, "value": {"rule": rule, "identities": principals}});
             }
         }
     }
 
-    fn gate(&mut self, own: &str, depth: usize, principals: &mut Vec<Value>) -> Value {
+    fn gate(&mut self, org_msp: &str, depth: usize, principals: &mut Vec<Value>) -> Value {
         let mut rules = Vec::new();
         for _ in 0..self.rng.choice([1, 2, 2, 3]).unwrap() {
             if depth > 0 && self.rng.usize(..5) == 0 {
-                rules.push(self.gate(own, depth - 1, principals));
+                rules.push(self.gate(org_msp, depth - 1, principals));
                 continue;
             }
             let other = self.rng.choice(ORGS).unwrap().1;
             let role = self.rng.choice(ROLES).unwrap();
             let msp_id = self
                 .rng
-                .choice([own, own, own, own, other, "Org1"])
+                .choice([org_msp, org_msp, org_msp, org_msp, other, "Org1"])
                 .unwrap();
             rules.push(json!({"signed_by": principals.len()}));
             let principal = json!({"msp_identifier": msp_id, "role": role});
@@ -170,12 +170,12 @@ pub fn with_versions(old: &Value, new: &Value) -> Value {
         .into();
     for kind in ["values", "policies"] {
         for (key, element) in result[kind].as_object_mut().unwrap() {
-            let Some(known) = old[kind].get(key) else {
+            let Some(old_element) = old[kind].get(key) else {
                 element["version"] = "0".into();
                 continue;
             };
-            element["version"] = known["version"].clone();
-            element["version"] = (version(known) + u64::from(element != known))
+            element["version"] = old_element["version"].clone();
+            element["version"] = (version(old_element) + u64::from(element != old_element))
                 .to_string()
                 .into();
         }

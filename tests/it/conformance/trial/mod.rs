@@ -237,7 +237,11 @@ impl<'a> Court<'a> {
 
     fn reach(&self, component: &str, height: f64) -> bool {
         let end = Instant::now() + TIME_TO_COMMIT;
-        while self.heights(component).iter().any(|found| *found < height) {
+        while self
+            .heights(component)
+            .iter()
+            .any(|reached| *reached < height)
+        {
             if Instant::now() > end {
                 return false;
             }
@@ -359,8 +363,9 @@ impl<'a> Court<'a> {
 
         let height = self.heights("orderer")[0];
         let send = format!("channel update -c {} -f {update}", self.channel);
-        let mut admins = self.admins.iter();
-        admins.any(|(admin, at)| self.send(admin, at, Peers::OneOfEach, &send).is_ok())
+        self.admins
+            .iter()
+            .any(|(admin, at)| self.send(admin, at, Peers::OneOfEach, &send).is_ok())
             && self.reach("orderer", height + 1.0)
     }
 
@@ -411,7 +416,7 @@ impl<'a> Court<'a> {
                         admin.ca().display()
                     );
                     self.send(user, at, Peers::OneOfEach, &get)
-                        .is_ok_and(|found| found.trim() == value)
+                        .is_ok_and(|answer| answer.trim() == value)
                 };
                 let height = self.heights("orderer")[0];
                 self.send(user, &self.admins[1].1, Peers::All, &put).is_ok()

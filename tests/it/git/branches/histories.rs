@@ -13,8 +13,11 @@ const STEPS: usize = 10;
 
 /// A command may refuse what a careless merge has left, but must not break.
 fn succeeds(what: &str, ran: &Ran) -> bool {
-    let mut lines = ran.stderr.lines().chain(ran.stdout.lines());
-    let error = lines.find(|line| line.starts_with("error"));
+    let error = ran
+        .stderr
+        .lines()
+        .chain(ran.stdout.lines())
+        .find(|line| line.starts_with("error"));
     eprintln!("  {what}: {}", error.unwrap_or("ok"));
     assert!(matches!(ran.code, 0 | 1), "{}", ran.stderr);
     ran.code == 0
@@ -220,8 +223,11 @@ fn play(seed: u64) {
     }
     commit(&first);
     let second = clone(&first);
-    for (own, other) in [(&first, &second), (&second, &first)] {
-        git(own, &format!("remote add other {}", other.path().display()));
+    for (local, other) in [(&first, &second), (&second, &first)] {
+        git(
+            local,
+            &format!("remote add other {}", other.path().display()),
+        );
     }
     let mut people = [first, second].map(person);
     for _ in 0..STEPS {

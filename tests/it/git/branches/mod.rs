@@ -86,8 +86,11 @@ fn add_peer(project: &Project) {
 }
 
 fn keys(project: &Project) -> BTreeSet<Vec<u8>> {
-    let files = project.tree("crypto-config").into_values();
-    files.filter(|file| contains_private_key(file)).collect()
+    project
+        .tree("crypto-config")
+        .into_values()
+        .filter(|file| contains_private_key(file))
+        .collect()
 }
 
 #[track_caller]

@@ -103,9 +103,9 @@ impl Job {
     }
 
     fn bash(&self, arguments: &[&str]) -> Ran {
-        let mut bash = Command::new("bash");
         Ran::new(
-            bash.args(arguments)
+            Command::new("bash")
+                .args(arguments)
                 .current_dir(self.0.path())
                 .output()
                 .unwrap(),

@@ -106,7 +106,7 @@ fn no_restart_of_an_orderer_costs_the_quorum_with_jq() {
             "needed o0",
         ),
     ] {
-        let found = job.prints(&format!("{choose} --arg all '{orderers}'"));
-        assert_eq!(found, next, "{orderers}");
+        let chosen = job.prints(&format!("{choose} --arg all '{orderers}'"));
+        assert_eq!(chosen, next, "{orderers}");
     }
 }

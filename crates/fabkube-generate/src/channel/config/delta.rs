@@ -230,17 +230,22 @@ mod tests {
     /// The version of a group and of its members, with their content if the update contains it.
     fn described(group: &ConfigGroup) -> String {
         let text = String::from_utf8_lossy;
-        let values = group.values.iter();
-        let mut all: Vec<String> = values
-            .map(|(key, known)| format!("{key}{}{}", known.version, text(&known.value)))
+        let mut parts: Vec<String> = group
+            .values
+            .iter()
+            .map(|(key, entry)| format!("{key}{}{}", entry.version, text(&entry.value)))
             .collect();
-        all.extend(group.policies.iter().map(|(key, known)| {
-            let policy = known.policy.clone().unwrap_or_default();
-            format!("{key}{}{}", known.version, text(&policy.value))
+        parts.extend(group.policies.iter().map(|(key, entry)| {
+            let policy = entry.policy.clone().unwrap_or_default();
+            format!("{key}{}{}", entry.version, text(&policy.value))
         }));
-        let groups = group.groups.iter();
-        all.extend(groups.map(|(key, group)| format!("{key}{}", described(group))));
-        format!("{}[{}]{}", group.version, all.join(" "), group.mod_policy)
+        parts.extend(
+            group
+                .groups
+                .iter()
+                .map(|(key, group)| format!("{key}{}", described(group))),
+        );
+        format!("{}[{}]{}", group.version, parts.join(" "), group.mod_policy)
     }
 
     #[test]

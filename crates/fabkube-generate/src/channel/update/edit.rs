@@ -260,9 +260,9 @@ mod tests {
             batch.timeout = "7s".into();
         });
 
-        let all = differences(&current, &target);
-        assert_eq!(all.len(), 3, "{all:?}");
-        for key in all.chunks(1) {
+        let all_differences = differences(&current, &target);
+        assert_eq!(all_differences.len(), 3, "{all_differences:?}");
+        for key in all_differences.chunks(1) {
             assert_eq!(
                 differences(&current, &with_settings_from(&current, &target, key)),
                 key

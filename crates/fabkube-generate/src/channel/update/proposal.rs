@@ -377,11 +377,12 @@ mod tests {
     #[test]
     fn in_a_followed_channel_only_rights_need_consent() {
         let base = group(&raft_two_orgs(), AddressForm::AsWritten);
-        let own = followed::only_application_orgs(without_org2(&base));
+        let own_orgs = followed::only_application_orgs(without_org2(&base));
         let needs_consent = |after: &ConfigGroup| {
             let changes = changes::changes_between(&base, after);
-            let mut all = changes.iter();
-            all.any(|change| followed::needs_consent(change, &base, &own))
+            changes
+                .iter()
+                .any(|change| followed::needs_consent(change, &base, &own_orgs))
         };
         let without_anchor_peers = |org: &str| {
             let mut after = base.clone();

@@ -419,8 +419,9 @@ mod tests {
 
     #[test]
     fn adding_a_member_needs_a_majority_of_administrators() {
-        let all = flatten_settings(&group(&raft_two_orgs(), AddressForm::AsWritten));
-        let guard = &all[&SettingKey::new(&["Application"], SettingPart::Group)].required_signers;
+        let settings = flatten_settings(&group(&raft_two_orgs(), AddressForm::AsWritten));
+        let guard =
+            &settings[&SettingKey::new(&["Application"], SettingPart::Group)].required_signers;
         assert!(guard.is_satisfiable_by(|principal| principal.msp_id.starts_with("Org")));
         assert!(!guard.is_satisfiable_by(|principal| principal.msp_id == "Org1MSP"));
     }

@@ -505,8 +505,8 @@ mod tests {
         let updates = WantedConfig::read(&bytes, &place)
             .unwrap()
             .into_target(current, &mut problems)
-            .and_then(|target| current.updates_to(target, UpdateFormat::Bare, &mut problems));
-        let updates = updates.map_err(|_| codes(&problems))?;
+            .and_then(|target| current.updates_to(target, UpdateFormat::Bare, &mut problems))
+            .map_err(|_| codes(&problems))?;
         Ok(updates
             .into_iter()
             .flat_map(|update| printed(&update))
@@ -518,16 +518,19 @@ mod tests {
         let mut network = raft_two_orgs();
         let orgs = &mut application(&mut network).orgs;
         orgs[1].msp = MspSource::Folder("nowhere".into());
-        let mut known = group(&raft_two_orgs(), AddressForm::AsWritten);
-        assert_eq!(lines(&network, &running(known.clone())), Ok(Vec::new()));
-        known
+        let mut on_channel = group(&raft_two_orgs(), AddressForm::AsWritten);
+        assert_eq!(
+            lines(&network, &running(on_channel.clone())),
+            Ok(Vec::new())
+        );
+        on_channel
             .groups
             .get_mut("Application")
             .unwrap()
             .groups
             .remove("Org2MSP");
         assert_eq!(
-            lines(&network, &running(known)),
+            lines(&network, &running(on_channel)),
             Err(vec![Code::PartUnchanged, Code::MissingCertificate])
         );
     }

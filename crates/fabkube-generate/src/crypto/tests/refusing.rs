@@ -17,16 +17,16 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
     // This CA sorts first, but issued nothing.
     let root = other.read(&format!("{org}/msp/cacerts/ca.org1.example.com-cert.pem"));
     case.overwrite(&format!("{org}/msp/cacerts/a.pem"), &root);
-    let known = std::mem::take(&mut case.lock);
+    let previous_lock = std::mem::take(&mut case.lock);
     let mut lock = Lock::default();
     case.generate().record_in_lock(&case.network, &mut lock);
     assert_eq!(
-        lock, known,
+        lock, previous_lock,
         "the pin is of the CA that issued to the members"
     );
-    case.lock = known.clone();
+    case.lock = previous_lock.clone();
     case.generate().record_in_lock(&case.network, &mut lock);
-    assert_eq!(lock, known);
+    assert_eq!(lock, previous_lock);
     for (path, (bytes, _)) in &files {
         case.overwrite(path.to_str().unwrap(), bytes);
     }

@@ -11,8 +11,7 @@ fn renew(case: &Case, choice: &RenewalSelection<'_>) -> Result<Vec<Renewed>, Vec
         ..KeyRequest::new(&case.network, &store, &case.lock)
     };
     let mut problems = Problems::new();
-    let result = crate::crypto::renew(&request, choice, &mut problems, &NoProgress);
-    result.map_err(|stop| {
+    crate::crypto::renew(&request, choice, &mut problems, &NoProgress).map_err(|stop| {
         assert!(matches!(stop, Stop::Reported), "{stop:?}");
         problems.iter().map(|problem| problem.code).collect()
     })
@@ -112,7 +111,7 @@ fn admin_renewal_keeps_the_old_certificate_in_admincerts() {
     // Of the org, of two peers, and the administrator's own.
     assert_eq!((renewed.len(), renewed[0].admincerts_count), (2, 4));
     let after = case.files();
-    let own = &after[Path::new(&format!(
+    let admin_cert = &after[Path::new(&format!(
         "{ORG}/users/{admin}/msp/signcerts/{admin}-cert.pem"
     ))]
     .0;
@@ -124,7 +123,7 @@ fn admin_renewal_keeps_the_old_certificate_in_admincerts() {
     let added = admincerts(&after)
         .into_iter()
         .filter(|file| !admincerts(&before).contains(file));
-    assert_eq!(added.filter(|(_, bytes)| bytes == own).count(), 4);
+    assert_eq!(added.filter(|(_, bytes)| bytes == admin_cert).count(), 4);
     // A run was killed after adding a certificate that is not in use.
     let interim = case.files();
     let path = format!("{ORG}/users/{admin}/msp/signcerts/{admin}-cert.pem");
@@ -174,8 +173,11 @@ fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
     // The same names as in cryptogen's certificates.
     let mut case = Case::empty();
     let names = |case: &mut Case, of: &dyn Fn(&fabkube_model::network::Node) -> Vec<String>| {
-        let nodes = case.network.orgs.iter_mut().flat_map(|org| &mut org.nodes);
-        nodes.for_each(|node| node.sans = of(node));
+        case.network
+            .orgs
+            .iter_mut()
+            .flat_map(|org| &mut org.nodes)
+            .for_each(|node| node.sans = of(node));
     };
     names(&mut case, &|node| {
         vec![node.common_name.clone(), node.hostname.clone()]

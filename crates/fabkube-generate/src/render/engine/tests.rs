@@ -39,9 +39,9 @@ fn rendered(text: &str, value: &str) -> Result<Vec<Manifest>, String> {
         return Err(first(&problems));
     }
     let scope = peer(json!({ "name": value, "list": ["a", null], "none": null }));
-    let own = templates.get("peer/own.yaml.j2").unwrap();
+    let template = templates.get("peer/own.yaml.j2").unwrap();
     let variables = Value::from(scope.variables.clone());
-    let objects = engine.render_objects(own, &scope, &variables, &mut problems);
+    let objects = engine.render_objects(template, &scope, &variables, &mut problems);
     if problems.is_empty() {
         Ok(objects.into_iter().map(|object| object.manifest).collect())
     } else {

@@ -73,8 +73,8 @@ impl Case {
     }
 
     fn labels(&self, done: &[Cure<'_>]) -> Vec<String> {
-        let cures = self.cures(done).unwrap();
-        cures
+        self.cures(done)
+            .unwrap()
             .iter()
             .map(|cure| cure.to_step(&self.input.desired).label())
             .collect()

@@ -96,12 +96,14 @@ fn healthy() -> Case {
     let desired = desired();
     let mut observed = Observed::default();
     for workload in &desired.workloads {
-        let found = observed::ObservedWorkload {
+        let observed_workload = observed::ObservedWorkload {
             replicas: 1,
             pods: vec![ObservedPod::default()],
             ..Default::default()
         };
-        observed.workloads.insert(workload.key.clone(), found);
+        observed
+            .workloads
+            .insert(workload.key.clone(), observed_workload);
     }
     for node in &desired.nodes {
         let ledger = ObservedLedger {
@@ -110,8 +112,8 @@ fn healthy() -> Case {
             ..ObservedLedger::default()
         };
         let ledgers = Ok([("trade".into(), Ok(ledger))].into());
-        let found = observed::ObservedNode::new(ledgers);
-        observed.nodes.insert(node.key.clone(), found);
+        let observed_node = observed::ObservedNode::new(ledgers);
+        observed.nodes.insert(node.key.clone(), observed_node);
     }
 
     let config = Membership {

@@ -378,8 +378,8 @@ mod tests {
 
     #[test]
     fn an_observed_version_can_be_of_an_unknown_line() {
-        let found = FabricVersion::parse_reported("v9.1.2");
-        assert_eq!(found, Some(FabricVersion::new(9, 1, 2)));
+        let reported = FabricVersion::parse_reported("v9.1.2");
+        assert_eq!(reported, Some(FabricVersion::new(9, 1, 2)));
     }
 
     #[test]
@@ -398,13 +398,16 @@ mod tests {
 
     #[test]
     fn unknown_newer_patch_is_accepted() {
-        let known = |text: &str| {
+        let fallback = |text: &str| {
             text.parse::<FabricVersion>()
                 .unwrap()
                 .fallback_for_unknown_patch()
         };
-        assert_eq!(known("3.1.99"), Some(DEFAULT_FABRIC_3_VERSION));
-        assert_eq!([known("3.1"), known("2.5.16"), known("1.3.0")], [None; 3]);
+        assert_eq!(fallback("3.1.99"), Some(DEFAULT_FABRIC_3_VERSION));
+        assert_eq!(
+            [fallback("3.1"), fallback("2.5.16"), fallback("1.3.0")],
+            [None; 3]
+        );
     }
 
     #[test]

@@ -232,8 +232,8 @@ mod tests {
             .unwrap()
             .remove(0);
         let holds = |text: &str| {
-            let all = parse_selector(&Spanned::without_place(text.to_owned())).ok()?;
-            Some(all.iter().all(|one| one.is_met_by(&labels)))
+            let requirements = parse_selector(&Spanned::without_place(text.to_owned())).ok()?;
+            Some(requirements.iter().all(|one| one.is_met_by(&labels)))
         };
         for text in [
             "",

@@ -23,9 +23,10 @@ struct Reference {
 }
 
 fn references() -> Vec<Reference> {
-    let own = fabkube_model::fs::testing::repository().join("tests/fixtures");
-    let mut found = Vec::new();
-    for root in std::iter::once(own).chain(std::env::var_os("FABKUBE_REFERENCE").map(PathBuf::from))
+    let fixtures_dir = fabkube_model::fs::testing::repository().join("tests/fixtures");
+    let mut references = Vec::new();
+    for root in std::iter::once(fixtures_dir)
+        .chain(std::env::var_os("FABKUBE_REFERENCE").map(PathBuf::from))
     {
         for dir in entries(&root) {
             for version in ["1.4", "2.5", "3.1"] {
@@ -34,7 +35,7 @@ fn references() -> Vec<Reference> {
                     file.extension()
                         .is_some_and(|ending| ending == "block" || ending == "tx")
                 };
-                found.extend(files.into_iter().filter(is_artifact).map(|file| Reference {
+                references.extend(files.into_iter().filter(is_artifact).map(|file| Reference {
                     dir: dir.clone(),
                     version,
                     file,
@@ -42,15 +43,17 @@ fn references() -> Vec<Reference> {
             }
         }
     }
-    found
+    references
 }
 
 fn entries(dir: &Path) -> Vec<PathBuf> {
-    let names = Store::open(&plain_path(dir))
+    Store::open(&plain_path(dir))
         .unwrap()
         .list(Path::new(""))
-        .unwrap();
-    names.into_iter().map(|name| dir.join(name)).collect()
+        .unwrap()
+        .into_iter()
+        .map(|name| dir.join(name))
+        .collect()
 }
 
 impl Reference {

@@ -235,8 +235,11 @@ fn a_member_of_a_oneof_starts_anew_after_another() {
     let no_number = b"\x12\x00";
     let needed = |parts: &[&[u8]]| {
         let reader = super::read::Reader::new(MajorVersion::V2);
-        let read = reader.read(&parts.concat(), SignaturePolicy::schema());
-        read.unwrap().value["n_out_of"]["n"].clone()
+        reader
+            .read(&parts.concat(), SignaturePolicy::schema())
+            .unwrap()
+            .value["n_out_of"]["n"]
+            .clone()
     };
     assert_eq!(needed(&[signed_by, two_of, no_number]), 2);
     assert_eq!(needed(&[two_of, signed_by, no_number]), 0);

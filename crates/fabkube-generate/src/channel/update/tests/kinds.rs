@@ -59,10 +59,10 @@ fn refusals(network: Network, fixture: &str, current: &RunningConfig) -> Vec<Cod
 fn channel_created_by_transaction_only_updates_its_profile_sections() {
     // The orderers of the system channel created this from the transaction: it has their own
     // Orderer section and root values.
-    let mut known = group(&raft_two_orgs(), AddressForm::AsWritten);
-    known.policies.remove("Readers");
-    known.values.remove("Capabilities");
-    let current = running(known);
+    let mut on_channel = group(&raft_two_orgs(), AddressForm::AsWritten);
+    on_channel.policies.remove("Readers");
+    on_channel.values.remove("Capabilities");
+    let current = running(on_channel);
     let network = || network_with_channel(RAFT, "mychannel", "mychannel");
     assert_eq!(update(network(), RAFT, &current), (vec![], vec![], vec![]));
     let mut changed = network();
@@ -103,9 +103,9 @@ fn channel_created_by_transaction_only_updates_its_profile_sections() {
 #[test]
 fn consortium_orgs_are_added_and_removed() {
     let network = || network_with_channel(RAFT, "ordering", "SystemChannelGenesis");
-    let known = encoded(&network(), RAFT);
+    let on_channel = encoded(&network(), RAFT);
     assert_eq!(
-        update(network(), RAFT, &running(known.clone())).0,
+        update(network(), RAFT, &running(on_channel.clone())).0,
         Vec::<String>::new()
     );
     // A consortium is added, and an org leaves the existing one.
@@ -116,17 +116,20 @@ fn consortium_orgs_are_added_and_removed() {
         name: "Other".into(),
         orgs: vec![second],
     });
-    let (lines, _, codes) = update(changed, RAFT, &running(known.clone()));
+    let (lines, _, codes) = update(changed, RAFT, &running(on_channel.clone()));
     for line in [
         "+ /Channel/Consortiums/Other",
         "+ /Channel/Consortiums/Other/Org2MSP",
         "- /Channel/Consortiums/SampleConsortium/Org2MSP",
     ] {
-        assert!(lines.iter().any(|known| known == line), "{lines:?}");
+        assert!(
+            lines.iter().any(|printed_line| printed_line == line),
+            "{lines:?}"
+        );
     }
     assert_eq!(codes, [Code::OrgLeavesChannel]);
     // An external org stays unchanged, under its name in the channel.
-    let mut renamed = known.clone();
+    let mut renamed = on_channel.clone();
     let consortium = at(&mut renamed, &["Consortiums", "SampleConsortium"]);
     let first = consortium.groups.remove("Org1MSP").unwrap();
     consortium.groups.insert("First".into(), first);
@@ -143,20 +146,20 @@ fn consortium_orgs_are_added_and_removed() {
 #[test]
 fn consortiums_cannot_be_added_or_removed_or_change_their_msps() {
     let system = || network_with_channel(RAFT, "ordering", "SystemChannelGenesis");
-    let known = encoded(&system(), RAFT);
+    let on_channel = encoded(&system(), RAFT);
     let mut without = system();
     without.channels[0].config.consortiums = None;
     assert_eq!(
-        refusals(without, RAFT, &running(known.clone())),
+        refusals(without, RAFT, &running(on_channel.clone())),
         [Code::OrderersRefuse]
     );
-    let mut other = known.clone();
+    let mut other = on_channel.clone();
     other.groups.remove("Consortiums");
     assert_eq!(
         refusals(system(), RAFT, &running(other)),
         [Code::OrderersRefuse]
     );
-    let mut exchanged = known;
+    let mut exchanged = on_channel;
     let consortium = at(&mut exchanged, &["Consortiums", "SampleConsortium"]);
     let second = consortium.groups.remove("Org2MSP").unwrap();
     consortium.groups.insert("Org1MSP".into(), second);
@@ -207,12 +210,12 @@ fn an_idemix_org_changes_its_keys_or_stays_unchanged() {
     };
     write("IssuerPublicKey", "issuer");
     write("RevocationPublicKey", "revocation");
-    let mut known = encoded(&network(), RAFT);
+    let mut on_channel = encoded(&network(), RAFT);
     // An org is identified by its MSP ID, for every type of MSP.
-    let orgs = &mut at(&mut known, &["Application"]).groups;
+    let orgs = &mut at(&mut on_channel, &["Application"]).groups;
     let second = orgs.remove("Org2MSP").unwrap();
     orgs.insert("Second".into(), second);
-    let current = running(known);
+    let current = running(on_channel);
     assert_eq!(update(network(), RAFT, &current), (vec![], vec![], vec![]));
     write("IssuerPublicKey", "another");
     let (lines, _, _) = update(network(), RAFT, &current);
@@ -237,14 +240,17 @@ fn bft() -> Network {
 
 /// The BlockValidation policy after an update, the policy that its consenters need, and these
 /// consenters.
-fn block_validation(bytes: &[u8], known: &ConfigGroup) -> (Option<Policy>, Policy, Vec<Consenter>) {
+fn block_validation(
+    bytes: &[u8],
+    on_channel: &ConfigGroup,
+) -> (Option<Policy>, Policy, Vec<Consenter>) {
     let written = written(bytes).groups.remove("Orderer").unwrap();
-    let known = &known.groups["Orderer"];
+    let running_orderer = &on_channel.groups["Orderer"];
     let value = written
         .values
         .get("Orderers")
         .filter(|value| !value.value.is_empty())
-        .unwrap_or(&known.values["Orderers"]);
+        .unwrap_or(&running_orderer.values["Orderers"]);
     let mapping = Orderers::decode(value.value.as_slice())
         .unwrap()
         .consenter_mapping;
@@ -253,7 +259,7 @@ fn block_validation(bytes: &[u8], known: &ConfigGroup) -> (Option<Policy>, Polic
         .get("BlockValidation")
         .and_then(|policy| policy.policy.clone());
     (
-        policy.or_else(|| known.policies["BlockValidation"].policy.clone()),
+        policy.or_else(|| running_orderer.policies["BlockValidation"].policy.clone()),
         policy::bft_block_validation(&mapping),
         mapping,
     )
@@ -261,38 +267,38 @@ fn block_validation(bytes: &[u8], known: &ConfigGroup) -> (Option<Policy>, Polic
 
 #[test]
 fn bft_consenters_keep_their_certificates_and_order() {
-    let mut known = encoded(&bft(), BFT);
+    let mut on_channel = encoded(&bft(), BFT);
     assert_eq!(
-        update(bft(), BFT, &running(known.clone())),
+        update(bft(), BFT, &running(on_channel.clone())),
         (vec![], vec![], vec![])
     );
-    edit_consenters(&mut known, |consenters| {
+    edit_consenters(&mut on_channel, |consenters| {
         consenters.reverse();
         consenters[0].identity.splice(0..0, *b"# older\n");
         consenters[1].client_tls_cert.splice(0..0, *b"# older\n");
     });
     assert_eq!(
-        update(bft(), BFT, &running(known.clone())),
+        update(bft(), BFT, &running(on_channel.clone())),
         (vec![], vec![], vec![])
     );
     // Other changes do not affect them.
     let mut changed = bft();
     orderer(&mut changed).batch_timeout = "7s".into();
-    let (lines, bytes, _) = update(changed, BFT, &running(known.clone()));
+    let (lines, bytes, _) = update(changed, BFT, &running(on_channel.clone()));
     assert_eq!(lines, ["  /Channel/Orderer BatchTimeout 2s → 7s"]);
-    let (is, wanted, mapping) = block_validation(&bytes, &known);
+    let (is, wanted, mapping) = block_validation(&bytes, &on_channel);
     assert_eq!((is, mapping.len()), (Some(wanted), 4));
 }
 
 #[test]
 fn adding_a_bft_consenter_updates_the_validation_policy() {
     let files = encoded(&bft(), BFT);
-    let mut known = files.clone();
-    edit_consenters(&mut known, |consenters| {
+    let mut on_channel = files.clone();
+    edit_consenters(&mut on_channel, |consenters| {
         consenters.remove(1);
         consenters[0].identity.splice(0..0, *b"# older\n");
     });
-    let (lines, bytes, _) = update(bft(), BFT, &running(known.clone()));
+    let (lines, bytes, _) = update(bft(), BFT, &running(on_channel.clone()));
     let of_consenters: Vec<&String> = lines
         .iter()
         .filter(|line| line.contains(" consenter "))
@@ -303,7 +309,7 @@ fn adding_a_bft_consenter_updates_the_validation_policy() {
     let text = "+ /Channel/Orderer Orderers consenter 2 orderer.beta.example.org:7050, \
                 BetaOrdererMSP, identity orderer.beta.example.org (expires ";
     assert!(comes.starts_with(text), "{comes}");
-    let (is, wanted, mapping) = block_validation(&bytes, &known);
+    let (is, wanted, mapping) = block_validation(&bytes, &on_channel);
     assert_eq!(is, Some(wanted));
     let ids: Vec<u32> = mapping.iter().map(|consenter| consenter.id).collect();
     assert_eq!(
@@ -316,8 +322,8 @@ fn adding_a_bft_consenter_updates_the_validation_policy() {
 #[test]
 fn bft_consenters_are_added_and_removed_one_at_a_time() {
     let files = encoded(&bft(), BFT);
-    let mut known = files.clone();
-    edit_consenters(&mut known, |consenters| {
+    let mut on_channel = files.clone();
+    edit_consenters(&mut on_channel, |consenters| {
         consenters.drain(1..3);
         consenters[0].port = 9999;
         consenters[1].id = 9;
@@ -325,15 +331,15 @@ fn bft_consenters_are_added_and_removed_one_at_a_time() {
         consenters[1].server_tls_cert = vec![1];
     });
     let public = public_in(&bft(), &fixture_of(BFT));
-    let (updates, problems) = updates_of(bft(), &public, &running(known.clone()));
+    let (updates, problems) = updates_of(bft(), &public, &running(on_channel.clone()));
     assert!(!problems.has_errors(), "{problems:?}");
     let mut sizes = Vec::new();
     for update in updates.unwrap() {
-        let (is, wanted, mapping) = block_validation(&update.bytes, &known);
+        let (is, wanted, mapping) = block_validation(&update.bytes, &on_channel);
         assert_eq!(is, Some(wanted));
         sizes.push(mapping.len());
         // An update that only moves a consenter keeps the policy of the previous one.
-        let policies = &mut at(&mut known, &["Orderer"]).policies;
+        let policies = &mut at(&mut on_channel, &["Orderer"]).policies;
         policies.get_mut("BlockValidation").unwrap().policy = is;
     }
     assert_eq!(sizes, [3, 4, 5, 5, 4]);
@@ -341,20 +347,20 @@ fn bft_consenters_are_added_and_removed_one_at_a_time() {
 
 #[test]
 fn a_bft_id_moves_to_another_node_in_one_update() {
-    let mut known = encoded(&bft(), BFT);
-    edit_consenters(&mut known, |consenters| {
+    let mut on_channel = encoded(&bft(), BFT);
+    edit_consenters(&mut on_channel, |consenters| {
         consenters[1].host = "leaving.example.org".into();
         consenters[1].server_tls_cert = vec![1];
     });
-    let (_, bytes, _) = update(bft(), BFT, &running(known.clone()));
-    assert_eq!(block_validation(&bytes, &known).2.len(), 4);
+    let (_, bytes, _) = update(bft(), BFT, &running(on_channel.clone()));
+    assert_eq!(block_validation(&bytes, &on_channel).2.len(), 4);
 }
 
 #[test]
 fn a_policy_that_bft_orderers_refuse_is_corrected() {
-    let mut known = encoded(&bft(), BFT);
+    let mut on_channel = encoded(&bft(), BFT);
     // With the same keys as the consenters, but other bytes.
-    let mut other = known.clone();
+    let mut other = on_channel.clone();
     edit_consenters(&mut other, |consenters| {
         consenters[0]
             .identity
@@ -362,19 +368,19 @@ fn a_policy_that_bft_orderers_refuse_is_corrected() {
             .for_each(drop);
     });
     let policies = at(&mut other, &["Orderer"]).policies.clone();
-    at(&mut known, &["Orderer"]).policies = policies;
-    let (lines, bytes, _) = update(bft(), BFT, &running(known.clone()));
+    at(&mut on_channel, &["Orderer"]).policies = policies;
+    let (lines, bytes, _) = update(bft(), BFT, &running(on_channel.clone()));
     assert!(
         matches!(&lines[..], [line] if line.starts_with("  /Channel/Orderer policy BlockValidation ")),
         "{lines:?}"
     );
-    let (is, wanted, _) = block_validation(&bytes, &known);
+    let (is, wanted, _) = block_validation(&bytes, &on_channel);
     assert_eq!(is, Some(wanted));
 }
 
 #[test]
 fn bft_consenters_without_local_certificates_stay_unchanged() {
-    let known = encoded(&bft(), BFT);
+    let on_channel = encoded(&bft(), BFT);
     let mut network = bft();
     let Consensus::Bft { consenters, .. } = &mut orderer(&mut network).consensus else {
         panic!()
@@ -382,21 +388,21 @@ fn bft_consenters_without_local_certificates_stay_unchanged() {
     consenters[1].identity = CertificateSource::File(PathBuf::from("nowhere.crt"));
     consenters[2].consenter.server_tls_cert = CertificateSource::File(PathBuf::from("nowhere.crt"));
     assert_eq!(
-        update(network, BFT, &running(known)),
+        update(network, BFT, &running(on_channel)),
         (vec![], vec![], vec![Code::PartUnchanged; 2])
     );
 }
 
 #[test]
 fn bft_option_changes_are_named() {
-    let known = encoded(&bft(), BFT);
+    let on_channel = encoded(&bft(), BFT);
     let mut network = bft();
     let Consensus::Bft { options, .. } = &mut orderer(&mut network).consensus else {
         panic!()
     };
     options.request_batch_max_count = 7;
     options.sync_on_start = !options.sync_on_start;
-    let (lines, _, _) = update(network, BFT, &running(known));
+    let (lines, _, _) = update(network, BFT, &running(on_channel));
     let [count, sync] = lines.as_slice() else {
         panic!("{lines:?}")
     };

@@ -122,32 +122,32 @@ fn encode_capabilities_differently(group: &mut ConfigGroup) {
 #[test]
 fn equivalent_content_keeps_the_bytes_of_the_channel() {
     let network = raft_two_orgs();
-    let mut known = group(&network, AddressForm::AsWritten);
+    let mut on_channel = group(&network, AddressForm::AsWritten);
     // Renewed certificates with the same keys, another order of consenters and capabilities, and
     // settings that the files cannot contain.
-    edit_consenters(&mut known, |consenters| {
+    edit_consenters(&mut on_channel, |consenters| {
         consenters.reverse();
         consenters[0].client_tls_cert.splice(0..0, *b"# renewed\n");
     });
     change(
-        at(&mut known, &["Orderer"]),
+        at(&mut on_channel, &["Orderer"]),
         "ConsensusType",
         |consensus: &mut ConsensusType| consensus.state = 1,
     );
-    encode_capabilities_differently(&mut known);
+    encode_capabilities_differently(&mut on_channel);
     let name = "SampleConsortium".into();
-    known.add_value("Consortium", &Consortium { name }, "Admins");
-    at(&mut known, &["Application", "Org1MSP"]).mod_policy = "Writers".into();
-    at(&mut known, &["Application"])
+    on_channel.add_value("Consortium", &Consortium { name }, "Admins");
+    at(&mut on_channel, &["Application", "Org1MSP"]).mod_policy = "Writers".into();
+    at(&mut on_channel, &["Application"])
         .policies
         .get_mut("Admins")
         .unwrap()
         .mod_policy = "Readers".into();
     // An org is identified by its MSP ID.
-    let orgs = &mut at(&mut known, &["Application"]).groups;
+    let orgs = &mut at(&mut on_channel, &["Application"]).groups;
     let first = orgs.remove("Org1MSP").unwrap();
     orgs.insert("First".into(), first);
-    assert_eq!(lines(network, &running(known)), Vec::<String>::new());
+    assert_eq!(lines(network, &running(on_channel)), Vec::<String>::new());
 }
 
 #[test]
@@ -197,24 +197,24 @@ fn consenters_are_added_and_removed_one_at_a_time() {
     let network = raft_two_orgs();
     let files = group(&network, AddressForm::AsWritten);
     let certificate = |n: u8| vec![n];
-    let mut known = files.clone();
+    let mut on_channel = files.clone();
     // The channel lacks two of the three consenters. It has two others, one of them at an address
     // that stays.
-    edit_consenters(&mut known, |consenters| {
+    edit_consenters(&mut on_channel, |consenters| {
         consenters[1].server_tls_cert = certificate(1);
         consenters[2].server_tls_cert = certificate(2);
         consenters[2].host = "leaving.example.com".into();
     });
-    at(&mut known, &["Orderer"])
+    at(&mut on_channel, &["Orderer"])
         .groups
         .insert("LeavingMSP".into(), ConfigGroup::default());
-    at(&mut known, &["Orderer"]).version = 4;
+    at(&mut on_channel, &["Orderer"]).version = 4;
     change(
-        at(&mut known, &["Orderer"]),
+        at(&mut on_channel, &["Orderer"]),
         "BatchTimeout",
         |timeout: &mut BatchTimeout| timeout.timeout = "9s".into(),
     );
-    let current = running(known);
+    let current = running(on_channel);
     let updates = updates(network, &current).0.unwrap();
     let about = |update: &ChannelUpdate| {
         let line = |line: &String| {
@@ -251,7 +251,8 @@ fn changes_that_orderers_refuse_are_errors() {
         "ConsensusType",
         |consensus: &mut ConsensusType| consensus.r#type = "solo".into(),
     );
-    let refused = |known: &ConfigGroup| codes(&updates(raft_two_orgs(), &running(known.clone())).1);
+    let refused =
+        |on_channel: &ConfigGroup| codes(&updates(raft_two_orgs(), &running(on_channel.clone())).1);
     assert_eq!(refused(&solo), [Code::OrderersRefuse]);
     // Maintenance mode allows the change, and stays on.
     change(
@@ -314,8 +315,8 @@ fn the_consensus_state_changes_in_its_own_update() {
 fn a_configuration_from_a_file_is_used_unchanged() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("config.pb");
-    let known = group(&raft_two_orgs(), AddressForm::AsWritten);
-    let current = running(known.clone());
+    let on_channel = group(&raft_two_orgs(), AddressForm::AsWritten);
+    let current = running(on_channel.clone());
     let target = |group: ConfigGroup| {
         let config = fabric_proto::configtx::Config {
             sequence: 9,
@@ -334,12 +335,12 @@ fn a_configuration_from_a_file_is_used_unchanged() {
         )
     };
     // Go writes maps in any order, so this is not a change.
-    let mut other = known.clone();
+    let mut other = on_channel.clone();
     encode_capabilities_differently(&mut other);
-    assert_ne!(other, known);
+    assert_ne!(other, on_channel);
     assert!(target(other).0.is_empty());
     // In a complete configuration, other bytes of a certificate are a change.
-    let mut other = known.clone();
+    let mut other = on_channel.clone();
     edit_consenters(&mut other, |consenters| {
         let renewed = [b"# renewed\n", consenters[0].server_tls_cert.as_slice()].concat();
         consenters[0].client_tls_cert.clone_from(&renewed);
@@ -381,14 +382,14 @@ fn arbitrary_bytes_do_not_panic() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("file");
     let network = raft_two_orgs();
-    let known = group(&network, AddressForm::AsWritten);
-    let current = running(known.clone());
-    let mut other = known.clone();
+    let on_channel = group(&network, AddressForm::AsWritten);
+    let current = running(on_channel.clone());
+    let mut other = on_channel.clone();
     other.groups.remove("Application");
-    let update = delta::config_update("mychannel", &known, &other).unwrap();
+    let update = delta::config_update("mychannel", &on_channel, &other).unwrap();
     let config = fabric_proto::configtx::Config {
         sequence: 1,
-        channel_group: Some(known),
+        channel_group: Some(on_channel),
     };
     let envelope = ConfigUpdateEnvelope::unsigned(&update);
     let envelope = block::unsigned_update_transaction("mychannel", &envelope, None);

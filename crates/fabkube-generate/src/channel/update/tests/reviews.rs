@@ -71,12 +71,12 @@ fn variants(bytes: &[u8]) -> Vec<Variant> {
         return vec![Variant { path, bytes }];
     };
 
-    let mut all = Vec::new();
+    let mut mutated = Vec::new();
     for (index, field) in fields.iter().enumerate() {
         let mut add = |below: &[u64], content| {
             let mut fields = fields.clone();
             fields[index].content = content;
-            all.push(Variant {
+            mutated.push(Variant {
                 path: [&[field.number], below].concat(),
                 bytes: encode(&fields),
             });
@@ -104,17 +104,17 @@ fn variants(bytes: &[u8]) -> Vec<Variant> {
         ]
     );
     if is_entry {
-        return all;
+        return mutated;
     }
     for number in (1..=5).filter(|number| fields.iter().all(|field| field.number != *number)) {
         for content in [Content::Number(1), Content::Bytes(b"x".to_vec())] {
-            all.push(Variant {
+            mutated.push(Variant {
                 path: vec![number],
                 bytes: encode(&[&fields[..], &[Field { number, content }]].concat()),
             });
         }
     }
-    all
+    mutated
 }
 
 /// What people read about an update, without its fingerprint, which always differs.
@@ -132,8 +132,10 @@ struct Reviews {
 fn reviews(update: &[u8], channel: &RunningConfig) -> Option<Reviews> {
     let mut problems = Problems::new();
     let update = SignableUpdate::from_bytes(update, Place::default(), &mut problems).ok()?;
-    let summary = update.summary(&[], &mut problems).ok()?;
-    let summary = summary.replace(&update.fingerprint(), "");
+    let summary = update
+        .summary(&[], &mut problems)
+        .ok()?
+        .replace(&update.fingerprint(), "");
     Some(Reviews {
         has_ignored_field: summary.contains("orderers ignore")
             || problems.has_code(Code::UnknownFields),
@@ -188,8 +190,11 @@ fn changing_any_field_of_an_update_changes_its_review() {
         })
     };
     let variants = sweep::cases(variants, 15);
-    let unnoticed = variants.par_iter().filter(is_unnoticed);
-    let unnoticed: Vec<_> = unnoticed.map(|variant| &variant.path).collect();
+    let unnoticed: Vec<_> = variants
+        .par_iter()
+        .filter(is_unnoticed)
+        .map(|variant| &variant.path)
+        .collect();
     assert!(unnoticed.is_empty(), "{unnoticed:?}");
 }
 
@@ -203,8 +208,8 @@ fn the_mod_policy_of_a_new_element_is_shown_unless_it_is_the_usual_one() {
         let mut after = before.clone();
         add_acl(&mut after, mod_policy);
         let update = delta::config_update("mychannel", &before, &after).unwrap();
-        let found = reviews(&update.encode_to_vec(), &running(before.clone())).unwrap();
-        for text in [found.summary, found.effects] {
+        let review_texts = reviews(&update.encode_to_vec(), &running(before.clone())).unwrap();
+        for text in [review_texts.summary, review_texts.effects] {
             assert_eq!(text.contains("mod_policy"), is_shown, "{text}");
             assert!(!is_shown || text.contains(mod_policy), "{text}");
         }
@@ -213,11 +218,11 @@ fn the_mod_policy_of_a_new_element_is_shown_unless_it_is_the_usual_one() {
 
 #[test]
 fn only_an_administrator_asks_for_the_signatures_of_others() {
-    let own = Case::made();
+    let own_case = Case::made();
     let strangers = Case::empty();
     strangers.generate();
-    let network = &own.network;
-    let material = own.generate();
+    let network = &own_case.network;
+    let material = own_case.generate();
     let current = running(group_of(network, material.public(), AddressForm::AsWritten));
     let encoding = EncodingInput::new(network, material.public(), AddressForm::AsWritten);
     let problems = &mut Problems::new();
@@ -239,8 +244,11 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
         let signature = ConfigSignature::new(signed, &identities[0]).unwrap();
         current.signer_msp_id(wanted, &edit, &signature)
     };
-    assert_eq!(signer(&own, "Admin", &update).as_deref(), Some("Org1MSP"));
-    assert_eq!(signer(&own, "Admin", b"another update"), None);
-    assert_eq!(signer(&own, "User1", &update), None);
+    assert_eq!(
+        signer(&own_case, "Admin", &update).as_deref(),
+        Some("Org1MSP")
+    );
+    assert_eq!(signer(&own_case, "Admin", b"another update"), None);
+    assert_eq!(signer(&own_case, "User1", &update), None);
     assert_eq!(signer(&strangers, "Admin", &update), None);
 }

@@ -214,13 +214,12 @@ fn an_operator_only_repairs_until_all_manifests_are_applied() {
 #[test]
 fn an_operator_ignores_the_channels_of_its_partners() {
     let mut case = with_partners(|world| world.files.channels = ["one", "two"].into());
-    let own = case
-        .input
+    case.input
         .desired
         .nodes
         .iter_mut()
-        .filter(|node| node.org == "a");
-    own.for_each(|node| node.channels.truncate(1));
+        .filter(|node| node.org == "a")
+        .for_each(|node| node.channels.truncate(1));
     assert!(case.plan().is_empty());
 }
 

@@ -28,7 +28,7 @@ fn set_height(world: &mut World, height: u64) {
         .volumes
         .values_mut()
         .flat_map(|volume| volume.heights.values_mut());
-    ledgers.for_each(|known| *known = height);
+    ledgers.for_each(|ledger_height| *ledger_height = height);
 }
 
 fn forget_orderers(world: &mut World) {
@@ -54,8 +54,13 @@ impl Case {
 
     /// Gives an orderer to an org that this run does not act for.
     fn without_rights_to(mut self, name: &str) -> Self {
-        let mut nodes = self.input.desired.nodes.iter_mut();
-        nodes.find(|node| node.key.name == name).unwrap().org = "p".into();
+        self.input
+            .desired
+            .nodes
+            .iter_mut()
+            .find(|node| node.key.name == name)
+            .unwrap()
+            .org = "p".into();
         self.input.limits.orgs = Some(["o", "a", "b"].map(Into::into).into());
         self
     }

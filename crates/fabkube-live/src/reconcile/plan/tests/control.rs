@@ -12,8 +12,10 @@ impl Case {
 
     /// Changes the running channel's batch size, as if that gave a right to others.
     fn change_to_right(&mut self) {
-        let mut running = self.comparison().running.iter_mut();
-        let (key, setting) = running
+        let (key, setting) = self
+            .comparison()
+            .running
+            .iter_mut()
             .find(|(key, _)| key.is_value_named("BatchSize"))
             .unwrap();
         setting.digest = "theirs".into();
@@ -57,8 +59,10 @@ fn a_right_is_taken_back_with_consent() {
 #[test]
 fn a_right_that_our_earlier_files_granted_is_not_reported() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    let mut running = case.comparison().running.iter();
-    let (key, setting) = running
+    let (key, setting) = case
+        .comparison()
+        .running
+        .iter()
         .find(|(key, _)| key.is_value_named("BatchSize"))
         .unwrap();
     let setting = Some(GrantingSetting {

@@ -10,13 +10,16 @@ fn digests(version: &str) -> Digests {
 
 impl Case {
     /// The files have the digests `new`, and the cluster has `found`.
-    pub(super) fn with_digests(mut self, found: Digests) -> Self {
+    pub(super) fn with_digests(mut self, recorded: Digests) -> Self {
         self.input
             .channels
             .digests
             .insert("one".into(), digests("new"));
         let key = key(&names::digests_config_map(&self.input.desired.name, "one"));
-        self.observed.inventory.channel_digests.insert(key, found);
+        self.observed
+            .inventory
+            .channel_digests
+            .insert(key, recorded);
         self
     }
 
@@ -33,8 +36,8 @@ impl Case {
 
 #[test]
 fn digests_are_replaced_when_nothing_else_is_left() {
-    for found in [digests("old"), digests("new").with_unfinished_mark()] {
-        let mut case = Case::running().with_digests(found);
+    for recorded in [digests("old"), digests("new").with_unfinished_mark()] {
+        let mut case = Case::running().with_digests(recorded);
         assert_eq!(case.written_digests(), [digests("new")]);
     }
     assert!(
@@ -59,9 +62,9 @@ fn old_digests_are_marked_before_the_network_changes() {
     assert_eq!(case.written_digests(), std::slice::from_ref(&marked));
     assert_eq!(case.ready().len(), 1);
 
-    for found in [marked, digests("new")] {
+    for recorded in [marked, digests("new")] {
         assert_eq!(
-            Case::new(outdate).with_digests(found).ready(),
+            Case::new(outdate).with_digests(recorded).ready(),
             ["restart: o1"]
         );
     }
@@ -71,8 +74,8 @@ fn old_digests_are_marked_before_the_network_changes() {
 fn a_value_that_scripts_have_set_is_overwritten_without_consent() {
     let size = SettingKey::new(&["Orderer"], SettingPart::Value("BatchSize".into()));
     let hazards = |carried_out: &str| {
-        let found = Digests::parse(&format!("{} {size}", digest(carried_out.as_bytes())));
-        let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
+        let recorded = Digests::parse(&format!("{} {size}", digest(carried_out.as_bytes())));
+        let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(recorded);
         case.lose_record_of_updated_channel();
         case.comparison().running.get_mut(&size).unwrap().digest = "running".into();
         plan(&case.input, &case.observed).hazard_ids().len()
@@ -88,11 +91,11 @@ fn is_updated(recorded: &str, values: &[&str], rest: &str) -> bool {
         .iter()
         .map(|value| digest(value.as_bytes()))
         .collect();
-    let found = Digests::parse(&format!(
+    let deployed = Digests::parse(&format!(
         "{DIGEST_FORMAT} format\n{} {size}\n{rest}",
         values.join(",")
     ));
-    let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
+    let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(deployed);
     let record = case.observed.inventory.records.get_mut("one").unwrap();
     record
         .value_digests
@@ -129,8 +132,8 @@ fn an_edit_of_scripts_that_somebody_has_undone_stays_undone() {
 
 #[test]
 fn only_the_versions_of_chaincodes_outlast_their_digests() {
-    let found = Digests::parse("old a setting\nold another\nran version abc of assets");
-    let mut case = Case::running().with_digests(found.with_unfinished_mark());
+    let recorded = Digests::parse("old a setting\nold another\nran version abc of assets");
+    let mut case = Case::running().with_digests(recorded.with_unfinished_mark());
     let expected = Digests::parse("new a setting\nran version abc of assets");
     assert_eq!(case.written_digests(), [expected]);
 }

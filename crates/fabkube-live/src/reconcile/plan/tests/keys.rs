@@ -170,16 +170,21 @@ fn a_revocation_waits_for_a_node_with_only_a_new_signing_key() {
 #[test]
 fn a_peer_with_a_revoked_key_restarts_first_and_waits_for_no_endorsers() {
     let mut case = Case::new(|_| ());
-    let records = case.observed.inventory.records.values_mut();
-    records.for_each(|record| record.key_digests.clear());
+    case.observed
+        .inventory
+        .records
+        .values_mut()
+        .for_each(|record| record.key_digests.clear());
     let mut ready = |outdated: &[&str], revoked: &str| {
         case.input.facts.nodes_with_revoked_key = [key(revoked)].into();
         for node in &case.input.desired.nodes {
             let workload = case.observed.workloads.get_mut(&node.key).unwrap();
             workload.pods[0].is_outdated = outdated.contains(&&*node.key.name);
         }
-        let chaincodes = case.ledger("a0").chaincodes.values_mut();
-        chaincodes.for_each(|runnable| *runnable = Ok(Runnable::NoEndorsers));
+        case.ledger("a0")
+            .chaincodes
+            .values_mut()
+            .for_each(|runnable| *runnable = Ok(Runnable::NoEndorsers));
         case.ready()
     };
 
@@ -192,8 +197,11 @@ fn a_peer_with_a_revoked_key_restarts_first_and_waits_for_no_endorsers() {
 fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
     let mut case = Case::new(outdate);
     case.revoke("a");
-    let records = case.observed.inventory.records.values_mut();
-    records.for_each(|record| record.key_digests.clear());
+    case.observed
+        .inventory
+        .records
+        .values_mut()
+        .for_each(|record| record.key_digests.clear());
     assert_eq!(case.ready(), ["update channel: one"]);
     case.input.facts.nodes_with_revoked_key.insert(key("a1"));
     assert_eq!(case.ready(), ["restart: o1"]);

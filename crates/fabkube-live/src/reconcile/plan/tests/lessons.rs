@@ -32,8 +32,9 @@ pub(super) fn upgrade(world: &mut World) {
     let prepares = |step: &&Step| matches!(step.action, Action::Apply(_) | Action::Install { .. });
     for _ in 0..3 {
         let plan = world.plan();
-        let steps = plan.ready_steps().filter(prepares);
-        steps.for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
+        plan.ready_steps()
+            .filter(prepares)
+            .for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
         world.tick(|| true);
     }
 }
@@ -209,11 +210,11 @@ fn only_a_chaincode_without_data_gets_its_init_arguments() {
     };
     assert_eq!(call(|_| {}), LifecycleCall::Init);
     assert_eq!(
-        call(|found| found.is_instantiated = true),
+        call(|chaincode| chaincode.is_instantiated = true),
         LifecycleCall::Reinit
     );
-    let second = |found: &mut observed::ObservedChaincode| {
-        found.committed.as_mut().unwrap().sequence = Some(2);
+    let second = |chaincode: &mut observed::ObservedChaincode| {
+        chaincode.committed.as_mut().unwrap().sequence = Some(2);
     };
     assert_eq!(call(second), LifecycleCall::Reinit);
 }
@@ -227,17 +228,21 @@ fn an_upgrade_that_calls_init_needs_its_own_arguments() {
         let committed = case.chaincode().committed.as_mut().unwrap();
         committed.content.init_required = true;
         change(case.chaincode());
-        let refusals = case.plan().refusals.into_iter();
-        refusals
+        case.plan()
+            .refusals
+            .into_iter()
             .filter(|problem| problem.message.contains("upgradeArguments"))
             .count()
     };
     assert_eq!(refusals(Case::new(upgrade), |_| {}), 1);
     assert_eq!(refusals(Case::running(), |_| {}), 0);
-    assert_eq!(refusals(Case::running(), |found| found.committed = None), 0);
-    let replaces_instantiation = |found: &mut observed::ObservedChaincode| {
-        found.committed = None;
-        found.is_instantiated = true;
+    assert_eq!(
+        refusals(Case::running(), |chaincode| chaincode.committed = None),
+        0
+    );
+    let replaces_instantiation = |chaincode: &mut observed::ObservedChaincode| {
+        chaincode.committed = None;
+        chaincode.is_instantiated = true;
     };
     assert_eq!(refusals(Case::running(), replaces_instantiation), 1);
 }
@@ -254,7 +259,7 @@ fn fabric_1_4_instantiates_first_and_upgrades_later() {
         }
     };
     assert_eq!(
-        call(|found| found.committed = None),
+        call(|chaincode| chaincode.committed = None),
         LifecycleCall::Instantiate
     );
     assert_eq!(call(|_| {}), LifecycleCall::Upgrade);
@@ -350,10 +355,9 @@ fn a_follower_joins_a_new_channel_after_a_consenter() {
     let mut world = World::default();
     for _ in 0..3 {
         let plan = world.plan();
-        let steps = plan
-            .ready_steps()
-            .filter(|step| matches!(step.action, Action::Apply(_)));
-        steps.for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
+        plan.ready_steps()
+            .filter(|step| matches!(step.action, Action::Apply(_)))
+            .for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
         world.tick(|| true);
     }
     let mut input = world.input();

@@ -115,12 +115,15 @@ impl Case {
     }
 
     fn collection(&mut self) -> &mut StaticCollectionConfig {
-        let all = self.input.desired.channels[0].chaincodes[0]
+        let collections = self.input.desired.channels[0].chaincodes[0]
             .definition
             .collections
             .as_mut()
             .unwrap();
-        all.config[0].static_collection_config.as_mut().unwrap()
+        collections.config[0]
+            .static_collection_config
+            .as_mut()
+            .unwrap()
     }
 }
 

@@ -12,13 +12,13 @@ fn service(namespace: &str) -> ObjectKey {
 }
 
 /// A network whose files have the Service `shop/db`, which exists in this state.
-fn with_manifest(found: ObjectState) -> Case {
+fn with_manifest(state: ObjectState) -> Case {
     let mut case = Case::running();
     case.add_manifest(service("shop"));
     case.observed
         .inventory
         .objects
-        .insert(service("shop"), found);
+        .insert(service("shop"), state);
     case
 }
 

@@ -188,8 +188,8 @@ fn a_chaincode_that_fabkube_never_approved_does_not_count_as_removed() {
     let mut case = Case::running();
     case.input.desired.channels[0].chaincodes.clear();
     let record = case.observed.inventory.records.get_mut("one").unwrap();
-    for own in record.approvals.get_mut("cc").unwrap().values_mut() {
-        own.has_ever_matched_files = false;
+    for approval in record.approvals.get_mut("cc").unwrap().values_mut() {
+        approval.has_ever_matched_files = false;
     }
     case.plan();
     let record = &case.observed.inventory.records["one"];

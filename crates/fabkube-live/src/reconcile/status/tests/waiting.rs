@@ -95,9 +95,9 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
         .channels
         .digests
         .insert("trade".into(), desired::Digests::parse("2 BatchTimeout"));
-    let found = desired::Digests::parse("1 BatchTimeout").with_unfinished_mark();
+    let recorded = desired::Digests::parse("1 BatchTimeout").with_unfinished_mark();
     let name = fabkube_model::network::names::digests_config_map(&case.input.desired.name, "trade");
-    case.observed.inventory.channel_digests = [(key(&name), found)].into();
+    case.observed.inventory.channel_digests = [(key(&name), recorded)].into();
     let mut status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
     status.check_files_are_deployed(&case.rendered(), &case.observed);
     assert!(status.is_stuck());

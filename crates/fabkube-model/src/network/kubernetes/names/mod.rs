@@ -515,21 +515,21 @@ mod tests {
         );
         let network = format!("{}-{}", "a".repeat(41), "b".repeat(21));
         for mark in ["1", &"m".repeat(32)] {
-            let all = [
+            let job_names = [
                 "roll",
                 "org1-peers",
                 "org2-peers",
                 &format!("{}-peers", "o".repeat(60)),
             ]
             .map(|what| job(&network, what, mark));
-            for (index, name) in all.iter().enumerate() {
+            for (index, name) in job_names.iter().enumerate() {
                 assert_eq!(
                     check_dns_1035_label(name, MAX_LABEL_LENGTH),
                     Ok(()),
                     "{name}"
                 );
                 assert!(
-                    name.ends_with(mark) && !all[index + 1..].contains(name),
+                    name.ends_with(mark) && !job_names[index + 1..].contains(name),
                     "{name}"
                 );
             }

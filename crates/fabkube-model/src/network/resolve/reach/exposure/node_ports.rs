@@ -191,13 +191,14 @@ mod tests {
         range: &str,
         lock: &NodePorts,
     ) -> Result<(Vec<u16>, NodePorts), Vec<Code>> {
-        let all: Vec<_> = names
+        let wanted_ports: Vec<_> = names
             .iter()
             .map(|(name, declared)| wanted(name, *declared))
             .collect();
         let range = Spanned::without_place(range.to_owned());
-        let ((ports, allotted), problems) =
-            in_context(&sample::inputs(""), |cx| allocate(cx, &all, &range, lock));
+        let ((ports, allotted), problems) = in_context(&sample::inputs(""), |cx| {
+            allocate(cx, &wanted_ports, &range, lock)
+        });
         if problems.has_errors() {
             return Err(problems.iter().map(|problem| problem.code).collect());
         }
@@ -214,7 +215,8 @@ mod tests {
                 .insert(listener.as_str().to_owned(), port);
         }
         Ok((
-            all.iter()
+            wanted_ports
+                .iter()
                 .map(|wanted| ports[&(wanted.crypto_dir.as_str(), "grpc")])
                 .collect(),
             lock,
