@@ -289,7 +289,18 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
         row.is_scheduled() && has_usable_index && !is_in_newest_series
     });
 
+    let has_incomplete_backup = rows
+        .iter()
+        .any(|row| row.content == BackupIndex::INCOMPLETE);
+
     print(backup_table(rows).text())?;
+    if has_incomplete_backup {
+        terminal.show(Message::Advice(&advice!(
+            "note: an incomplete backup cannot be restored; unless it is still being written, \
+             remove it with {}",
+            command::on_cluster("backup delete NAME")
+        )));
+    }
     if has_earlier_series {
         terminal.show(Message::Advice(&advice!(
             "note: a new series begins when a volume is replaced, emptied or restored; `keep` \

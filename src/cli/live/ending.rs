@@ -41,8 +41,8 @@ pub(super) fn explain_deploy_error(error: Error, project_args: &ProjectArgs) -> 
         }
         Error::Backup(backup::Error::Store(_)) => anyhow!(
             "{message}\n  \
-             help: check `backup` in values.yaml, its credentials and its free space (`fabkube \
-             explain backup`)"
+             help: check `backup` in values.yaml, the store's free space, and that its credentials \
+             may list, read, write and delete files (`fabkube explain backup`)"
         ),
         Error::Backup(backup::Error::Interrupted) => signals::report_interruption("interrupted"),
         Error::Backup(backup::Error::TimedOut(_)) => ErrorWithAdvice(advice!(

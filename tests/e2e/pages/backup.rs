@@ -35,7 +35,7 @@ pub fn long_backup() {
 pub fn long_an_empty_network_keeps_the_real_backup() {
     needs::program("rclone");
     let [settings, commit, deploy, _] = Page::only("backup", "Back up").steps("Back up");
-    let [clone, restore, _] = Page::only("backup", "Restore").steps("Restore");
+    let [clone, list, restore] = Page::only("backup", "Restore").steps("Restore");
     let mut project = Project::init("disaster", "--orderers 1 --peers 1");
     // Unlike in the other tests, the peer waits for private data as long as Fabric's default says.
     project.edit("values.yaml", |values| values["peer"]["config"] = json!({}));
@@ -58,7 +58,7 @@ pub fn long_an_empty_network_keeps_the_real_backup() {
     assert_eq!(kept_backups.len(), 2, "{kept_backups:?}");
 
     project.sh(LOSE_THE_LAPTOP);
-    project.follow([&clone]);
+    project.follow([&clone, &list]);
     let start = Instant::now();
     let output = project.sh(&script(&restore).replace("friday", &real_backup));
     eprintln!("{output}restored after {:.0?}", start.elapsed());

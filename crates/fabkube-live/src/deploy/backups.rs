@@ -398,7 +398,7 @@ pub async fn run_scheduled_backup(
         Ok(index) => {
             let prune_result = prune_backups(live, &store, &prefix, keep_count, user)
                 .await
-                .or_else(|error| handle_prune_error(error, &name, user));
+                .or_else(|error| handle_prune_error(error, &name, |text| user.note(text)));
             // Flaws of the new backup take precedence over a failure to prune.
             check_no_flaws(&index)?;
             prune_result
@@ -417,14 +417,10 @@ pub async fn run_scheduled_backup(
 
 /// Turns a failure to prune after a complete backup into a warning or a refusal. The Job repeats a
 /// run after any error except a refusal, and would stop all nodes again.
-fn handle_prune_error(
-    error: Error,
-    backup_name: &str,
-    user: &impl UserInterface,
-) -> Result<(), Error> {
+fn handle_prune_error(error: Error, backup_name: &str, warn: impl Fn(&str)) -> Result<(), Error> {
     match error {
         Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error)) => {
-            user.note(&format!(
+            warn(&format!(
                 "warning: expired backups stay until the next run: {error}"
             ));
             Ok(())
@@ -510,4 +506,19 @@ fn check_no_flaws(index: &BackupIndex) -> Result<(), Error> {
         command::status()
     );
     Err(Problem::new(Code::MarkedBackup, message).help(help).into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_store_that_denies_deletions_causes_a_refusal_which_no_job_repeats() {
+        let denial = backup::Error::Store("403 Forbidden".to_owned());
+        let result = handle_prune_error(denial.into(), "nightly", |_| {});
+        assert!(matches!(
+            result,
+            Err(Error::Refused(_) | Error::Backup(backup::Error::Refused(_)))
+        ));
+    }
 }

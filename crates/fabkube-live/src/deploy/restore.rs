@@ -16,7 +16,7 @@ use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDbLocation, Desired, Key};
 use fabkube_model::network::names;
-use fabkube_model::words::list_at_most;
+use fabkube_model::words::{list_all, list_at_most};
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
@@ -45,6 +45,14 @@ impl BackupSession {
         let observed = new_volume_run().observe_objects().await?;
         let nodes_added_later = backup::nodes_added_since(&input.desired, &observed, &index);
         let targets = backup::restore_targets(input, &index, &nodes_added_later)?;
+        if targets.is_empty() {
+            let workloads: Vec<_> = input.scope().stateful_sets().collect();
+            return Err(self
+                .store
+                .unsaved_nodes_problem(&index, &workloads)
+                .await?
+                .into());
+        }
 
         let missing_workloads: BTreeSet<_> = input
             .scope()
@@ -91,7 +99,7 @@ impl BackupSession {
         new_volume_run()
             .check_secrets_writable(&updated_manifests, &targets)
             .await?;
-        let data_loss = describe_data_loss(&input.desired, &index, &targets);
+        let data_loss = describe_data_loss(&input.desired, &index, &targets, unusable_copies);
         user.confirm(Question::DataLoss(&data_loss)).await?;
 
         let manifests_to_deploy = match &full_build {
@@ -231,16 +239,26 @@ fn describe_data_loss(
     desired: &Desired,
     index: &BackupIndex,
     targets: &[backup::RestoreTarget<'_>],
+    unusable_copies: UnusableCopies,
 ) -> String {
     let max_listed = 4;
-    let nodes = list_at_most(
-        max_listed,
-        targets.iter().map(|target| &target.workload.key.name),
-    );
+    let (saved, unsaved): (Vec<_>, Vec<_>) = targets
+        .iter()
+        .map(|target| target.workload)
+        .partition(|workload| index.has_volumes_of(workload));
     let mut text = format!(
-        "replace the data of {nodes} with that of {}",
+        "replace the data of {} with that of {}",
+        list_at_most(max_listed, saved.iter().map(|node| &node.key.name)),
         index.formatted_time()
     );
+    if !unsaved.is_empty() {
+        text += ", empty ";
+        text += &list_all(unsaved.iter().map(|node| &node.key.name));
+    }
+    // The copies are verified only after the question.
+    if unusable_copies == UnusableCopies::Accept {
+        text += ", empty any peer whose copy is damaged";
+    }
 
     let is_restored = |key| targets.iter().any(|target| &target.workload.key == key);
     let has_external_couchdb = desired
@@ -265,6 +283,49 @@ fn describe_data_loss(
 
     let lost_blocks = heights
         .iter()
-        .map(|(channel, height)| format!("`{channel}` from block {height} on"));
-    format!("{text}, and lose {}", list_at_most(max_listed, lost_blocks))
+        .map(|(channel, height)| format!("`{channel}` from number {height} on"));
+    text += &format!(
+        ", and lose any blocks of {}, and any newer channel",
+        list_at_most(max_listed, lost_blocks)
+    );
+
+    let newer_channels: Vec<_> = desired
+        .channels
+        .iter()
+        .filter(|channel| !heights.contains_key(&channel.name))
+        .map(|channel| format!("`{}`", channel.name))
+        .collect();
+    if !newer_channels.is_empty() {
+        text += &format!(", such as {}", list_all(newer_channels.iter()));
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::reconcile::plan::tests::Case;
+
+    #[test]
+    fn the_question_names_emptied_peers_and_newer_channels() {
+        let input = Case::running().input;
+        let mut index = BackupIndex::new("monday", &input, 0);
+        index.heights.insert("old".to_owned(), 4);
+        index.volumes.push(backup::SavedVolume {
+            owner: "orderers".to_owned(),
+            ..Default::default()
+        });
+        let mut targets = backup::restore_targets(&input, &index, &[]).unwrap();
+        targets.retain(|target| ["o0", "a0"].contains(&target.workload.key.name.as_str()));
+
+        let text = describe_data_loss(&input.desired, &index, &targets, UnusableCopies::Refuse);
+        for words in [
+            "data of o0 with",
+            ", empty a0,",
+            "any blocks of `old`",
+            "`one`",
+        ] {
+            assert!(text.contains(words), "{text}");
+        }
+    }
 }

@@ -74,14 +74,20 @@ fn progress_summary(status: &Status) -> String {
 }
 
 /// Removes the time from a line of the Job's log, because it would make a repeated line look like a
-/// change. Scripts begin their lines with `12:00:00`, and fabkube's image with a timestamp and a
-/// level.
+/// change. Scripts begin their lines with `12:00:00`, and fabkube's image with a timestamp, a
+/// level and a module, which are removed too.
 fn without_timestamp(line: &str) -> &str {
     match line.split_once(' ') {
         Some((time, rest))
             if time.starts_with(|c: char| c.is_ascii_digit()) && time.contains(':') =>
         {
-            rest.trim_start().trim_start_matches("INFO ")
+            let event = rest.trim_start().trim_start_matches("INFO ");
+            match event.split_once(": ") {
+                Some((module, message)) if module.contains("::") && module.contains("fabkube") => {
+                    message
+                }
+                _ => event,
+            }
         }
         _ => line,
     }
@@ -108,6 +114,7 @@ mod tests {
         for line in [
             "12:00:07 a: joined\u{1b}",
             "2026-12-31T12:00:07Z  INFO a: joined\u{1b}",
+            "2026-12-31T12:00:07Z  INFO fabkube_live::engine::agent: a: joined",
         ] {
             let job = Finding {
                 severity: FindingSeverity::Error,

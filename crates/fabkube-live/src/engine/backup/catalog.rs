@@ -33,9 +33,7 @@ impl BackupStore {
     /// missing, damaged, or for another key.
     pub async fn open_index(&self, name: &str) -> Result<BackupIndex, Error> {
         let Some(file) = self.find_index(name).await? else {
-            return Err(
-                BackupIndex::unusable_problem(name, "was not found, or is incomplete").into(),
-            );
+            return Err(BackupIndex::unusable_problem(name, BackupIndex::INCOMPLETE).into());
         };
         Ok(file.open(name, self.key.as_ref())?)
     }

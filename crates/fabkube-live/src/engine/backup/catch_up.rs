@@ -45,13 +45,20 @@ impl VolumeRun<'_> {
     ) -> Result<(), Error> {
         const MAX_LISTED_PEERS: usize = 3;
 
-        // Skip peers that are not in the backup: they are empty until `apply` joins them again.
-        let mut pending_peers: Vec<_> = restored_subset
-            .targets
-            .iter()
-            .filter(|target| restored_subset.index.has_volumes_of(target.workload))
-            .filter_map(|target| self.desired_peer(&target.workload.key))
-            .collect();
+        let mut pending_peers = Vec::new();
+        for target in &restored_subset.targets {
+            let Some(peer) = self.desired_peer(&target.workload.key) else {
+                continue;
+            };
+            if restored_subset.index.has_volumes_of(target.workload) {
+                pending_peers.push(peer);
+            } else {
+                self.progress.note(&format!(
+                    "note: `{}` is empty, and has no channel until the next `apply`",
+                    peer.key
+                ));
+            }
+        }
         if pending_peers.is_empty() {
             return Ok(());
         }
@@ -72,8 +79,9 @@ impl VolumeRun<'_> {
             });
             if pending_peers.is_empty() {
                 let seconds = started_at.elapsed().as_secs();
-                self.progress
-                    .note(&format!("the peers have caught up, after {seconds}s"));
+                self.progress.note(&format!(
+                    "the restored peers have caught up, after {seconds}s"
+                ));
                 return Ok(());
             }
 

@@ -319,13 +319,15 @@ impl<'a> VolumeRun<'a> {
                     .volumes
                     .iter()
                     .find(|volume| volume.owner == owner && volume.name == volume_name);
-                let (verb, volume) = match saved_volume {
-                    Some(volume) => ("restoring", volume),
-                    None => ("emptying", &SavedVolume::default()),
-                };
                 let claim = stateful_set.claim(volume_name, ordinal);
-                self.progress
-                    .begin(&format!("{verb} {claim}"), volume.size());
+                let volume = if let Some(volume) = saved_volume {
+                    self.progress
+                        .begin(&format!("restoring {claim}"), volume.size());
+                    volume
+                } else {
+                    self.progress.note(&format!("emptying {claim}"));
+                    &SavedVolume::default()
+                };
 
                 // The restore has begun, so an error must not claim that nothing was changed.
                 let archives = self

@@ -162,6 +162,26 @@ impl BackupStore {
         Ok(Problem::new(Code::NoConsent, losses.join("; ")).help(help))
     }
 
+    /// The refusal of a backup that has none of the `workloads`. It names an older one that has any.
+    pub(crate) async fn unsaved_nodes_problem(
+        &self,
+        index: &BackupIndex,
+        workloads: &[&DesiredWorkload],
+    ) -> Result<Problem, Error> {
+        let problem = BackupIndex::unusable_problem(&index.name, "has none of these nodes");
+        for name in self.older_backup_names(index).await? {
+            let older = self.open_index(&name).await?;
+            if let Some(node) = workloads.iter().find(|node| older.has_volumes_of(node)) {
+                return Ok(problem.help(format!(
+                    "restore the older backup `{name}` of {}, which has `{}`",
+                    older.formatted_time(),
+                    node.key
+                )));
+            }
+        }
+        Ok(problem)
+    }
+
     /// The names of the same network's earlier backups, newest first.
     async fn older_backup_names(&self, index: &BackupIndex) -> Result<Vec<String>, Error> {
         let mut times_and_names = BTreeSet::new();

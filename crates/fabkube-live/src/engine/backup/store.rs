@@ -6,6 +6,7 @@ use super::{Error, store_error};
 use crate::cluster::Cluster;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::{Desired, Key};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::fs::{self, UserPath};
 use fabkube_model::network::backup::BackupLocation;
 use fabkube_model::{advice, command};
@@ -69,12 +70,14 @@ struct StoreCredentials(BTreeMap<String, Vec<u8>>);
 
 impl StoreCredentials {
     /// Reads the credentials from the Secret `secret_name`. `None` if the settings name no Secret,
-    /// or if the environment has this `env_variable`.
+    /// or if the environment has this `env_variable`. `literals` are the options with which kubectl
+    /// creates a missing Secret.
     async fn read_unless_in_environment(
         cluster: &Result<Cluster, crate::cluster::Error>,
         namespace: &str,
         secret_name: Option<&str>,
         env_variable: &str,
+        literals: &str,
     ) -> Result<Option<Self>, Error> {
         let Some(secret_name) = secret_name else {
             return Ok(None);
@@ -92,6 +95,19 @@ impl StoreCredentials {
         };
         match read_secret.await {
             Ok(values) => Ok(Some(Self(values))),
+            Err(crate::cluster::Error::NotFound(_)) => {
+                let message =
+                    format!("the store's Secret `{namespace}/{secret_name}` was not found");
+                let create = format!("create secret generic {secret_name} {literals}");
+                let help = advice!(
+                    "create it with {}; outside the CronJob, you can instead export the \
+                     credentials, such as `{env_variable}`",
+                    command::kubectl_in(namespace, &create)
+                );
+                Err(Problem::new(Code::UnusableBackup, message)
+                    .help(help)
+                    .into())
+            }
             Err(error) => Err(Error::Store(format!(
                 "cannot read the Secret `{namespace}/{secret_name}`, and `{env_variable}` is not \
                  set: {error}"
@@ -168,6 +184,7 @@ impl BackupStore {
                     namespace,
                     secret.as_deref(),
                     env_variable,
+                    "--from-literal accessKeyId=ID --from-literal secretAccessKey=KEY",
                 )
                 .await?;
                 Self::open_s3(&BucketUrl::new(url), region, credentials)
@@ -179,6 +196,7 @@ impl BackupStore {
                     namespace,
                     secret.as_deref(),
                     env_variable,
+                    "--from-literal sas='TOKEN'",
                 )
                 .await?;
                 Self::open_azure(&BucketUrl::new(url), credentials)

@@ -129,10 +129,12 @@ impl BackupStore {
         }
         let help = advice!(
             "if you have another copy of the store, copy its folder `{}` back; otherwise, if your \
-             nodes are healthy, {} saves a complete backup, and repairs the parts that they still \
-             have",
+             nodes are healthy, {} saves a complete backup. If this one is still damaged after \
+             that, it stays so: a restore can use only its intact volumes, and names the others \
+             before it changes a node; or delete it with {}",
             pool_folder(index.pool),
-            command::on_cluster("backup create")
+            command::on_cluster("backup create"),
+            command::on_cluster(format!("backup delete {}", index.name))
         );
         Err(problem.help(help).into())
     }

@@ -291,6 +291,9 @@ impl SavedVolume {
 }
 
 impl BackupIndex {
+    /// What [`Self::unusable_problem`] says about a backup without an index.
+    pub const INCOMPLETE: &str = "was not found, or is incomplete";
+
     /// The size of all volumes in bytes, before compression.
     pub fn size(&self) -> u64 {
         self.volumes

@@ -194,7 +194,7 @@ pub(crate) fn nodes_added_since(
 }
 
 /// The StatefulSets whose volumes a restore replaces. Fails if the backup does not fit the files,
-/// has none of the nodes, or would restore only some orderers. If the orderers are restored, nodes
+/// or would restore only some orderers. If the orderers are restored, nodes
 /// that the backup lacks start empty, because they would be ahead. `added_nodes` is the result of
 /// `nodes_added_since`.
 pub fn restore_targets<'a>(
@@ -231,12 +231,6 @@ pub fn restore_targets<'a>(
             channels_with_logs_to_discard: channels_without_raft_log(index, workload).collect(),
         })
         .collect();
-    if targets.is_empty() {
-        return Err(BackupIndex::unusable_problem(
-            &index.name,
-            "has none of these nodes",
-        ));
-    }
     Ok(targets)
 }
 

@@ -36,7 +36,7 @@ mod rollout;
 mod secrets;
 mod signatures;
 #[cfg(test)]
-pub(super) mod tests;
+pub(crate) mod tests;
 mod unread;
 mod unrecorded;
 

@@ -162,3 +162,19 @@ async fn a_failing_store_empties_no_peer() {
     fs::remove_dir_all(fixture.dir.path()).unwrap();
     assert!(restore().await.starts_with("Store("));
 }
+
+#[tokio::test]
+async fn a_backup_without_the_nodes_names_an_older_one() {
+    let fixture = Fixture::new();
+    save(&fixture, 1, "state").await;
+    let mut index = save(&fixture, 2, "state").await;
+    index.volumes.clear();
+    for (node, is_in_older) in [("peer0", true), ("peer10", false)] {
+        let problem = fixture
+            .store
+            .unsaved_nodes_problem(&index, &[&workload(node)])
+            .await
+            .unwrap();
+        assert_eq!(format!("{problem:?}").contains("`day1`"), is_in_older);
+    }
+}
