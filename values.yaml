@@ -566,7 +566,7 @@ jobs:
     # The image tag. Keep 2.5 for every version of Fabric.
     tag: 2.5.16
   resources:
-    requests: {cpu: 50m, memory: 64Mi}
+    requests: {cpu: 50m, memory: 128Mi}
   nodeSelector: {}
   # Kubernetes tolerations. They replace those in `defaults`.
   # tolerations: []

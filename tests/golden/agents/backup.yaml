@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-af81ae9c12ef56d99370
+    checksum/manifest: sha256-23121ca596e198f0b6f3
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid
@@ -389,7 +389,7 @@ spec:
               resources:
                 requests:
                   cpu: 50m
-                  memory: 64Mi
+                  memory: 128Mi
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities:

@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-50541c33f55afaa74186
+    checksum/manifest: sha256-85976615709d20926f94
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow
@@ -246,7 +246,7 @@ spec:
         resources:
           requests:
             cpu: 50m
-            memory: 64Mi
+            memory: 128Mi
         securityContext:
           allowPrivilegeEscalation: false
           capabilities:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-a06e01b07b
+  name: trade-job-fc384851a9
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
           resources:
             requests:
               cpu: 50m
-              memory: 64Mi
+              memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

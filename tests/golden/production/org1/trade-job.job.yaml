@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-79ae22c550
+  name: trade-job-18508d2ff7
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
           resources:
             requests:
               cpu: 50m
-              memory: 64Mi
+              memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-74199eae1d
+  name: trade-job-5c64259a4f
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
           resources:
             requests:
               cpu: 50m
-              memory: 64Mi
+              memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-96d28175f3
+  name: sample-job-d5afdbf79c
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
           resources:
             requests:
               cpu: 50m
-              memory: 64Mi
+              memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
