@@ -31,7 +31,7 @@ impl EndorsedTransaction {
             data: update_envelope.encode_to_vec(),
         };
         Ok(Self {
-            // The header has no transaction ID, so the hash of the update stands in for one.
+            // The header has no transaction ID, so use the hash of the update instead.
             id: hex::encode(Sha256::digest(update)),
             channel: channel.to_owned(),
             result: Vec::new(),

@@ -64,7 +64,7 @@ impl CallerOptions<'_> {
             return Err(invalid_option_error("--user", message, user_names));
         };
 
-        // Revoked users sort last, so that they sign only if nobody else can.
+        // Prefer a signer whose certificate is not revoked.
         candidates.sort_by_key(|candidate| candidate.is_revoked);
         for candidate in &candidates {
             if let Some(credentials) = candidate.credentials {

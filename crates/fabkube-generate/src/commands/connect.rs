@@ -40,7 +40,7 @@ impl UserOptions<'_> {
         let org_certs = material.public().org(org.id);
         let mut users: Vec<_> = org_certs.users_with_certificates(org).collect();
         users.retain(|(user, _)| self.user.is_none_or(|name| user.has_name(name)));
-        // Revoked users sort last, so that they are selected only if there is no other.
+        // Prefer a user whose certificate is not revoked.
         users.sort_by_key(|(_, identity)| org_certs.revocations.is_revoked(&identity.signing_cert));
         let Some((user, _)) = users.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());

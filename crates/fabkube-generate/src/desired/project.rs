@@ -107,7 +107,7 @@ impl ProjectFacts {
         component == names::EXTERNAL_NODE || self.can_own_namespace(desired, namespace)
     }
 
-    /// Whether a namespace is no partner's, or also has workloads of this project.
+    /// Whether a namespace does not belong to a partner, or also has workloads of this project.
     pub fn can_own_namespace(&self, desired: &Desired, namespace: &str) -> bool {
         !self.partner_namespaces.contains(namespace)
             || desired

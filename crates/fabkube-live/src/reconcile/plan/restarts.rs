@@ -175,7 +175,7 @@ impl<'a> Planner<'a> {
                     .with_reason("its gateway would keep using removed orderers")
                     .deferred_if(!can_restart);
             }
-            // Ready peers restart one at a time. An unready one serves nobody, so it need not wait.
+            // Ready peers restart one at a time. An unready peer gets no calls, so it need not wait.
             if self.is_ready(node) {
                 let is_only_peer = org_peers.len() == 1;
                 step.interrupts_clients =

@@ -126,7 +126,7 @@ fn decrypt_key(
         Err(failure) => return Ok(Err(failure)),
     };
 
-    // The header names the key's path, so that nobody can move a sealed key to another owner.
+    // The header contains the key's path, so a sealed key that was moved is rejected.
     let header = header_line(store, &entry.key_path);
     let Some(key_bytes) = plaintext.expose().strip_prefix(header.as_bytes()) else {
         return Ok(Err(DecryptFailure::Damaged));
