@@ -1,13 +1,13 @@
 //! `fabkube backup`: saves and restores the volumes of a running network.
 
 use super::apply::PlanArgs;
-use super::user::{Terminal, describe_backup};
+use super::user::Terminal;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
-use fabkube_live::deploy::{self, AppliedBy, BackupAccess, BackupSession, Message, UserInterface};
+use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Message, UserInterface};
 use fabkube_live::engine::backup;
 use fabkube_live::reconcile::PlanInput;
 use fabkube_live::reconcile::backup::{BackupIndex, SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
@@ -225,7 +225,7 @@ struct Row {
 impl Row {
     fn new(backup: BackupIndex, input: &PlanInput) -> Self {
         let mut content = match backup.check_network(input) {
-            Ok(()) => describe_backup(&backup),
+            Ok(()) => backup.summary(),
             Err(problem) => describe_problem(&backup.name, &problem),
         };
         for flaw in &backup.flaws {
@@ -259,13 +259,7 @@ fn describe_problem(name: &str, problem: &Problem) -> String {
 
 async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyhow::Result<()> {
     let mut rows = Vec::new();
-    // Errors are converted to `deploy::Error`, because error reporting downcasts to that type.
-    for name in session
-        .store
-        .backup_names()
-        .await
-        .map_err(deploy::Error::from)?
-    {
+    for name in session.store.backup_names().await? {
         rows.push(match session.store.open_index(&name).await {
             Ok(index) => Row::new(index, &session.input),
             Err(backup::Error::Refused(problem)) => Row {
@@ -273,7 +267,7 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
                 name,
                 ..Row::default()
             },
-            Err(error) => return Err(deploy::Error::from(error).into()),
+            Err(error) => return Err(error.into()),
         });
     }
     if rows.is_empty() {

@@ -19,12 +19,11 @@ use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Turns an error of `apply`, `repair` or a backup into the error that sets the exit code. Its
+/// Turns an error of `plan`, `apply` or an agent into the error that sets the exit code. Its
 /// details and its remedy are printed here, or added to the returned error.
 pub(super) fn explain_deploy_error(error: Error, project_args: &ProjectArgs) -> anyhow::Error {
-    let message = one_line(&error.to_string());
     match error {
-        Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error)) => error.into(),
+        Error::Cluster(error) => error.into(),
         Error::Step(error) => error.into(),
         Error::Stop(stop) => stop.into(),
         Error::Refused(problems) => fail_with_problems(project_args, &problems),
@@ -36,22 +35,32 @@ pub(super) fn explain_deploy_error(error: Error, project_args: &ProjectArgs) -> 
             changes_made,
             remaining_plan,
         } => report_interrupted_run(changes_made, &remaining_plan),
-        Error::Backup(backup::Error::Refused(problem)) => {
-            fail_with_problems(project_args, &[*problem])
-        }
-        Error::Backup(backup::Error::Store(_)) => anyhow!(
+    }
+}
+
+/// Turns an error of `backup` or `repair` into the error that sets the exit code, with its remedy.
+pub(super) fn explain_backup_error(
+    error: backup::Error,
+    project_args: &ProjectArgs,
+) -> anyhow::Error {
+    let message = one_line(&error.to_string());
+    match error {
+        backup::Error::Cluster(error) => error.into(),
+        backup::Error::Deploy(error) => explain_deploy_error(error, project_args),
+        backup::Error::Refused(problem) => fail_with_problems(project_args, &[*problem]),
+        backup::Error::Store(_) => anyhow!(
             "{message}\n  \
              help: check `backup` in values.yaml, the store's free space, and that its credentials \
              may list, read, write and delete files (`fabkube explain backup`)"
         ),
-        Error::Backup(backup::Error::Interrupted) => signals::report_interruption("interrupted"),
-        Error::Backup(backup::Error::TimedOut(_)) => ErrorWithAdvice(advice!(
+        backup::Error::Interrupted => signals::report_interruption("interrupted"),
+        backup::Error::TimedOut(_) => ErrorWithAdvice(advice!(
             "{message}\n  \
              help: {} shows why; correct that, and run the command again",
             command::status()
         ))
         .into(),
-        Error::Backup(backup::Error::Failed(_)) => {
+        backup::Error::Failed(_) => {
             anyhow!("{message}\n  help: run the command again")
         }
     }

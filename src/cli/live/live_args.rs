@@ -131,7 +131,11 @@ impl ClusterAccess {
     }
 
     fn explain_error(error: anyhow::Error, project_args: &ProjectArgs) -> anyhow::Error {
-        // Unwrap a deploy error first, because it can contain a cluster error or a node failure.
+        // Unwrap these errors first, because they can contain a cluster error or a node failure.
+        let error = match error.downcast::<fabkube_live::engine::backup::Error>() {
+            Ok(backup_error) => super::ending::explain_backup_error(backup_error, project_args),
+            Err(error) => error,
+        };
         let error = match error.downcast::<deploy::Error>() {
             Ok(deploy_error) => super::ending::explain_deploy_error(deploy_error, project_args),
             Err(error) => error,

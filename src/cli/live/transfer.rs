@@ -2,7 +2,7 @@
 
 use crate::cli::progress::TerminalProgress;
 use crate::cli::report::Reporter;
-use fabkube_live::engine::backup::CopyProgress;
+use fabkube_live::deploy::CopyProgress;
 use fabkube_model::advice::Advice;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 

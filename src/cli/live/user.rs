@@ -8,17 +8,15 @@ use crate::cli::chaincode::build;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
-use fabkube_live::deploy::{DeployTarget, Message, Question, UserInterface};
+use fabkube_live::deploy::{CopyProgress, DeployTarget, Message, Question, UserInterface};
 use fabkube_live::engine::RunEvent;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::Step;
-use fabkube_live::reconcile::backup::BackupIndex;
 use fabkube_live::reconcile::progress::Consent;
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::network::ChaincodeServer;
 use fabkube_model::words::count;
 use fabkube_model::{advice, command};
-use indicatif::HumanBytes;
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 use tokio::task::spawn_blocking;
@@ -146,17 +144,6 @@ impl UserInterface for Terminal<'_> {
             Message::Review(proposal, review) => {
                 print_ignoring_errors(proposals::review_text(proposal, review));
             }
-            Message::BackupSaved(backup) => reporter.print_line(format!(
-                "saved `{}`: {}; wrote {} to the store",
-                backup.index.name,
-                describe_backup(&backup.index),
-                HumanBytes(backup.bytes_written)
-            )),
-            Message::BackupIntact(index) => reporter.print_line(format!(
-                "`{}` is intact: {}",
-                index.name,
-                describe_backup(index)
-            )),
             Message::WaitingForLease(holder) => reporter.print_line(lease_wait_message(holder)),
         }
     }
@@ -265,15 +252,9 @@ impl UserInterface for Terminal<'_> {
         move |event| printer.show(event)
     }
 
-    fn copy_progress(&self) -> impl fabkube_live::engine::backup::CopyProgress {
+    fn copy_progress(&self) -> impl CopyProgress {
         CopyBar::new(self.project_args.reporter.clone())
     }
-}
-
-/// Describes a backup by its size and its number of volumes, such as `1.50 GiB in 5 volumes`.
-pub(super) fn describe_backup(index: &BackupIndex) -> String {
-    let volumes = count(index.volumes.len(), "volume");
-    format!("{} in {volumes}", HumanBytes(index.size()))
 }
 
 /// Prints to stdout. A closed pipe is ignored, because it would end the run with exit code 0.

@@ -1,11 +1,11 @@
-//! Creates, lists, verifies and deletes the backups of a project. `engine::backup` copies the data.
+//! Creates, lists, verifies and deletes the backups of a project. `transfer` copies the data.
 
 use super::prepare::{DeployOptions, Prepared, read_retired_keys};
-use super::{Error, Message, Question, UserInterface, discarding_warnings};
+use super::{Message, Question, UserInterface, discarding_warnings};
 use crate::cluster::{self, Cluster};
 use crate::engine::Live;
 use crate::engine::LoadedAgent;
-use crate::engine::backup::{self, BackupStore, VolumeRun, pool_folder};
+use crate::engine::backup::{BackupStore, Error, VolumeRun, pool_folder, unfreed_parts_warning};
 use crate::reconcile::backup::{BackupIndex, IndexFile, KeyedHash, SCHEDULED_PREFIX};
 use crate::reconcile::{PlanInput, RunScope};
 use fabkube_generate::commands;
@@ -15,6 +15,7 @@ use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Network, backup as settings};
 use fabkube_model::words::{list_at_most, timestamp};
 use fabkube_model::{advice, command};
+use indicatif::HumanBytes;
 use rand_core::{OsRng, RngCore};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -164,7 +165,7 @@ impl BackupSession {
         let retired_keys = read_retired_keys(&self.options.project, &self.network)?;
         let index = self.store.open_index(name).await?;
         self.store.verify(&index, &user.copy_progress()).await?;
-        user.show(Message::BackupIntact(&index));
+        user.note(&format!("`{}` is intact: {}", index.name, index.summary()));
         for flaw in &index.flaws {
             user.note(&format!("warning: the backup is marked, because {flaw}"));
         }
@@ -179,8 +180,8 @@ impl BackupSession {
     /// The index of a backup, without authenticating it; `None` if it is missing or unreadable.
     async fn readable_index(&self, name: &str) -> Result<Option<IndexFile>, Error> {
         match self.store.find_index(name).await {
-            Err(backup::Error::Refused(_)) => Ok(None),
-            index => Ok(index?),
+            Err(Error::Refused(_)) => Ok(None),
+            index => index,
         }
     }
 
@@ -273,8 +274,8 @@ impl BackupSession {
 
         match self.free_parts_under_lease(user).await {
             Ok(()) => {}
-            Err(error @ backup::Error::Refused(_)) => {
-                user.show(Message::Advice(&backup::unfreed_parts_warning(&error)));
+            Err(error @ Error::Refused(_)) => {
+                user.show(Message::Advice(&unfreed_parts_warning(&error)));
             }
             Err(error) => {
                 user.note(&format!(
@@ -289,7 +290,7 @@ impl BackupSession {
     }
 
     /// Takes the Leases, and frees the parts that no backup needs.
-    async fn free_parts_under_lease(&self, user: &impl UserInterface) -> Result<(), backup::Error> {
+    async fn free_parts_under_lease(&self, user: &impl UserInterface) -> Result<(), Error> {
         let namespaces = self.input.scope().managed_namespaces();
         let on_wait = |holder: &str| user.show(Message::WaitingForLease(holder));
         let origin = self.store.origin(self.live()?).await?;
@@ -379,7 +380,7 @@ pub async fn run_scheduled_backup(
     let recipient = secret_data.remove(settings::RECIPIENT).unwrap_or_default();
     let hmac_key = secret_data.remove(settings::HMAC_KEY).unwrap_or_default();
     let key = BackupKey::for_writing(&recipient, &hmac_key)
-        .ok_or_else(|| backup::Error::Store(format!("the Secret `{secret_ref}` has no key")))?;
+        .ok_or_else(|| Error::Store(format!("the Secret `{secret_ref}` has no key")))?;
 
     // `open` takes a `Result` because the CLI can use some stores without a cluster.
     let connection = Ok(live.cluster.clone());
@@ -405,7 +406,7 @@ pub async fn run_scheduled_backup(
         }
         // A store error can mean that the store is full, so delete incomplete backups. After other
         // errors they are kept, so that the next run can reuse their uploaded parts.
-        Err(error @ Error::Backup(backup::Error::Store(_))) => {
+        Err(error @ Error::Store(_)) => {
             // Only a new backup shows which series is current, so all complete ones stay.
             let keep_all = usize::MAX;
             let _ = prune_backups(live, &store, &prefix, keep_all, user).await;
@@ -419,15 +420,13 @@ pub async fn run_scheduled_backup(
 /// run after any error except a refusal, and would stop all nodes again.
 fn handle_prune_error(error: Error, backup_name: &str, warn: impl Fn(&str)) -> Result<(), Error> {
     match error {
-        Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error)) => {
+        Error::Cluster(error) => {
             warn(&format!(
                 "warning: expired backups stay until the next run: {error}"
             ));
             Ok(())
         }
-        Error::Backup(backup::Error::Store(reason)) => {
-            Err(failed_expiry_problem(backup_name, &reason).into())
-        }
+        Error::Store(reason) => Err(failed_expiry_problem(backup_name, &reason).into()),
         error => Err(error),
     }
 }
@@ -458,7 +457,7 @@ async fn prune_backups(
                 .free_unused_parts_or_warn()
                 .await;
         }
-        Ok::<_, backup::Error>(pruned)
+        Ok::<_, Error>(pruned)
     };
 
     let ignore_wait = |_holder: &str| {};
@@ -490,7 +489,12 @@ async fn create_backup(
     let saved_backup = VolumeRun::new(live, store, user.timeout(), &user.copy_progress())
         .create(input, name, user.interrupted())
         .await?;
-    user.show(Message::BackupSaved(&saved_backup));
+    user.note(&format!(
+        "saved `{}`: {}; wrote {} to the store",
+        saved_backup.index.name,
+        saved_backup.index.summary(),
+        HumanBytes(saved_backup.bytes_written)
+    ));
     Ok(saved_backup.index)
 }
 
@@ -514,11 +518,8 @@ mod tests {
 
     #[test]
     fn a_store_that_denies_deletions_causes_a_refusal_which_no_job_repeats() {
-        let denial = backup::Error::Store("403 Forbidden".to_owned());
-        let result = handle_prune_error(denial.into(), "nightly", |_| {});
-        assert!(matches!(
-            result,
-            Err(Error::Refused(_) | Error::Backup(backup::Error::Refused(_)))
-        ));
+        let denial = Error::Store("403 Forbidden".to_owned());
+        let result = handle_prune_error(denial, "nightly", |_| {});
+        assert!(matches!(result, Err(Error::Refused(_))));
     }
 }

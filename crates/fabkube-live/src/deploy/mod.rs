@@ -24,10 +24,9 @@ pub use repair::repair;
 pub use target::DeployTarget;
 
 use crate::cluster;
-use crate::engine::{RunEvent, StepError, backup};
+use crate::engine::{RunEvent, StepError};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Step;
-use crate::reconcile::backup::BackupIndex;
 use crate::reconcile::damage::Damage;
 use crate::reconcile::progress::{Consent, Ending};
 use fabkube_generate::channel::{Review, SignableUpdate};
@@ -76,12 +75,38 @@ pub trait UserInterface {
     fn loop_progress(&self) -> impl Fn(RunEvent<'_>);
 
     /// Returns a display for the progress of copying volumes, which lasts until it is dropped.
-    fn copy_progress(&self) -> impl backup::CopyProgress;
+    fn copy_progress(&self) -> impl CopyProgress;
 
     /// Shows a line of progress or advice.
     fn note(&self, text: &str) {
         self.show(Message::Note(text));
     }
+}
+
+/// Receives the progress of a copy.
+pub trait CopyProgress {
+    /// Reports that a copy of about `bytes` bytes begins, and that the previous one has ended.
+    /// `what` describes it for the user.
+    fn begin(&self, what: &str, bytes: u64);
+    /// Like [`Self::begin`], for a copy that can run beside earlier ones, and adds to their total.
+    fn begin_concurrent(&self, what: &str, bytes: u64) {
+        self.begin(what, bytes);
+    }
+    /// Reports that `bytes` more bytes of the current copy are done.
+    fn advance(&self, bytes: u64);
+    /// Shows a line of text to the user.
+    fn note(&self, text: &str);
+    /// Shows a note that suggests a command.
+    fn advise(&self, advice: &Advice) {
+        self.note(&advice.text_without_options());
+    }
+}
+
+/// Shows no progress.
+impl CopyProgress for () {
+    fn begin(&self, _: &str, _: u64) {}
+    fn advance(&self, _: u64) {}
+    fn note(&self, _: &str) {}
 }
 
 /// Something that a command shows to the user, and that needs no answer.
@@ -98,10 +123,6 @@ pub enum Message<'a> {
     Plan(&'a DeployTarget, &'a Plan),
     /// What a proposal would do to its channel.
     Review(&'a SignableUpdate, &'a Review),
-    /// This backup has been saved completely.
-    BackupSaved(&'a backup::SavedBackup),
-    /// The backup with this index has been verified.
-    BackupIntact(&'a BackupIndex),
     /// The command waits, because the run with this name holds the Lease.
     WaitingForLease(&'a str),
 }
@@ -132,8 +153,6 @@ pub enum Error {
     Cluster(#[from] cluster::Error),
     #[error(transparent)]
     Step(#[from] StepError),
-    #[error(transparent)]
-    Backup(#[from] backup::Error),
     #[error(transparent)]
     Stop(#[from] Stop),
     /// The command cannot continue because of these problems, which are not reported yet.

@@ -3,8 +3,9 @@
 
 use super::state::CommandState;
 use super::target::DeployTarget;
-use super::{Error, Question, UserInterface, run_until};
-use crate::engine::backup::{BackupStore, RepairOutcome, VolumeRun};
+use super::{Question, UserInterface, run_until};
+use crate::deploy;
+use crate::engine::backup::{BackupStore, Error, RepairOutcome, VolumeRun};
 use crate::reconcile::action::Step;
 use crate::reconcile::damage::{self, Cure, Damage, NodeFault};
 use crate::reconcile::history::RunKind;
@@ -54,7 +55,7 @@ async fn repair_until_healthy(
         let observed = target.live.observe_for_plan(&target.deployment).await?;
         let mut plan = reconcile::plan(&target.input, &observed);
         if !plan.refusals.is_empty() {
-            return Err(Error::Refused(plan.refusals));
+            return Err(deploy::Error::Refused(plan.refusals).into());
         }
         // Reuse the last diagnosis, because a crash-looping pod shows no damage while it restarts.
         if let Some(Ending::Refused(last_plan)) = &previous_failure {
@@ -65,7 +66,7 @@ async fn repair_until_healthy(
         let cures = damage::next_cures(input.scope(), &observed, &damage, &applied_cures)?;
         if cures.is_empty() {
             if let Some(ending) = previous_failure {
-                return Err(Error::NotConverged(ending.into(), user.timeout()));
+                return Err(deploy::Error::NotConverged(ending.into(), user.timeout()).into());
             }
             if plan.is_empty() {
                 break;

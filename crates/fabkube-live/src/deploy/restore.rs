@@ -4,12 +4,12 @@ use super::backups::BackupSession;
 use super::prepare::{AppliedBy, Prepared, prepare_despite_faults, read_retired_keys};
 use super::state::CommandState;
 use super::target::DeployTarget;
-use super::{Error, Message, Question, UserInterface, discarding_warnings, run_until};
+use super::{Message, Question, UserInterface, discarding_warnings, run_until};
 use crate::cluster::{self, Manifests};
+use crate::deploy;
 use crate::engine::Live;
 use crate::engine::backup::{
-    Error as BackupError, MissingStatefulSets, RestorableSubset, Restoration, UnusableCopies,
-    VolumeRun,
+    Error, MissingStatefulSets, RestorableSubset, Restoration, UnusableCopies, VolumeRun,
 };
 use crate::reconcile::backup::{self, BackupIndex};
 use crate::reconcile::history::RunKind;
@@ -144,7 +144,7 @@ impl BackupSession {
         live: &Live,
         restored_subset: &RestorableSubset<'_>,
         user: &impl UserInterface,
-    ) -> Result<(), BackupError> {
+    ) -> Result<(), Error> {
         let progress = user.copy_progress();
         let volume_run = VolumeRun::new(live, &self.store, user.timeout(), &progress);
         let result = run_until(
@@ -152,7 +152,7 @@ impl BackupSession {
             Box::pin(volume_run.wait_for_catch_up(restored_subset)),
         )
         .await
-        .unwrap_or(Err(BackupError::Interrupted));
+        .unwrap_or(Err(Error::Interrupted));
         if result.is_err() {
             user.note("note: the data is restored, and the peers catch up without fabkube");
         }
@@ -166,6 +166,7 @@ impl BackupSession {
         discarding_warnings(|problems| {
             prepare_despite_faults(self.network.clone(), options, problems)
         })
+        .map_err(Error::Deploy)
     }
 }
 
@@ -212,7 +213,7 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
             ));
             Ok(())
         }
-        ending => Err(Error::NotConverged(Box::new(ending), user.timeout())),
+        ending => Err(deploy::Error::NotConverged(Box::new(ending), user.timeout()).into()),
     }
 }
 

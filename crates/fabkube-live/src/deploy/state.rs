@@ -110,14 +110,14 @@ impl CommandState {
     /// Writes the command's history entry, and returns its result. After a success, also
     /// deletes outdated Jobs. `None` means that the command was interrupted: this then releases the
     /// Leases, and fails with [`Error::Interrupted`].
-    pub(super) async fn finish<T>(
+    pub(super) async fn finish<T, E: From<Error>>(
         self,
         target: &DeployTarget,
-        result_unless_interrupted: Option<Result<T, Error>>,
-    ) -> Result<T, Error> {
+        result_unless_interrupted: Option<Result<T, E>>,
+    ) -> Result<T, E> {
         let live = &target.live;
         let Some(result) = result_unless_interrupted else {
-            return Err(self.finish_interrupted(target).await);
+            return Err(self.finish_interrupted(target).await.into());
         };
 
         // After a change, even a Job that has succeeded no longer describes the network.
@@ -130,7 +130,9 @@ impl CommandState {
         let (outcome, reason) = self.outcome_and_reason;
         self.journal.end(live, outcome, reason).await;
         if result.is_ok() {
-            live.delete_jobs(outdated_jobs).await?;
+            live.delete_jobs(outdated_jobs)
+                .await
+                .map_err(Error::Cluster)?;
         }
         result
     }

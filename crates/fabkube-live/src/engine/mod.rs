@@ -13,6 +13,7 @@ mod execute;
 mod journal;
 mod ledger;
 mod metrics;
+mod node_failure;
 mod observe;
 mod driver;
 mod peers;
@@ -33,6 +34,7 @@ pub(crate) use execute::{Executor, ProposalHandler};
 pub(crate) use journal::Journal;
 pub use journal::outcome_and_reason;
 pub use ledger::Caller;
+pub use node_failure::NodeFailure;
 pub use peers::Peers;
 pub use transactions::{Reply, TransactionOutcome};
 

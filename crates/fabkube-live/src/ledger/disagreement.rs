@@ -1,8 +1,7 @@
 //! Why endorsers have computed different results for the same call.
 
 use super::key::LedgerKey;
-use super::transaction::policy_text;
-use super::value::Value;
+use super::value::{Value, policy_text};
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
 use fabric_proto::effects::{Effects, ValueUpdate};

@@ -17,13 +17,14 @@ mod summary;
 mod transaction;
 mod value;
 
+pub use crate::engine::NodeFailure;
 pub use activity::{BlockActivity, ChannelActivity, Count};
 pub use browser::{LedgerBrowser, TX_ID_LENGTH, parse_tx_height};
 pub use disagreement::{Disagreement, PeerAnswer};
 pub use explanation::Explanation;
 pub use index::{KeyChange, LedgerIndex, StateEntry};
 pub use key::{KeySelection, LedgerKey};
-pub use source::{BlockSource, Error, NodeFailure};
+pub use source::{BlockSource, Error};
 pub use summary::{BlockSummary, LedgerIdentity, Summary};
 pub use transaction::TransactionDetails;
 pub use value::{Value, ValueFormat};

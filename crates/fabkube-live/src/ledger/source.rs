@@ -1,26 +1,9 @@
 //! Where blocks come from, and what can go wrong.
 
-use fabkube_generate::desired::DesiredNode;
+use crate::engine::NodeFailure;
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use std::ops::Range;
-
-/// A failed call, with the node that was called.
-#[derive(Clone, Debug, thiserror::Error)]
-#[error("{node}: {error}")]
-pub struct NodeFailure {
-    pub node: String,
-    pub error: fabric_client::Error,
-}
-
-impl NodeFailure {
-    pub(crate) fn new(node: &DesiredNode, error: fabric_client::Error) -> Self {
-        Self {
-            node: node.key.name.clone(),
-            error,
-        }
-    }
-}
 
 /// Why a ledger cannot be read.
 #[derive(Debug, thiserror::Error)]

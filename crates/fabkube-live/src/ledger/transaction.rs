@@ -3,11 +3,11 @@
 use super::explanation::Explanation;
 use super::key::{LedgerKey, describe_range};
 use super::summary::{LedgerIdentity, Summary};
-use super::value::Value;
-use fabkube_generate::channel::{Verdict, signature_rule, verify_signatures};
+use super::value::{Value, policy_text};
+use fabkube_generate::channel::{Verdict, verify_signatures};
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::configtx::Config;
-use fabric_proto::effects::{Height, ValueUpdate, Write, decode_key_policy};
+use fabric_proto::effects::{Height, ValueUpdate, Write};
 use serde::Serialize;
 
 /// Everything about one transaction.
@@ -134,15 +134,5 @@ impl KeyWrite {
             before: None,
             policy: write.policy.as_deref().map(policy_text),
         }
-    }
-}
-
-/// An encoded key-level endorsement policy as text. Empty if `bytes` is empty, and the shortened
-/// bytes if they cannot be decoded.
-pub(super) fn policy_text(bytes: &[u8]) -> String {
-    match decode_key_policy(bytes).as_ref().and_then(signature_rule) {
-        Some(rule) => rule.to_string(),
-        None if bytes.is_empty() => String::new(),
-        None => Value::new(bytes).truncated(64),
     }
 }

@@ -1,7 +1,9 @@
 //! Bytes in the form that people can read best.
 
+use fabkube_generate::channel::signature_rule;
 use fabkube_model::guard;
 use fabric_proto::effects::StateKey;
+use fabric_proto::effects::decode_key_policy;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 
@@ -80,6 +82,16 @@ impl Value {
 
 fn is_unprintable(c: char) -> bool {
     c.is_control() && !matches!(c, '\n' | '\r' | '\t')
+}
+
+/// An encoded key-level endorsement policy as text. Empty if `bytes` is empty, and the shortened
+/// bytes if they cannot be decoded.
+pub(crate) fn policy_text(bytes: &[u8]) -> String {
+    match decode_key_policy(bytes).as_ref().and_then(signature_rule) {
+        Some(rule) => rule.to_string(),
+        None if bytes.is_empty() => String::new(),
+        None => Value::new(bytes).truncated(64),
+    }
 }
 
 #[cfg(test)]

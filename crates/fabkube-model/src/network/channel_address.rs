@@ -19,17 +19,15 @@ pub struct Address {
     pub node: Option<NodeId>,
 }
 
-impl AddressForm {
-    /// The host and port of `address` in this form: as deployed, or as written.
-    pub fn host_port_of(self, address: &Address) -> &HostPort {
-        match self {
-            AddressForm::Deployed => address.deployed_host_port(),
-            AddressForm::AsWritten => &address.written,
+impl Address {
+    /// The host and port in the given form: as deployed, or as written.
+    pub fn host_port(&self, form: AddressForm) -> &HostPort {
+        match form {
+            AddressForm::Deployed => self.deployed_host_port(),
+            AddressForm::AsWritten => &self.written,
         }
     }
-}
 
-impl Address {
     /// The address in the configuration of a deployed channel: the external one if there is one,
     /// and otherwise the one inside the cluster.
     pub fn deployed_host_port(&self) -> &HostPort {

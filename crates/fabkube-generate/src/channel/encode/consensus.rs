@@ -79,7 +79,7 @@ fn raft_consenter(
     encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<RaftConsenter, Stop> {
-    let address = encoding.address_form.host_port_of(&consenter.address);
+    let address = consenter.address.host_port(encoding.address_form);
     let mut read_pem = |source| certificate_pem(source, encoding, &consenter.place, problems);
     Ok(RaftConsenter {
         host: address.host.clone(),

@@ -240,7 +240,7 @@ pub(super) fn new_application_org_group_with_msp(
     if !org.anchor_peers.is_empty() {
         let mut anchor_peers = Vec::new();
         for anchor in &org.anchor_peers {
-            let address = address_form.host_port_of(&anchor.address);
+            let address = anchor.address.host_port(address_form);
             anchor_peers.push(peer::AnchorPeer {
                 host: address.host.clone(),
                 port: i32::from(address.port),
@@ -350,7 +350,7 @@ fn encode_addresses(list: &[Address], address_form: AddressForm) -> OrdererAddre
     OrdererAddresses {
         addresses: list
             .iter()
-            .map(|address| address_form.host_port_of(address).to_string())
+            .map(|address| address.host_port(address_form).to_string())
             .collect(),
     }
 }

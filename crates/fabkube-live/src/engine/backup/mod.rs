@@ -43,11 +43,12 @@ pub use store::BackupStore;
 
 use super::Live;
 use crate::cluster::{self, Backoff, Cluster, Script, StatefulSet, VOLUME_HELPER};
+use crate::deploy::{self, CopyProgress};
 use crate::reconcile::retry::RETRY_TIME_LIMIT;
 use crate::reconcile::{Observed, other_network_problem};
 use fabkube_generate::desired::{CouchDbLocation, DesiredWorkload, Key};
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
+use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::network::Paths;
 use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
@@ -71,6 +72,9 @@ pub enum Error {
     /// A request to Kubernetes has failed.
     #[error(transparent)]
     Cluster(#[from] cluster::Error),
+    /// Reading the files, asking for consent or running the loop has failed.
+    #[error(transparent)]
+    Deploy(#[from] deploy::Error),
     /// The store for backups cannot be opened, read or written, for this reason.
     #[error("cannot use the store for backups: {0}")]
     Store(String),
@@ -94,6 +98,12 @@ impl From<Problem> for Error {
     }
 }
 
+impl From<Stop> for Error {
+    fn from(stop: Stop) -> Self {
+        Self::Deploy(stop.into())
+    }
+}
+
 /// An [`Error::Store`] with the text of `error`, shortened and without the queries of URLs.
 fn store_error(error: impl std::fmt::Display) -> Error {
     // The query of a URL can contain a token.
@@ -113,25 +123,6 @@ fn delete_command(backup_name: &str) -> command::SuggestedCommand {
         "backup delete {}",
         command::shell_quoted(backup_name)
     ))
-}
-
-/// Receives the progress of a copy.
-pub trait CopyProgress {
-    /// Reports that a copy of about `bytes` bytes begins, and that the previous one has ended.
-    /// `what` describes it for the user.
-    fn begin(&self, what: &str, bytes: u64);
-    /// Like [`Self::begin`], for a copy that can run beside earlier ones, and adds to their total.
-    fn begin_concurrent(&self, what: &str, bytes: u64) {
-        self.begin(what, bytes);
-    }
-    /// Reports that `bytes` more bytes of the current copy are done.
-    fn advance(&self, bytes: u64);
-    /// Shows a line of text to the user.
-    fn note(&self, text: &str);
-    /// Shows a note that suggests a command.
-    fn advise(&self, advice: &Advice) {
-        self.note(&advice.text_without_options());
-    }
 }
 
 /// A borrowed receiver for the progress of a backup, a restore or a repair.

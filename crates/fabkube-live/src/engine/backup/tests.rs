@@ -21,12 +21,6 @@ mod salvage;
 #[cfg(target_os = "linux")]
 mod volumes;
 
-impl CopyProgress for () {
-    fn begin(&self, _: &str, _: u64) {}
-    fn advance(&self, _: u64) {}
-    fn note(&self, _: &str) {}
-}
-
 /// A store in a temporary folder.
 struct Fixture {
     dir: TempDir,

@@ -9,7 +9,9 @@ use base64::prelude::BASE64_STANDARD;
 use fabkube_generate::channel::OrdererType;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_model::diag::{Code, Problem};
+use fabkube_model::words::count;
 use fabkube_model::{advice, command};
+use indicatif::HumanBytes;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -300,6 +302,12 @@ impl BackupIndex {
             .iter()
             .map(SavedVolume::size)
             .fold(0, u64::saturating_add)
+    }
+
+    /// The backup's size and number of volumes, such as `1.50 GiB in 5 volumes`.
+    pub fn summary(&self) -> String {
+        let volumes = count(self.volumes.len(), "volume");
+        format!("{} in {volumes}", HumanBytes(self.size()))
     }
 
     /// The number of blocks in each channel for which the backup has recorded it, by name.

@@ -2,15 +2,19 @@
 
 use super::*;
 use crate::channel::testing::group_of;
-use crate::crypto::SigningIdentity;
-use crate::crypto::tests::Case;
+use crate::crypto::{KeyRequest, KeyRequirement, Material, SigningIdentity, provision};
+use fabkube_model::diag::NoProgress;
 use fabkube_model::fs::testing::plain_path;
+use fabkube_model::lock::Lock;
+use fabkube_model::network::sample;
+use fabkube_model::store::Store;
 use fabkube_model::sweep;
 use fabric_proto::configtx::ConfigSignature;
 use fabric_proto::orderer::BatchSize;
 use fabric_proto::peer::{Acls, ApiResource};
 use prost::encoding::{decode_varint, encode_varint};
 use rayon::prelude::*;
+use tempfile::TempDir;
 
 /// A field of any protobuf message.
 #[derive(Clone)]
@@ -216,13 +220,25 @@ fn the_mod_policy_of_a_new_element_is_shown_unless_it_is_the_usual_one() {
     }
 }
 
+/// Generates the keys of `network` into a new folder.
+fn generate_keys(network: &Network) -> (TempDir, Material) {
+    let dir = tempfile::tempdir().unwrap();
+    let store = Store::open_for_private_keys(&plain_path(dir.path())).unwrap();
+    let lock = Lock::default();
+    let request = KeyRequest {
+        is_frozen: false,
+        private_keys: KeyRequirement::Required,
+        ..KeyRequest::new(network, &store, &lock)
+    };
+    let material = provision(&request, &NoProgress, &mut Problems::new()).unwrap();
+    (dir, material)
+}
+
 #[test]
 fn only_an_administrator_asks_for_the_signatures_of_others() {
-    let own_case = Case::made();
-    let strangers = Case::empty();
-    strangers.generate();
-    let network = &own_case.network;
-    let material = own_case.generate();
+    let network = &sample::two_orgs();
+    let (own_keys, material) = generate_keys(network);
+    let (strangers, _) = generate_keys(network);
     let current = running(group_of(network, material.public(), AddressForm::AsWritten));
     let encoding = EncodingInput::new(network, material.public(), AddressForm::AsWritten);
     let problems = &mut Problems::new();
@@ -234,21 +250,19 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
         .unwrap()
         .unwrap();
 
-    let mut signer = |case: &Case, user: &str, signed: &[u8]| {
+    let mut signer = |keys: &TempDir, user: &str, signed: &[u8]| {
         let folder =
             format!("peerOrganizations/org1.example.com/users/{user}@org1.example.com/msp");
-        let folder =
-            fabkube_model::store::Store::open_for_private_keys(&plain_path(case.path(&folder)))
-                .unwrap();
+        let folder = Store::open_for_private_keys(&plain_path(keys.path().join(folder))).unwrap();
         let identities = SigningIdentity::read(&folder, "Org1MSP", problems).unwrap();
         let signature = ConfigSignature::new(signed, &identities[0]).unwrap();
         current.signer_msp_id(wanted, &edit, &signature)
     };
     assert_eq!(
-        signer(&own_case, "Admin", &update).as_deref(),
+        signer(&own_keys, "Admin", &update).as_deref(),
         Some("Org1MSP")
     );
-    assert_eq!(signer(&own_case, "Admin", b"another update"), None);
-    assert_eq!(signer(&own_case, "User1", &update), None);
+    assert_eq!(signer(&own_keys, "Admin", b"another update"), None);
+    assert_eq!(signer(&own_keys, "User1", &update), None);
     assert_eq!(signer(&strangers, "Admin", &update), None);
 }
