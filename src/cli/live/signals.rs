@@ -30,6 +30,17 @@ pub(super) async fn terminated() {
     std::future::pending::<()>().await;
 }
 
+/// Sends SIGTERM to a program. Unlike `Child::kill`, this lets it stop its own children.
+#[cfg(unix)]
+pub(super) fn terminate(child: &tokio::process::Child) {
+    use rustix::process::{Pid, Signal, kill_process};
+
+    if let Some(pid) = child.id().and_then(|id| Pid::from_raw(id.cast_signed())) {
+        // The program may have ended meanwhile, and the caller waits for it in any case.
+        let _ = kill_process(pid, Signal::TERM);
+    }
+}
+
 /// Prints a text, and returns the error for the exit code after Ctrl-C.
 pub(super) fn report_interruption(text: impl Into<Text>) -> anyhow::Error {
     report::print_error_or_warning(text);

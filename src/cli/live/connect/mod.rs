@@ -19,9 +19,10 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::net::Ipv4Addr;
-use std::process::{Child, Command, ExitStatus};
+use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 use tokio::net::TcpListener;
+use tokio::process::{Child, Command};
 use variables::Variables;
 
 /// How long a warning is not printed again. A client that retries would cause it many times.
@@ -162,20 +163,15 @@ async fn bind_listeners(forwards: &mut [PortForward]) -> anyhow::Result<Vec<TcpL
 
 /// Waits until a program ends, and passes SIGTERM on to it.
 async fn wait_for_exit(child: &mut Child) -> std::io::Result<ExitStatus> {
-    const POLL_INTERVAL: Duration = Duration::from_millis(50);
-
     loop {
         tokio::select! {
+            status = child.wait() => return status,
             // Ignore Ctrl-C: the child receives it too, and decides whether to exit.
             _ = tokio::signal::ctrl_c() => {}
-            // Forward SIGTERM. Unlike `Child::kill`, it lets the child stop its own children.
             () = signals::terminated() => {
-                let _ = Command::new("kill").arg(child.id().to_string()).status();
+                #[cfg(unix)]
+                signals::terminate(child);
             }
-            () = tokio::time::sleep(POLL_INTERVAL) => {}
-        }
-        if let Some(status) = child.try_wait()? {
-            return Ok(status);
         }
     }
 }
