@@ -5,13 +5,11 @@
 
 mod shared;
 
-use fabkube_live::deploy::{self, DeployOptions};
-use fabkube_live::reconcile::observed::{
-    self, ComparedConfig, ObjectState, ObservedLedger, ObservedPod,
-};
-use fabkube_live::reconcile::{Observed, PlanInput, plan};
-use fabkube_model::diag::Problems;
-use fabkube_model::project::Project;
+use fabkube_deploy::DeployOptions;
+use fabkube_diagnostics::Problems;
+use fabkube_project::Project;
+use fabkube_reconcile::observed::{self, ComparedConfig, ObjectState, ObservedLedger, ObservedPod};
+use fabkube_reconcile::{Observed, PlanInput, plan};
 use fabric_proto::configtx::Config;
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -47,7 +45,7 @@ fn input(orgs: u32) -> PlanInput {
 
     let problems = &mut Problems::new();
     let options = DeployOptions::new(Project::in_dir(dir.path()));
-    deploy::prepare(options, problems).unwrap().input
+    fabkube_deploy::prepare(options, problems).unwrap().input
 }
 
 fn outdated(input: &PlanInput) -> Observed {
@@ -100,10 +98,7 @@ fn outdated(input: &PlanInput) -> Observed {
         height: 1,
         comparison: Some(Ok(ComparedConfig {
             sequence: 0,
-            current: fabkube_generate::channel::RunningConfig::new(
-                &channel.name,
-                Config::default(),
-            ),
+            current: fabkube_channel::RunningConfig::new(&channel.name, Config::default()),
             comparison,
         })),
         ..Default::default()

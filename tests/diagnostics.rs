@@ -19,8 +19,8 @@
 mod support;
 
 use crate::support::{Project, Ran, compare_with_file, files, read, root, unlines};
-use fabkube_model::diag::Code;
-use fabkube_model::sweep;
+use fabkube_diagnostics::Code;
+use fabkube_project::test_sampling;
 use libtest_mimic::{Arguments, Trial};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -128,7 +128,7 @@ fn main() -> ExitCode {
     for file in case_files() {
         trials.push(file.trial("report", report_is_as_recorded));
     }
-    for file in sweep::cases(case_files(), 12) {
+    for file in test_sampling::cases(case_files(), 12) {
         let case = Case::parse(&file.text);
         if !case.remedies().is_empty() {
             trials.push(file.trial("help", following_the_help_fixes_the_problem));

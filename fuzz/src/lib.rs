@@ -1,8 +1,8 @@
 //! What the targets share.
 
-use fabkube_live::deploy::{self, AppliedBy, DeployOptions, Prepared};
-use fabkube_model::diag::Problems;
-use fabkube_model::project::Project;
+use fabkube_deploy::{AppliedBy, DeployOptions, Prepared};
+use fabkube_diagnostics::{Problems};
+use fabkube_project::{Project};
 use std::path::Path;
 
 /// The network of `samples`, with the keys and the block of its fixture.
@@ -23,7 +23,7 @@ thread_local! {
         let mut options = DeployOptions::new(project());
         options.applied_by = AppliedBy::OtherTool;
         let mut problems = Problems::new();
-        deploy::prepare(options, &mut problems)
+        fabkube_deploy::prepare(options, &mut problems)
             .unwrap_or_else(|_| panic!("{problems:?}"))
     };
 }

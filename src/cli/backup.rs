@@ -2,9 +2,9 @@
 
 use super::live;
 use super::project_args::ProjectArgs;
-use fabkube_generate::commands;
-use fabkube_generate::crypto::Recipient;
-use fabkube_model::advice;
+use fabkube_crypto::Recipient;
+use fabkube_diagnostics::advice;
+use fabkube_pipeline::commands;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {

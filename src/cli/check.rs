@@ -4,11 +4,10 @@ use super::formats::{self, Format};
 use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use fabkube_generate::commands;
-use fabkube_generate::pipeline::RenderedObjects;
-use fabkube_generate::render::Manifest;
-use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::project::Project;
+use fabkube_diagnostics::{Problem, Problems, Stop};
+use fabkube_pipeline::{RenderedObjects, commands};
+use fabkube_project::Project;
+use fabkube_render::Manifest;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {

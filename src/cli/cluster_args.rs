@@ -1,6 +1,6 @@
 //! The option that selects a cluster.
 
-use fabkube_model::network::Network;
+use fabkube_network::Network;
 
 #[derive(Debug, Default, clap::Args)]
 pub(super) struct ClusterArgs {

@@ -10,7 +10,7 @@ pub(super) fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
     if !text.ends_with(['s', 'm', 'h']) {
         return Err(EXPECTED);
     }
-    match fabkube_model::network::parse_go_duration(text).map(u64::try_from) {
+    match fabkube_network::parse_go_duration(text).map(u64::try_from) {
         Ok(Ok(nanoseconds @ 1_000_000_000..)) => Ok(Duration::from_nanos(nanoseconds)),
         _ => Err(EXPECTED),
     }

@@ -2,7 +2,7 @@
 
 use super::terminal::{self, Text};
 use super::{print, report};
-use fabkube_model::diag::{Code, Stop, closest_match};
+use fabkube_diagnostics::{Code, Stop, closest_match};
 use include_dir::{Dir, include_dir};
 
 /// The folder `docs`, embedded so that messages can refer to guides wherever fabkube is installed.

@@ -2,12 +2,10 @@
 
 use super::project_args::ProjectArgs;
 use super::{given_file, report, terminal};
-use fabkube_generate::commands;
-use fabkube_generate::party::{
-    ExportOptions, ExternalAccess, MachineAddress, Recipients, Services,
-};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::names;
+use fabkube_consortium::{ExportOptions, ExternalAccess, MachineAddress, Recipients, Services};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::names;
+use fabkube_pipeline::commands;
 use std::io::Write;
 use std::net::IpAddr;
 use std::path::PathBuf;

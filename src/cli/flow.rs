@@ -4,11 +4,10 @@ use super::duration;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
-use fabkube_generate::commands;
-use fabkube_generate::output;
-use fabkube_generate::render::Manifest;
-use fabkube_model::advice;
-use fabkube_model::network::agent::Flow;
+use fabkube_diagnostics::advice;
+use fabkube_network::agent::Flow;
+use fabkube_pipeline::commands;
+use fabkube_render::{Manifest, output};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -49,7 +48,7 @@ impl Command {
         let name_suffix = options
             .name_suffix
             .clone()
-            .unwrap_or_else(fabkube_model::words::timestamp);
+            .unwrap_or_else(fabkube_diagnostics::words::timestamp);
         let flow = Flow {
             only_chaincodes: self.chaincode_filter(),
             name_suffix,
@@ -93,7 +92,7 @@ fn log_command(object: &Manifest) -> Option<String> {
 
 /// Checks a suffix for the names of Workflows.
 fn parse_name_suffix(text: &str) -> Result<String, String> {
-    fabkube_model::network::names::check_dns_label(text)?;
+    fabkube_network::names::check_dns_label(text)?;
     if text.len() > 32 {
         Err("it has more than 32 characters".to_owned())
     } else {

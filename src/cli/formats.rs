@@ -3,7 +3,7 @@
 use super::report::{self, Reporter};
 use super::terminal::Text;
 use clap::ValueEnum;
-use fabkube_model::diag::{Place, Problem, Problems, Severity};
+use fabkube_diagnostics::{Place, Problem, Problems, Severity};
 use serde_json::{Value, json};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -1,7 +1,7 @@
 //! Reads a file that is named on the command line; `-` is stdin.
 
-use fabkube_model::diag::{Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, UserPath};
+use fabkube_diagnostics::{Place, Problem, Problems, Stop};
+use fabkube_fs::UserPath;
 use std::io::Read;
 
 /// The content of a file that is named on the command line, or of stdin.
@@ -31,7 +31,7 @@ pub(super) fn read(
         });
     }
 
-    let Some(bytes) = fs::named::read(file)? else {
+    let Some(bytes) = fabkube_fs::named::read(file)? else {
         let problem = Problem::not_found(file);
         problems.push(problem.help(format!(
             "check the path; {creating_command} creates the file"

@@ -4,8 +4,8 @@
 use super::terminal::one_line;
 use clap::error::{ContextKind, ContextValue};
 use clap::{Command, Error};
-use fabkube_model::advice::Advice;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
 use std::path::PathBuf;
 
 /// What to use instead of a Helm command or option. `None` if the word is not a known one.

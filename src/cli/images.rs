@@ -3,7 +3,7 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use fabkube_generate::commands;
+use fabkube_pipeline::commands;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {

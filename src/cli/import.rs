@@ -3,10 +3,9 @@
 use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
-use fabkube_generate::commands::{self, Imported};
-use fabkube_generate::party::{self, PartyFile};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::{advice, command};
+use fabkube_consortium::PartyFile;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_pipeline::commands::{self, Imported};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -93,7 +92,7 @@ impl Args {
             }
 
             // Read one byte beyond the limit, so that oversized input is detected later.
-            let stdin_limit = party::MAX_FILE_SIZE as u64 + 1;
+            let stdin_limit = fabkube_consortium::MAX_FILE_SIZE as u64 + 1;
             let command_for_help = "`fabkube export`";
             match given_file::read(&path, stdin_limit, command_for_help, problems) {
                 Ok(file) => party_files.push(PartyFile {
@@ -116,8 +115,8 @@ impl Args {
 fn unimportable_path_problem(path: &Path) -> Option<Problem> {
     let metadata = path.metadata().ok()?;
     if !metadata.is_dir() {
-        return (metadata.len() > party::MAX_FILE_SIZE as u64)
-            .then(|| party::file_too_large_problem(path));
+        return (metadata.len() > fabkube_consortium::MAX_FILE_SIZE as u64)
+            .then(|| fabkube_consortium::file_too_large_problem(path));
     }
 
     let help = "an MSP folder needs no import: copy it into your project, and write its path as \

@@ -3,20 +3,18 @@
 use super::project_args::{ProjectArgs, project_selection_for_dir};
 use super::report::{self, Reporter};
 use clap::ValueEnum;
-use fabkube_generate::pipeline;
-use fabkube_model::advice;
-use fabkube_model::advice::Advice;
-use fabkube_model::command::{self, ProjectSelection};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, FileMode, UserPath};
-use fabkube_model::input::choices::DatabaseKind;
-use fabkube_model::input::sources::outside_repository_error;
-use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::project::Project;
-use fabkube_model::scaffold::sample::{self, Sample};
-use fabkube_model::scaffold::{
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::command::{self, ProjectSelection};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice};
+use fabkube_fs::{Dir, FileMode, UserPath};
+use fabkube_network::scaffold::sample::{self, Sample};
+use fabkube_network::scaffold::{
     self, ChaincodeChoice, Choices, CodeOrigin, ConsensusChoice, NewChannel, ProjectFile,
 };
+use fabkube_project::Project;
+use fabkube_project::choices::DatabaseKind;
+use fabkube_project::lock::{Lock, LockPolicy};
+use fabkube_project::sources::outside_repository_error;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -89,7 +87,7 @@ enum DatabaseArg {
 
 fn parse_channel(text: &str) -> Result<NewChannel, String> {
     let (name, orgs) = text.split_once('=').unwrap_or((text, ""));
-    fabkube_model::network::check_channel_name(name)?;
+    fabkube_network::check_channel_name(name)?;
     Ok(NewChannel {
         name: name.to_owned(),
         orgs: split_names(orgs),
@@ -228,10 +226,10 @@ impl Args {
     /// Whether `init` adds the missing files to an existing project: the folder has a
     /// crypto-config.yaml but no configtx.yaml, and no option asks for other nodes or another
     /// domain.
-    fn should_add_missing_files(&self, dir: &Path) -> Result<bool, fs::Error> {
+    fn should_add_missing_files(&self, dir: &Path) -> Result<bool, fabkube_fs::Error> {
         let has_node_options =
             !self.orgs.is_empty() || self.peers.is_some() || self.orderers.is_some();
-        let has_file = |name| fs::named::exists(&UserPath::without_project(dir.join(name)));
+        let has_file = |name| fabkube_fs::named::exists(&UserPath::without_project(dir.join(name)));
         Ok(!has_node_options
             && self.domain.is_none()
             && has_file("crypto-config.yaml")?
@@ -352,7 +350,7 @@ fn relative_slash_path(base: &Path, target: &Path) -> String {
     if path.as_os_str().is_empty() {
         ".".to_owned()
     } else {
-        fs::to_slash_path(&path)
+        fabkube_fs::to_slash_path(&path)
     }
 }
 
@@ -364,7 +362,7 @@ fn missing_files(
     problems: &mut Problems,
 ) -> Result<Vec<ProjectFile>, Stop> {
     let project = Project::in_dir(dir);
-    let network = pipeline::load_network(&project, problems)?;
+    let network = fabkube_pipeline::load_network(&project, problems)?;
     if let Some(channel) = network.channels.first() {
         let message = format!("the project already has the channel `{}`", channel.name);
         let help = "`fabkube init NAME` creates a new network in the folder `NAME`";
@@ -379,7 +377,7 @@ fn missing_files(
 
     // A locked network keeps its name and namespace, because keys and volumes may depend on them.
     let mut choices = choices.clone();
-    if fs::named::exists(&project.lock_file())? {
+    if fabkube_fs::named::exists(&project.lock_file())? {
         let lock = Lock::load(&project.lock_file(), LockPolicy::RejectConflicts, problems)?;
         choices.name.clone_from(&network.name);
         if choices.namespace.is_none() {
@@ -389,7 +387,7 @@ fn missing_files(
 
     let mut files = scaffold::missing_files(&choices, &network, problems)?;
     let values_file = project.user_path(project.shared_path("values.yaml"));
-    if fs::named::exists(&values_file)? {
+    if fabkube_fs::named::exists(&values_file)? {
         if has_custom_values {
             let message = "`init` cannot save your settings, because values.yaml already exists";
             let help = "write them there, and run `init` without `-n`, `--fabric-version`, \
@@ -423,7 +421,7 @@ fn write_project_files(
     };
 
     for path in files.iter().map(top_level_path) {
-        if fs::named::exists(&path)? {
+        if fabkube_fs::named::exists(&path)? {
             let problem = Problem::new(
                 Code::FileExists,
                 format!("`{}` already exists", path.display()),
@@ -436,12 +434,12 @@ fn write_project_files(
     }
 
     for file in scaffold::git_files() {
-        if !fs::named::exists(&top_level_path(&file))? {
+        if !fabkube_fs::named::exists(&top_level_path(&file))? {
             files.push(file);
         }
     }
     for file in &files {
-        fs::named::write_new(&dir.join(file.name), file.text.as_bytes(), FileMode::Public)?;
+        fabkube_fs::named::write_new(&dir.join(file.name), file.text.as_bytes(), FileMode::Public)?;
     }
 
     let mut paths: Vec<_> = files.iter().map(top_level_path).collect();

@@ -17,7 +17,7 @@ pub(super) fn start(level: LevelFilter) {
             Ok(targets) => requested_targets = targets,
             Err(_) => report::print_error_or_warning(
                 "warning: invalid `FABKUBE_LOG`\n  \
-                 help: set it to `debug`, or for example to `fabkube_live::engine=debug`",
+                 help: set it to `debug`, or for example to `fabkube_deploy::controller=debug`",
             ),
         }
     }

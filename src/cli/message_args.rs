@@ -1,7 +1,7 @@
 //! The global options for messages.
 
 use clap::ColorChoice;
-use fabkube_model::diag::{Code, WarningPolicy};
+use fabkube_diagnostics::{Code, WarningPolicy};
 
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Messages")]

@@ -1,6 +1,6 @@
 //! The command line. [`main`] parses the arguments, and runs a command. Each command with arguments
-//! has a file, and those for a running network are in `live/`. `fabkube_generate::pipeline` and
-//! `fabkube_live` do the work.
+//! has a file, and those for a running network are in `live/`. The crates in `crates/` do the
+//! work.
 
 mod backup;
 mod chaincode;
@@ -41,10 +41,9 @@ mod terminal;
 
 use anyhow::Context;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::input::schema;
-use fabkube_model::input::values::DEFAULT_VALUES_YAML;
-use fabkube_model::{advice, clock, fs};
+use fabkube_diagnostics::{Problem, Problems, Stop, advice};
+use fabkube_project::values::DEFAULT_VALUES_YAML;
+use fabkube_project::{clock, schema};
 use project_args::ProjectArgs;
 use report::{ErrorWithAdvice, Reporter};
 use std::io;
@@ -406,7 +405,7 @@ fn override_clock_for_tests() -> anyhow::Result<()> {
 /// Prints an error, unless it has been reported, and returns its exit code.
 fn report_error(error: anyhow::Error, reporter: &Reporter) -> Exit {
     // Convert a file error to a `Stop`, so that the branches below print its problem or help.
-    let error = match error.downcast::<fs::Error>() {
+    let error = match error.downcast::<fabkube_fs::Error>() {
         Ok(file_error) => anyhow::Error::from(Stop::from(file_error)),
         Err(error) => error,
     };

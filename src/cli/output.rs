@@ -1,7 +1,7 @@
 //! Checks the file that `-o` names: it must not be stdout, and must not exist.
 
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, UserPath};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::UserPath;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -46,7 +46,7 @@ pub(super) fn check_files_are_new(
 ) -> Result<(), Stop> {
     let mut result = Ok(());
     for file in files {
-        if fs::named::exists(file)? {
+        if fabkube_fs::named::exists(file)? {
             let message = format!("`{}` already exists", file.display());
             let help = format!(
                 "use another name, or move the file away: fabkube never overwrites {file_kind}"

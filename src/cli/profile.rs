@@ -3,12 +3,11 @@
 use super::print;
 use super::project_args::ProjectArgs;
 use clap::ValueEnum;
-use fabkube_generate::pipeline;
-use fabkube_generate::profile::ConnectionProfile;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::{Network, Org, OrgKind};
-use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or_fallback;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_network::{Network, Org, OrgKind};
+use fabkube_project::Project;
+use fabkube_render::profile::ConnectionProfile;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -49,8 +48,8 @@ impl Args {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<ConnectionProfile, Stop> {
-        let network = pipeline::load_network(project, problems)?;
-        let material = pipeline::deployed_material(project, &network, problems)?;
+        let network = fabkube_pipeline::load_network(project, problems)?;
+        let material = fabkube_pipeline::deployed_material(project, &network, problems)?;
         let org = self.select_org(&network, problems)?;
 
         let public_material = material.public();
@@ -61,7 +60,7 @@ impl Args {
         } else {
             ConnectionProfile::in_cluster(&network, org, public_material)
         };
-        let imported_orderers = pipeline::imported_orderers(project, &network, problems)?;
+        let imported_orderers = fabkube_pipeline::imported_orderers(project, &network, problems)?;
         Ok(profile.with_imported_orderers(&network, &imported_orderers))
     }
 

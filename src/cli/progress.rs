@@ -1,7 +1,7 @@
 //! Progress bars on stderr.
 
 use super::report;
-use fabkube_model::diag::Progress;
+use fabkube_diagnostics::Progress;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::time::Duration;
 

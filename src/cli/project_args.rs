@@ -3,13 +3,11 @@
 use super::ci;
 use super::message_args::MessageArgs;
 use super::report::Reporter;
-use fabkube_model::command::ProjectSelection;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
-use fabkube_model::fs::{self, UserPath};
-use fabkube_model::guard;
-use fabkube_model::input::{environments, find};
-use fabkube_model::project::{ChannelChoice, Project, SetOption};
-use fabkube_model::yaml::SetKind;
+use fabkube_diagnostics::command::ProjectSelection;
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop};
+use fabkube_fs::{UserPath, key_detection};
+use fabkube_project::{ChannelChoice, Project, SetOption, environments, find};
+use fabkube_yaml::SetKind;
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
@@ -102,7 +100,7 @@ fn read_values_from_stdin() -> Result<Vec<u8>, Stop> {
 fn without_passwords(assignments: &[String]) -> Vec<&str> {
     let mut safe_assignments = Vec::new();
     for text in assignments {
-        safe_assignments.push(if guard::may_hold_password(text) {
+        safe_assignments.push(if key_detection::may_hold_password(text) {
             "..."
         } else {
             text.as_str()
@@ -181,7 +179,7 @@ impl ProjectArgs {
             let bytes = if is_stdin {
                 read_values_from_stdin()?
             } else {
-                fs::named::read(&self.user_path(file))?.unwrap_or_default()
+                fabkube_fs::named::read(&self.user_path(file))?.unwrap_or_default()
             };
             self.piped_values.insert(file.clone(), bytes);
         }

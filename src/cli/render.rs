@@ -7,20 +7,16 @@ use super::template_args::TemplateArgs;
 use super::terminal::DeferredMessages;
 use super::{print, report, terminal};
 use clap::ValueEnum;
-use fabkube_generate::crypto::KeyRequirement;
-use fabkube_generate::output;
-use fabkube_generate::pipeline::{
-    self, BuildMode, BuildOptions, Generated, KeyLifetime, Saved, Stores,
-};
-use fabkube_generate::render::{Manifest, SecretsMode};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
-use fabkube_model::fs::Dir;
-use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{Network, Workload};
-use fabkube_model::project::Project;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command};
+use fabkube_crypto::KeyRequirement;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, command};
+use fabkube_fs::Dir;
+use fabkube_network::{Network, Workload};
+use fabkube_pipeline::{BuildMode, BuildOptions, Generated, KeyLifetime, Saved, Stores};
+use fabkube_project::Project;
+use fabkube_project::lock::LockPolicy;
+use fabkube_render::{Manifest, SecretsMode, output};
 use glob::Pattern;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -275,7 +271,7 @@ impl Args {
         project_args
             .reporter
             .set_kube_context(network.kube_context.as_deref());
-        let build = pipeline::build(options, network, &templates, problems)?;
+        let build = fabkube_pipeline::build(options, network, &templates, problems)?;
 
         let edit_notes = build.notes_on_new_edits();
         let secrets_mode = SecretsMode::from(self.secrets);
@@ -320,13 +316,13 @@ impl Args {
             if !self.is_preview() {
                 problems.extend(edit_notes);
             }
-            next_steps.extend(pipeline::commit_advice(project, &saved, problems)?);
+            next_steps.extend(fabkube_pipeline::commit_advice(project, &saved, problems)?);
         }
 
         // A render that changes nothing does not repeat the notes and advice of earlier ones.
         let has_changed_project = saved.has_changed_lock || !saved.additions.is_empty();
         if has_changed_project {
-            pipeline::warn_of_gitignored_files(project, &network, &templates, problems)?;
+            fabkube_pipeline::warn_of_gitignored_files(project, &network, &templates, problems)?;
             next_steps.extend(self.deployment_steps(&network));
         } else {
             problems.retain(needs_action);
@@ -365,10 +361,7 @@ impl Args {
         let mut entries = String::new();
         if self.secrets == SecretsArg::Store {
             for secret in secrets {
-                entries += &fabkube_generate::render::secret_store_entry(
-                    secret,
-                    &network.external_secrets,
-                );
+                entries += &fabkube_render::secret_store_entry(secret, &network.external_secrets);
             }
         }
         entries

@@ -2,13 +2,12 @@
 
 use super::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use fabkube_generate::pipeline::Additions;
-use fabkube_model::advice;
-use fabkube_model::advice::Advice;
-use fabkube_model::command::ProjectSelection;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
-use fabkube_model::project::Project;
-use fabkube_model::words::count;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::command::ProjectSelection;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice};
+use fabkube_pipeline::Additions;
+use fabkube_project::Project;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

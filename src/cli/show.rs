@@ -4,16 +4,15 @@ use super::project_args::ProjectArgs;
 use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::pipeline::{self, BuildOptions};
-use fabkube_generate::render::{Masking, ScopeBuilder, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{
+use fabkube_diagnostics::words::{count, list_at_most};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::{
     Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
     Network, Node, Org, OrgKind, Role, Tls,
 };
-use fabkube_model::project::Project;
-use fabkube_model::words::{count, list_at_most};
-use fabkube_model::yaml;
+use fabkube_pipeline::BuildOptions;
+use fabkube_project::Project;
+use fabkube_render::{Masking, ScopeBuilder, Templates};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 
@@ -42,11 +41,13 @@ impl Args {
         let text = project_args.run_and_report(|problems| {
             let project = project_args.project();
             Ok(match self.output {
-                Format::Tree => network_overview(&pipeline::load_network(&project, problems)?),
+                Format::Tree => {
+                    network_overview(&fabkube_pipeline::load_network(&project, problems)?)
+                }
                 Format::Yaml => {
                     let json = template_variables(&project, problems)?;
-                    let document = yaml::to_value(&json).map_err(Stop::Internal)?;
-                    yaml::to_text(&document)
+                    let document = fabkube_yaml::to_value(&json).map_err(Stop::Internal)?;
+                    fabkube_yaml::to_text(&document)
                 }
                 Format::Json => format!("{:#}\n", template_variables(&project, problems)?),
             })
@@ -66,8 +67,8 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
         may_create_shared_channels: true,
         ..BuildOptions::for_review(project)
     };
-    let network = pipeline::load_network(project, problems)?;
-    let generated = pipeline::generate(options, network, problems)?;
+    let network = fabkube_pipeline::load_network(project, problems)?;
+    let generated = fabkube_pipeline::generate(options, network, problems)?;
     let unallocated_ports = &generated.stores.additions.ports;
     if !unallocated_ports.is_empty() {
         report::line(format!(

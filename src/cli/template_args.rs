@@ -1,9 +1,9 @@
 //! `--templates`: the user's own templates beside the built-in ones.
 
-use fabkube_generate::render::Templates;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::UserPath;
-use fabkube_model::project::Project;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_fs::UserPath;
+use fabkube_project::Project;
+use fabkube_render::Templates;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -31,7 +31,7 @@ impl TemplateArgs {
         problems: &mut Problems,
     ) -> Result<Templates, Stop> {
         let templates = self.read(project, problems)?;
-        fabkube_generate::render::check_templates(&templates, problems)?;
+        fabkube_render::check_templates(&templates, problems)?;
         templates.warn_of_outdated(problems);
         Ok(templates)
     }

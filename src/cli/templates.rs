@@ -5,11 +5,10 @@ use super::project_args::ProjectArgs;
 use super::report::{self, Reporter};
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
-use fabkube_generate::render::{Template, TemplateOrigin, Templates};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_fs::FileMode;
+use fabkube_project::Project;
+use fabkube_render::{Template, TemplateOrigin, Templates};
 use glob::Pattern;
 use std::path::PathBuf;
 
@@ -82,7 +81,7 @@ fn list_templates(
 }
 
 /// The command that checks the project with the templates in `dir`.
-fn check_command(project: &Project, dir: &fs::UserPath) -> command::SuggestedCommand {
+fn check_command(project: &Project, dir: &fabkube_fs::UserPath) -> command::SuggestedCommand {
     if *dir == project.templates_dir() {
         return command::fabkube("check");
     }
@@ -118,7 +117,7 @@ impl Eject {
         }
         for template in &selected_templates {
             let path = dir.join(&template.name);
-            if fs::named::exists(&path)? {
+            if fabkube_fs::named::exists(&path)? {
                 let problem = Problem::new(
                     Code::FileExists,
                     format!("`{}` already exists", path.display()),
@@ -134,7 +133,11 @@ impl Eject {
         let mut new_files = Vec::new();
         for template in selected_templates {
             let path = dir.join(&template.name);
-            fs::named::write_new(&path, template.ejected_text().as_bytes(), FileMode::Public)?;
+            fabkube_fs::named::write_new(
+                &path,
+                template.ejected_text().as_bytes(),
+                FileMode::Public,
+            )?;
             new_files.push(path.display().to_string());
         }
         report::list_generated(&new_files);

@@ -11,8 +11,8 @@ use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use anstream::adapter::strip_str;
 use anstyle::{AnsiColor, Style};
 use console::Term;
-use fabkube_model::diag::Place;
-use fabkube_model::guard;
+use fabkube_diagnostics::Place;
+use fabkube_fs::key_detection;
 use std::cell::RefCell;
 use std::fmt::{self, Write as _};
 use std::io::{self, IsTerminal, StdoutLock, Write};
@@ -55,7 +55,7 @@ impl Text {
         // Split the line before escaping it, because escaping shifts the columns.
         let mut chars = line.chars();
         let mut take_escaped =
-            |count| guard::printable(&chars.by_ref().take(count).collect::<String>());
+            |count| key_detection::printable(&chars.by_ref().take(count).collect::<String>());
         let before_mark = take_escaped(mark_columns.start);
         let marked_text = take_escaped(mark_columns.len());
         let after_mark = take_escaped(usize::MAX);
@@ -198,7 +198,7 @@ impl fmt::Display for Text {
 
 impl<T: AsRef<str>> From<T> for Text {
     fn from(text: T) -> Self {
-        Self(guard::printable(text.as_ref()))
+        Self(key_detection::printable(text.as_ref()))
     }
 }
 
@@ -312,7 +312,7 @@ mod tests {
                     let place = Place::new("a\n\u{1b}".as_ref(), u32::MAX)
                         .with_columns(start..start.saturating_add(length));
                     let text = Text::excerpt(&place, line, Style::new()).to_string();
-                    assert_eq!(text, guard::printable(&text));
+                    assert_eq!(text, key_detection::printable(&text));
                     assert_eq!(text.lines().count(), 4, "{text}");
                 }
             }

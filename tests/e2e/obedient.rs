@@ -1,4 +1,4 @@
-//! A user who runs whatever the first `help:` prints. `simulation/obedient.rs` in `fabkube-live` has
+//! A user who runs whatever the first `help:` prints. `obedient.rs` in `fabkube-simulation` has
 //! the states that need no cluster.
 
 use crate::network::Network;

@@ -2,7 +2,7 @@
 
 use crate::files::Files;
 use crate::network::Network;
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use fastrand::Rng;
 use serde_json::{Value, json};
 
@@ -98,7 +98,7 @@ fn state(network: &Network) -> String {
 
 /// `FABKUBE_SEED` selects other sequences. Each begins where the previous one has ended.
 pub fn long_pipe_agrees_with_apply() {
-    let mut rng = Rng::with_seed(sweep::seed());
+    let mut rng = Rng::with_seed(test_sampling::seed());
     let files = Files {
         orgs: [(1, 2)].into(),
         ..Files::default()

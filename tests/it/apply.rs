@@ -1,9 +1,8 @@
 //! Commands for a running network when the cluster is unusable.
 
 use crate::support::Project;
-use fabkube_live::deploy;
-use fabkube_model::diag::Problems;
-use fabkube_model::network::names;
+use fabkube_diagnostics::Problems;
+use fabkube_network::names;
 use indoc::formatdoc;
 use serde_json::{Value, json};
 use std::fmt::Display;
@@ -295,8 +294,8 @@ fn history_lists_runs_with_their_changes() {
 fn administrators_can_sign_in_the_run_that_generates_their_keys() {
     let project = Project::sample();
     let options =
-        deploy::DeployOptions::new(fabkube_model::project::Project::in_dir(project.path()));
-    let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
+        fabkube_deploy::DeployOptions::new(fabkube_project::Project::in_dir(project.path()));
+    let prepared = fabkube_deploy::prepare(options, &mut Problems::new()).unwrap();
     assert!(!project.join("crypto-config").exists());
     assert_eq!(prepared.deployment.administrators.len(), 3);
 }
@@ -307,8 +306,8 @@ fn only_the_revocations_of_users_can_go_ahead_of_restarts() {
     project.ok("crypto revoke User1@org1.example.com");
     project.ok("crypto renew --new-key --org Org1");
     let options =
-        deploy::DeployOptions::new(fabkube_model::project::Project::in_dir(project.path()));
-    let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
+        fabkube_deploy::DeployOptions::new(fabkube_project::Project::in_dir(project.path()));
+    let prepared = fabkube_deploy::prepare(options, &mut Problems::new()).unwrap();
     assert_eq!(
         prepared.input.project.revoked_user_serials["Org1MSP"].len(),
         1

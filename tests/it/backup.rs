@@ -1,18 +1,18 @@
 //! The `backup` commands that need no cluster.
 
 use crate::support::Project;
-use fabkube_generate::commands;
-use fabkube_live::deploy::{self, DeployOptions};
-use fabkube_live::reconcile::backup::{BackupIndex, Flaw, FlawKind};
-use fabkube_model::diag::Problems;
+use fabkube_backup::plan::{BackupIndex, Flaw, FlawKind};
+use fabkube_deploy::DeployOptions;
+use fabkube_diagnostics::Problems;
+use fabkube_pipeline::commands;
 
 #[test]
 fn list_shows_the_heights_and_like_verify_warns_of_a_marked_backup() {
     let project = Project::sample_with_stores();
     project.add_backup_key();
-    let files = fabkube_model::project::Project::in_dir(project.path());
+    let files = fabkube_project::Project::in_dir(project.path());
     let prepared =
-        deploy::prepare(DeployOptions::new(files.clone()), &mut Problems::new()).unwrap();
+        fabkube_deploy::prepare(DeployOptions::new(files.clone()), &mut Problems::new()).unwrap();
     let key = commands::backup_key(&files, &prepared.generated.network)
         .unwrap()
         .unwrap();

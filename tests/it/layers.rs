@@ -5,15 +5,12 @@ use std::path::Path;
 
 /// The modules that declare their children in the order in which these may use one another.
 const LAYERED: &[&str] = &[
-    "crates/fabkube-model/src/lib.rs",
-    "crates/fabkube-model/src/network/resolve/mod.rs",
-    "crates/fabkube-generate/src/lib.rs",
-    "crates/fabkube-generate/src/channel/mod.rs",
-    "crates/fabkube-generate/src/crypto/mod.rs",
-    "crates/fabkube-generate/src/crypto/x509/mod.rs",
-    "crates/fabkube-generate/src/crypto/msp/mod.rs",
-    "crates/fabkube-generate/src/crypto/store/mod.rs",
-    "crates/fabkube-live/src/lib.rs",
+    "crates/fabkube-network/src/resolve/mod.rs",
+    "crates/fabkube-channel/src/lib.rs",
+    "crates/fabkube-crypto/src/lib.rs",
+    "crates/fabkube-crypto/src/x509/mod.rs",
+    "crates/fabkube-crypto/src/msp/mod.rs",
+    "crates/fabkube-crypto/src/store/mod.rs",
 ];
 
 #[test]

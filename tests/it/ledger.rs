@@ -2,12 +2,13 @@
 
 use crate::support::forgery::block_after;
 use crate::support::root;
-use fabkube_live::ledger::{
-    BlockSource, Error, KeySelection, LedgerBrowser, LedgerIndex, NodeFailure, Summary,
-    TransactionDetails,
+use fabkube_deploy::controller::NodeFailure;
+use fabkube_deploy::world_state::KeySelection;
+use fabkube_diagnostics::NoProgress;
+use fabkube_explorer::ledger::{
+    BlockSource, Error, LedgerBrowser, LedgerIndex, Summary, TransactionDetails,
 };
-use fabkube_model::diag::NoProgress;
-use fabkube_model::fs::Dir;
+use fabkube_fs::Dir;
 use fabric_proto::common::{Block, Envelope};
 use fabric_proto::configtx::Config;
 use flate2::read::GzDecoder;

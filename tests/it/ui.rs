@@ -3,16 +3,16 @@
 use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root, set_clock};
-use fabkube_generate::graph::{ChannelLane, Graph, NodeBox, OrgBox};
-use fabkube_live::reconcile::history::HistoryEntry;
-use fabkube_live::reconcile::observed::ObservedDefinition;
-use fabkube_live::reconcile::status::{
+use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
+use fabkube_network::Role;
+use fabkube_project::clock;
+use fabkube_reconcile::history::HistoryEntry;
+use fabkube_reconcile::observed::ObservedDefinition;
+use fabkube_reconcile::status::{
     Cause, ChaincodeStatus, ChannelStatus, Finding, FindingSeverity, Health, LedgerStatus,
     NodeStatus, QuorumStatus, Status,
 };
-use fabkube_live::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
-use fabkube_model::clock;
-use fabkube_model::network::Role;
+use fabkube_render::graph::{ChannelLane, Graph, NodeBox, OrgBox};
 use serde_json::json;
 use std::io::{BufRead, BufReader};
 use std::path::Path;

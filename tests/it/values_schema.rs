@@ -1,13 +1,12 @@
 //! The JSON Schema from `fabkube schema` accepts and rejects the same values as fabkube.
 
 use crate::support::{Project, files, read, root};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::input::choices::*;
-use fabkube_model::input::schema::{schema, values_file_schema};
-use fabkube_model::input::values::DEFAULT_VALUES_YAML;
-use fabkube_model::sweep;
-use fabkube_model::yaml::Variants;
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_project::choices::*;
+use fabkube_project::schema::{schema, values_file_schema};
+use fabkube_project::test_sampling;
+use fabkube_project::values::DEFAULT_VALUES_YAML;
+use fabkube_yaml::Variants;
 use indoc::indoc;
 use serde_json::Value;
 
@@ -221,8 +220,8 @@ fn problems(values: &str) -> Vec<Code> {
     let folder = Project::sample();
     folder.write("values.yaml", values);
     let mut problems = Problems::new();
-    let _ = pipeline::load_network(
-        &fabkube_model::project::Project::in_dir(folder.path()),
+    let _ = fabkube_pipeline::load_network(
+        &fabkube_project::Project::in_dir(folder.path()),
         &mut problems,
     );
     problems.iter().map(|problem| problem.code).collect()
@@ -260,7 +259,7 @@ fn schema_and_fabkube_accept_the_same_choices() {
         (CaLogLevel::NAMES, "ca: {enabled: true, logLevel: NAME}"),
         (CouchDbLogLevel::NAMES, "couchdb: {logLevel: NAME}"),
     ];
-    for (names, values) in sweep::cases(cases, 4) {
+    for (names, values) in test_sampling::cases(cases, 4) {
         for name in names.iter().chain(&["something-else"]) {
             let is_known = names.contains(name);
             let values = values.replace("NAME", name);

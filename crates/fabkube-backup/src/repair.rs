@@ -1,17 +1,14 @@
 //! `repair`: cures and runs of the loop take turns, because only a node's start shows whether a
 //! cure was enough.
 
-use super::state::CommandState;
-use super::target::DeployTarget;
-use super::{Question, UserInterface, run_until};
-use crate::deploy;
-use crate::engine::backup::{BackupStore, Error, RepairOutcome, VolumeRun};
-use crate::reconcile::action::Step;
-use crate::reconcile::damage::{self, Cure, Damage, NodeFault};
-use crate::reconcile::history::RunKind;
-use crate::reconcile::progress::Ending;
-use crate::reconcile::{self, Plan};
-use fabkube_generate::desired::Key;
+use crate::transfer::{BackupStore, Error, RepairOutcome, VolumeRun};
+use fabkube_deploy::{CommandState, DeployTarget, Question, UserInterface, run_until};
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::Step;
+use fabkube_reconcile::damage::{self, Cure, Damage, NodeFault};
+use fabkube_reconcile::history::RunKind;
+use fabkube_reconcile::progress::Ending;
 use std::rc::Rc;
 
 /// Repairs a network with the user's consent, and makes it equal to the files. Cures all damage
@@ -53,9 +50,9 @@ async fn repair_until_healthy(
     loop {
         target.live.check_no_unfinished_restore().await?;
         let observed = target.live.observe_for_plan(&target.deployment).await?;
-        let mut plan = reconcile::plan(&target.input, &observed);
+        let mut plan = fabkube_reconcile::plan(&target.input, &observed);
         if !plan.refusals.is_empty() {
-            return Err(deploy::Error::Refused(plan.refusals).into());
+            return Err(fabkube_deploy::Error::Refused(plan.refusals).into());
         }
         // Reuse the last diagnosis, because a crash-looping pod shows no damage while it restarts.
         if let Some(Ending::Refused(last_plan)) = &previous_failure {
@@ -66,7 +63,9 @@ async fn repair_until_healthy(
         let cures = damage::next_cures(input.scope(), &observed, &damage, &applied_cures)?;
         if cures.is_empty() {
             if let Some(ending) = previous_failure {
-                return Err(deploy::Error::NotConverged(ending.into(), user.timeout()).into());
+                return Err(
+                    fabkube_deploy::Error::NotConverged(ending.into(), user.timeout()).into(),
+                );
             }
             if plan.is_empty() {
                 break;

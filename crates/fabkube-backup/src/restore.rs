@@ -1,23 +1,23 @@
 //! Restores a backup, and then replaces the keys that have changed since it was saved.
 
-use super::backups::BackupSession;
-use super::prepare::{AppliedBy, Prepared, prepare_despite_faults, read_retired_keys};
-use super::state::CommandState;
-use super::target::DeployTarget;
-use super::{Message, Question, UserInterface, discarding_warnings, run_until};
-use crate::cluster::{self, Manifests};
-use crate::deploy;
-use crate::engine::Live;
-use crate::engine::backup::{
+use crate::plan;
+use crate::plan::BackupIndex;
+use crate::session::BackupSession;
+use crate::transfer::{
     Error, MissingStatefulSets, RestorableSubset, Restoration, UnusableCopies, VolumeRun,
 };
-use crate::reconcile::backup::{self, BackupIndex};
-use crate::reconcile::history::RunKind;
-use crate::reconcile::progress::Ending;
-use fabkube_generate::desired::{CouchDbLocation, Desired, Key};
-use fabkube_model::network::names;
-use fabkube_model::words::{list_all, list_at_most};
-use fabkube_model::{advice, command};
+use fabkube_deploy::controller::Live;
+use fabkube_deploy::{
+    AppliedBy, CommandState, DeployTarget, Message, Prepared, Question, UserInterface,
+    discarding_warnings, prepare_despite_faults, read_retired_keys, run_until,
+};
+use fabkube_diagnostics::words::{list_all, list_at_most};
+use fabkube_diagnostics::{advice, command};
+use fabkube_kubernetes::Manifests;
+use fabkube_network::names;
+use fabkube_pipeline::desired::{CouchDbLocation, Desired, Key};
+use fabkube_reconcile::history::RunKind;
+use fabkube_reconcile::progress::Ending;
 use std::collections::BTreeSet;
 
 impl BackupSession {
@@ -43,8 +43,8 @@ impl BackupSession {
         let progress = user.copy_progress();
         let new_volume_run = || VolumeRun::new(live, &self.store, user.timeout(), &progress);
         let observed = new_volume_run().observe_objects().await?;
-        let nodes_added_later = backup::nodes_added_since(&input.desired, &observed, &index);
-        let targets = backup::restore_targets(input, &index, &nodes_added_later)?;
+        let nodes_added_later = plan::nodes_added_since(&input.desired, &observed, &index);
+        let targets = plan::restore_targets(input, &index, &nodes_added_later)?;
         if targets.is_empty() {
             let workloads: Vec<_> = input.scope().stateful_sets().collect();
             return Err(self
@@ -64,7 +64,7 @@ impl BackupSession {
             .iter()
             .find_map(|key| observed.forbidden_namespaces.get(&key.namespace));
         if let Some(reason) = forbidden_reason {
-            return Err(cluster::Error::Forbidden(reason.clone()).into());
+            return Err(fabkube_kubernetes::Error::Forbidden(reason.clone()).into());
         }
         let deploys_missing_workloads =
             !missing_workloads.is_empty() && matches!(applied_by, AppliedBy::Fabkube);
@@ -183,7 +183,7 @@ fn advise_apply(applied_by: AppliedBy, user: &impl UserInterface) {
 
 fn warn_of_forgotten_revocations(
     index: &BackupIndex,
-    targets: &[backup::RestoreTarget<'_>],
+    targets: &[plan::RestoreTarget<'_>],
     user: &impl UserInterface,
 ) {
     for ca in fabric_ca_names(targets) {
@@ -213,7 +213,7 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
             ));
             Ok(())
         }
-        ending => Err(deploy::Error::NotConverged(Box::new(ending), user.timeout()).into()),
+        ending => Err(fabkube_deploy::Error::NotConverged(Box::new(ending), user.timeout()).into()),
     }
 }
 
@@ -227,7 +227,7 @@ fn announce_missing_workloads(workloads: &BTreeSet<&Key>, user: &impl UserInterf
 }
 
 /// The names of the Fabric CAs whose databases a restore replaces.
-fn fabric_ca_names<'a>(targets: &'a [backup::RestoreTarget<'_>]) -> impl Iterator<Item = &'a str> {
+fn fabric_ca_names<'a>(targets: &'a [plan::RestoreTarget<'_>]) -> impl Iterator<Item = &'a str> {
     targets
         .iter()
         .map(|target| target.workload)
@@ -239,7 +239,7 @@ fn fabric_ca_names<'a>(targets: &'a [backup::RestoreTarget<'_>]) -> impl Iterato
 fn describe_data_loss(
     desired: &Desired,
     index: &BackupIndex,
-    targets: &[backup::RestoreTarget<'_>],
+    targets: &[plan::RestoreTarget<'_>],
     unusable_copies: UnusableCopies,
 ) -> String {
     let max_listed = 4;
@@ -277,7 +277,7 @@ fn describe_data_loss(
     }
 
     let heights = index.channel_heights();
-    let loses_blocks = backup::restores_orderers(targets) && !heights.is_empty();
+    let loses_blocks = plan::restores_orderers(targets) && !heights.is_empty();
     if !loses_blocks {
         return text;
     }
@@ -305,18 +305,18 @@ fn describe_data_loss(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::reconcile::plan::tests::Case;
+    use fabkube_simulation::World;
 
     #[test]
     fn the_question_names_emptied_peers_and_newer_channels() {
-        let input = Case::running().input;
+        let input = World::default().input();
         let mut index = BackupIndex::new("monday", &input, 0);
         index.heights.insert("old".to_owned(), 4);
-        index.volumes.push(backup::SavedVolume {
+        index.volumes.push(plan::SavedVolume {
             owner: "orderers".to_owned(),
             ..Default::default()
         });
-        let mut targets = backup::restore_targets(&input, &index, &[]).unwrap();
+        let mut targets = plan::restore_targets(&input, &index, &[]).unwrap();
         targets.retain(|target| ["o0", "a0"].contains(&target.workload.key.name.as_str()));
 
         let text = describe_data_loss(&input.desired, &index, &targets, UnusableCopies::Refuse);

@@ -1,20 +1,20 @@
 //! Creates, lists, verifies and deletes the backups of a project. `transfer` copies the data.
 
-use super::prepare::{DeployOptions, Prepared, read_retired_keys};
-use super::{Message, Question, UserInterface, discarding_warnings};
-use crate::cluster::{self, Cluster};
-use crate::engine::Live;
-use crate::engine::LoadedAgent;
-use crate::engine::backup::{BackupStore, Error, VolumeRun, pool_folder, unfreed_parts_warning};
-use crate::reconcile::backup::{BackupIndex, IndexFile, KeyedHash, SCHEDULED_PREFIX};
-use crate::reconcile::{PlanInput, RunScope};
-use fabkube_generate::commands;
-use fabkube_generate::crypto::{BackupKey, Wallet};
-use fabkube_generate::desired::{Key, digest};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{Network, backup as settings};
-use fabkube_model::words::{list_at_most, timestamp};
-use fabkube_model::{advice, command};
+use crate::plan::{BackupIndex, IndexFile, KeyedHash, SCHEDULED_PREFIX};
+use crate::transfer::{BackupStore, Error, VolumeRun, pool_folder, unfreed_parts_warning};
+use fabkube_crypto::{BackupKey, Wallet};
+use fabkube_deploy::controller::{Live, LoadedAgent};
+use fabkube_deploy::{
+    DeployOptions, Message, Prepared, Question, UserInterface, discarding_warnings,
+    read_retired_keys,
+};
+use fabkube_diagnostics::words::{list_at_most, timestamp};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_kubernetes::Cluster;
+use fabkube_network::{Network, backup as settings};
+use fabkube_pipeline::commands;
+use fabkube_pipeline::desired::{Key, digest};
+use fabkube_reconcile::{PlanInput, RunScope};
 use indicatif::HumanBytes;
 use rand_core::{OsRng, RngCore};
 use std::collections::BTreeMap;
@@ -35,10 +35,10 @@ pub struct BackupSession {
     /// The desired network, the facts for its plans, and the limits of this run.
     pub input: Rc<PlanInput>,
     pub store: BackupStore,
-    pub(super) options: DeployOptions,
-    pub(super) network: Network,
+    pub(crate) options: DeployOptions,
+    pub(crate) network: Network,
     /// Access to the running network, or why there is none. Not every command needs a cluster.
-    live: Result<Live, cluster::Error>,
+    live: Result<Live, fabkube_kubernetes::Error>,
 }
 
 impl BackupSession {
@@ -48,7 +48,7 @@ impl BackupSession {
     pub async fn open(
         prepared: Prepared,
         access: BackupAccess,
-        cluster: Result<Cluster, cluster::Error>,
+        cluster: Result<Cluster, fabkube_kubernetes::Error>,
     ) -> Result<Self, Error> {
         let Prepared {
             options,
@@ -93,12 +93,12 @@ impl BackupSession {
     }
 
     /// Tells the user which network and cluster the command works on. Fails without a cluster.
-    pub(super) fn announce_network(&self, user: &impl UserInterface) -> Result<(), Error> {
+    pub(crate) fn announce_network(&self, user: &impl UserInterface) -> Result<(), Error> {
         user.note(&self.live()?.heading());
         Ok(())
     }
 
-    pub(super) fn live(&self) -> Result<&Live, cluster::Error> {
+    pub(crate) fn live(&self) -> Result<&Live, fabkube_kubernetes::Error> {
         self.live.as_ref().map_err(Clone::clone)
     }
 
@@ -223,7 +223,7 @@ impl BackupSession {
                 .unfinished_restore(&self.input.desired.name, &namespaces)
                 .await?;
             if restore.is_some_and(|restore| restore.backup == name) {
-                return Err(cluster::Error::UnfinishedRestore(name.to_owned()).into());
+                return Err(fabkube_kubernetes::Error::UnfinishedRestore(name.to_owned()).into());
             }
         }
 

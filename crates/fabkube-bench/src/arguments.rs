@@ -1,6 +1,6 @@
 //! Arguments with placeholders, which differ from call to call.
 
-use super::tally::microseconds;
+use crate::tally::microseconds;
 use rand_core::{OsRng, RngCore};
 use std::num::NonZeroU64;
 use std::str::FromStr;

@@ -1,14 +1,17 @@
-//! The calls of a benchmark, what it measures, and what limits the network. `engine` makes the
-//! calls.
+//! The load test of `fabkube bench`: its calls, what it measures, and what limits the network.
+//!
+//! Start reading at [`Bench`], which generates a [`Load`] and returns a [`BenchReport`].
 
 mod arguments;
 mod limit;
 mod report;
 mod tally;
+mod run;
 
 pub use arguments::ArgumentPattern;
 pub(crate) use limit::{Bottleneck, Evidence, PeerMetrics};
 pub use report::{BenchReport, Latency};
+pub use run::Bench;
 pub(crate) use tally::{CallTimes, Tally};
 
 use std::num::NonZeroU32;

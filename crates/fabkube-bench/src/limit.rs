@@ -1,11 +1,11 @@
 //! Names what limits a network: refusals and conflicts if they are common, and otherwise the place
 //! where calls spend most of their time.
 
-use super::Tally;
-use fabkube_generate::channel::Outline;
-use fabkube_model::advice::Advice;
-use fabkube_model::network::parse_go_duration;
-use fabkube_model::{advice, command};
+use crate::Tally;
+use fabkube_channel::Outline;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::parse_go_duration;
 use fabric_client::operations::NodeMetrics;
 use serde::Serialize;
 
@@ -117,7 +117,7 @@ impl Requests {
 impl Bottleneck {
     /// Finds the bottleneck of a benchmark. `None` if no call has ended, or if the peers' metrics
     /// would be needed and are missing.
-    pub(super) fn find(tally: &Tally, evidence: &Evidence) -> Option<Self> {
+    pub(crate) fn find(tally: &Tally, evidence: &Evidence) -> Option<Self> {
         let call_count = (tally.valid_calls + tally.failed_calls()) as f64;
         if let Some(concurrency_limit) = tally.exceeded_limit
             && tally.refused_requests as f64 >= call_count * REFUSAL_RATIO_THRESHOLD
@@ -345,7 +345,7 @@ fn ratio(part: f64, whole: f64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::CallTimes;
+    use crate::CallTimes;
     use fabric_client::Error;
     use fabric_client::deliver::Commit;
     use fabric_proto::block::ValidationCode;

@@ -1,7 +1,7 @@
 //! The result of a benchmark. Its JSON is the output of `bench -o json`.
 
-use super::tally::Failures;
-use super::{Bottleneck, Evidence, Tally};
+use crate::tally::Failures;
+use crate::{Bottleneck, Evidence, Tally};
 use hdrhistogram::Histogram;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -149,7 +149,7 @@ fn milliseconds(microseconds: u64) -> f64 {
 #[expect(clippy::float_cmp, reason = "these numbers are exact")]
 mod tests {
     use super::*;
-    use crate::bench::CallTimes;
+    use crate::CallTimes;
     use fabric_client::deliver::Commit;
     use fabric_proto::block::ValidationCode;
     use std::time::Duration;

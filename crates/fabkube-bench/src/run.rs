@@ -1,15 +1,14 @@
 //! Puts a load on a chaincode, with the same requests as an application on Fabric's gateway SDKs.
 
-use super::is_unanswered;
-use super::ledger::{Caller, POLL_PERIOD, at_node};
-use super::transactions::{DISCOVERY_TIMEOUT, is_refusal};
-use crate::bench::{
+use crate::{
     ArgumentPattern, BenchReport, CallKind, CallTimes, Evidence, Load, Pace, PeerMetrics, Tally,
 };
-use crate::cluster::run_concurrently;
-use crate::ledger::NodeFailure;
-use fabkube_generate::channel::Outline;
-use fabkube_model::network::{Listener, Role};
+use fabkube_channel::Outline;
+use fabkube_deploy::controller::{
+    Caller, DISCOVERY_TIMEOUT, NodeFailure, POLL_PERIOD, at_node, is_refusal, is_unanswered,
+};
+use fabkube_kubernetes::run_concurrently;
+use fabkube_network::{Listener, Role};
 use fabric_client::Error;
 use fabric_client::deliver::{BlockPosition, Commit};
 use fabric_client::operations::{NodeMetrics, OperationsClient};

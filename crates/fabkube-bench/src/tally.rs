@@ -29,23 +29,23 @@ pub struct Tally {
     /// The time from the start of the benchmark to the end of its last valid call.
     pub elapsed: Duration,
     /// The microseconds until each transaction was endorsed.
-    pub(super) endorsement_latency: Histogram<u64>,
+    pub(crate) endorsement_latency: Histogram<u64>,
     /// The microseconds from each endorsement until the orderers accepted the transaction.
-    pub(super) ordering_latency: Histogram<u64>,
+    pub(crate) ordering_latency: Histogram<u64>,
     /// The microseconds from acceptance by the orderers until each transaction was committed.
-    pub(super) commit_latency: Histogram<u64>,
+    pub(crate) commit_latency: Histogram<u64>,
     /// The microseconds that each completed call took as a whole.
-    pub(super) total_latency: Histogram<u64>,
+    pub(crate) total_latency: Histogram<u64>,
     /// The number of the benchmark's transactions in each block, by block number.
-    pub(super) calls_by_block: BTreeMap<u64, u64>,
+    pub(crate) calls_by_block: BTreeMap<u64, u64>,
     /// The failed calls by cause, such as `timeout` or `MVCC_READ_CONFLICT`.
-    pub(super) failures: BTreeMap<String, Failures>,
+    pub(crate) failures: BTreeMap<String, Failures>,
     /// The number of transactions that were invalid because of an MVCC or phantom read conflict.
-    pub(super) conflicts: u64,
+    pub(crate) conflicts: u64,
     /// The number of requests that a concurrency limit refused, including those that were repeated.
-    pub(super) refused_requests: u64,
+    pub(crate) refused_requests: u64,
     /// The concurrency limit that last refused a request, if any did.
-    pub(super) exceeded_limit: Option<ConcurrencyLimit>,
+    pub(crate) exceeded_limit: Option<ConcurrencyLimit>,
 }
 
 /// The calls that failed for one cause.
@@ -157,7 +157,7 @@ impl Tally {
     }
 
     /// The number of answered queries and committed transactions, including invalid ones.
-    pub(super) fn completed_calls(&self) -> u64 {
+    pub(crate) fn completed_calls(&self) -> u64 {
         self.total_latency.len()
     }
 
@@ -183,6 +183,6 @@ fn record_latency(histogram: &mut Histogram<u64>, time: Duration) {
     let _ = histogram.record(microseconds(time));
 }
 
-pub(super) fn microseconds(time: Duration) -> u64 {
+pub(crate) fn microseconds(time: Duration) -> u64 {
     time.as_micros().try_into().unwrap_or(u64::MAX)
 }

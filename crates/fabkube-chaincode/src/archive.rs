@@ -3,7 +3,7 @@
 //! A package's ID is the hash of these bytes, and channels store IDs. So the gzip is written here,
 //! without compression: the output of a compression library can change with its releases.
 
-use fabkube_model::diag::Stop;
+use fabkube_diagnostics::Stop;
 use std::path::Path;
 
 /// The mode of every file, as Fabric's own packager writes it; its platforms for Java and Node
@@ -19,19 +19,19 @@ const EMPTY_FINAL_BLOCK: [u8; 5] = [1, 0, 0, 0xff, 0xff];
 /// Files to pack, in the order in which they are added. Folders have no entries: unpacking creates
 /// them, and Docker makes them readable for everybody (moby `go-archive`, ImpliedDirectoryMode),
 /// which the builder of Go chaincodes needs because it does not run as root.
-pub(super) struct Archive {
+pub(crate) struct Archive {
     tar: tar::Builder<Vec<u8>>,
 }
 
 impl Archive {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self {
             tar: tar::Builder::new(Vec::new()),
         }
     }
 
     /// Adds a file by its path in the archive, with `/` between its parts.
-    pub(super) fn add(&mut self, path: &str, bytes: &[u8]) -> Result<(), Stop> {
+    pub(crate) fn add(&mut self, path: &str, bytes: &[u8]) -> Result<(), Stop> {
         let mut header = tar::Header::new_gnu();
         header.set_entry_type(tar::EntryType::Regular);
         header.set_mode(FILE_MODE);
@@ -45,7 +45,7 @@ impl Archive {
     }
 
     /// Finishes the archive, and returns the bytes of its `.tar.gz` file.
-    pub(super) fn build(self) -> Result<Vec<u8>, Stop> {
+    pub(crate) fn build(self) -> Result<Vec<u8>, Stop> {
         self.tar
             .into_inner()
             .map(|tar| gzip(&tar))

@@ -1,10 +1,10 @@
 //! The package IDs of chaincode servers. Every server needs its ID, because peers ask for it.
 
-use super::{pack, source};
-use crate::crypto::TlsChains;
-use fabkube_model::diag::{Code, Problems, Stop};
-use fabkube_model::lock::{self, Lock, ServerLock};
-use fabkube_model::network::{ChaincodeServer, Network, Org, PackageContent};
+use crate::{pack, source};
+use fabkube_crypto::TlsChains;
+use fabkube_diagnostics::{Code, Problems, Stop};
+use fabkube_network::{ChaincodeServer, Network, Org, PackageContent};
+use fabkube_project::lock::{self, Lock, ServerLock};
 use std::collections::BTreeMap;
 
 /// How many hex digits of a package ID become the revision.
@@ -100,7 +100,7 @@ fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
 
 /// Computes the package IDs of all chaincode servers by packing their chaincodes. Stops if
 /// `problems` has an error afterwards.
-pub(crate) fn compute_package_ids(
+pub fn compute_package_ids(
     network: &Network,
     tls_chains: &TlsChains,
     problems: &mut Problems,
@@ -131,7 +131,7 @@ pub(crate) fn compute_package_ids(
 
 /// Reports missing or invalid CouchDB indexes of chaincodes that run from images, before anything
 /// is generated.
-pub(crate) fn check_indexes(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
+pub fn check_indexes(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
     for chaincode in &network.chaincodes {
         let place = &chaincode.place;
         for install in &chaincode.installs {

@@ -1,9 +1,9 @@
 //! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
 
-use fabkube_model::fs::{self, Dir, FileMode, UserPath};
-use fabkube_model::input::sources;
-use fabkube_model::network::addresses::port;
-use fabkube_model::network::{ChaincodeServer, ImageBuild};
+use fabkube_fs::{Dir, FileMode, UserPath};
+use fabkube_network::addresses::port;
+use fabkube_network::{ChaincodeServer, ImageBuild};
+use fabkube_project::sources;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -44,8 +44,8 @@ pub enum Error {
     TempDir(#[from] io::Error),
 }
 
-impl From<fs::Error> for Error {
-    fn from(error: fs::Error) -> Self {
+impl From<fabkube_fs::Error> for Error {
+    fn from(error: fabkube_fs::Error) -> Self {
         Self::TempDir(io::Error::other(error))
     }
 }
@@ -221,7 +221,7 @@ impl ImageBuilder {
 
         let dockerfile_path = UserPath::without_project(build_dir.join(sources::DOCKERFILE));
         if let Some(generated_dockerfile) = build.dockerfile() {
-            fs::named::write(
+            fabkube_fs::named::write(
                 &dockerfile_path,
                 generated_dockerfile.as_bytes(),
                 FileMode::Public,
@@ -252,7 +252,7 @@ impl ImageBuilder {
     ) -> Result<BTreeMap<String, String>, Error> {
         let mut build_args = build.arguments.clone();
         // The Dockerfiles of fabric-samples need this argument.
-        if let Some(dockerfile) = fs::named::read(dockerfile_path)?
+        if let Some(dockerfile) = fabkube_fs::named::read(dockerfile_path)?
             && String::from_utf8_lossy(&dockerfile).contains("CC_SERVER_PORT")
         {
             build_args.insert("CC_SERVER_PORT".into(), port::CHAINCODE.to_string());

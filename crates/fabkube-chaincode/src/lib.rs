@@ -1,5 +1,7 @@
 //! Builds the chaincode packages that peers install, and computes their IDs. The same input always
 //! gives the same bytes.
+//!
+//! Start reading at [`pack`].
 
 mod archive;
 mod ids;
@@ -7,5 +9,5 @@ pub mod image;
 mod package;
 mod source;
 
-pub(crate) use ids::{PackageIds, check_indexes, compute_package_ids};
-pub(crate) use package::{Package, pack};
+pub use ids::{PackageIds, check_indexes, compute_package_ids};
+pub use package::{Package, pack};

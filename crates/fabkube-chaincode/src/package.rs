@@ -1,12 +1,11 @@
 //! Builds packages for `peer lifecycle chaincode install`, and for Fabric 1.4 in its own format.
 
-use super::archive::Archive;
-use super::source;
-use crate::channel;
-use crate::crypto::TlsChains;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::input::sources::SourceFolder;
-use fabkube_model::network::{Chaincode, Install, Language, Lifecycle, PackageContent, ServerTls};
+use crate::archive::Archive;
+use crate::source;
+use fabkube_crypto::TlsChains;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::{Chaincode, Install, Language, Lifecycle, PackageContent, ServerTls};
+use fabkube_project::sources::SourceFolder;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
@@ -32,7 +31,7 @@ impl Package {
 
 /// Builds the package of a chaincode for one org. Returns `None` if the sources cannot be packed,
 /// which is reported, or if the package needs a TLS CA that is not in `tls_chains` yet.
-pub(crate) fn pack(
+pub fn pack(
     chaincode: &Chaincode,
     install: &Install,
     tls_chains: &TlsChains,
@@ -100,7 +99,7 @@ fn pack_sources(
         Lifecycle::Instantiation => Package {
             id: format!("{}:{}", chaincode.name, chaincode.version),
             label: label.to_owned(),
-            bytes: channel::encode_deployment_spec(
+            bytes: fabkube_channel::encode_deployment_spec(
                 chaincode,
                 language,
                 source.import_path,

@@ -1,12 +1,12 @@
 //! Reads files that users name.
 
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::fs::{self, UserPath};
+use fabkube_diagnostics::{Code, Place, Problems, Stop};
+use fabkube_fs::UserPath;
 
 /// Converts the result of reading a file, so that a folder at its path counts as a missing file
 /// (`None`).
-pub(super) fn none_if_folder(
-    result: Result<Option<Vec<u8>>, fs::Error>,
+pub(crate) fn none_if_folder(
+    result: Result<Option<Vec<u8>>, fabkube_fs::Error>,
 ) -> Result<Option<Vec<u8>>, Stop> {
     match result {
         Err(error) if error.path_is_dir() => Ok(None),
@@ -15,11 +15,11 @@ pub(super) fn none_if_folder(
 }
 
 /// Reads a file that the user named on the command line. Reports a missing one, and fails.
-pub(super) fn read_required_file(
+pub(crate) fn read_required_file(
     path: &UserPath,
     problems: &mut Problems,
 ) -> Result<Vec<u8>, Stop> {
-    if let Some(bytes) = none_if_folder(fs::named::read(path))? {
+    if let Some(bytes) = none_if_folder(fabkube_fs::named::read(path))? {
         return Ok(bytes);
     }
     let message = format!("`{}` was not found", path.display());

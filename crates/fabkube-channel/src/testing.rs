@@ -1,44 +1,42 @@
 //! Reads the fixture for tests of this stage: public certificates, and the block that configtxgen
 //! created from them. `network::sample` has the matching network.
 
-use super::config::block;
-use super::config::consensus::{consenters, replace_consenters};
-use super::encode::groups;
-use super::{AddressForm, EncodingInput};
-use crate::crypto::{
+use crate::config::block;
+use crate::config::consensus::{consenters, replace_consenters};
+use crate::encode::groups;
+use crate::{AddressForm, EncodingInput};
+use fabkube_crypto::{
     Certificate, MemberCerts, MspFolder, OrgCerts, PublicMaterial, Revocations, TlsCerts,
 };
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::fs::testing::plain_path;
-use fabkube_model::network::{
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_fs::testing::plain_path;
+use fabkube_network::{
     ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org, Role,
 };
-use fabkube_model::store::Store;
+use fabkube_project::store::Store;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter as KnownConsenter;
 use std::path::{Path, PathBuf};
 
 /// `tests/fixtures/raft-two-orgs`.
-pub(super) fn fixture() -> PathBuf {
+pub(crate) fn fixture() -> PathBuf {
     fixture_of("raft-two-orgs")
 }
 
-pub(super) fn fixture_of(name: &str) -> PathBuf {
-    fabkube_model::fs::testing::repository()
+pub(crate) fn fixture_of(name: &str) -> PathBuf {
+    fabkube_fs::testing::repository()
         .join("tests/fixtures")
         .join(name)
 }
 
 /// The block of configtxgen 2.5.16.
-pub(super) fn reference_block() -> Vec<u8> {
-    fabkube_model::fs::testing::read(
-        &fixture().join("configtxgen-2.5/TwoOrgsApplicationGenesis.block"),
-    )
-    .unwrap()
+pub(crate) fn reference_block() -> Vec<u8> {
+    fabkube_fs::testing::read(&fixture().join("configtxgen-2.5/TwoOrgsApplicationGenesis.block"))
+        .unwrap()
 }
 
 /// A genesis block with a configuration.
-pub(super) fn block_of(channel: &str, group: ConfigGroup) -> Vec<u8> {
+pub(crate) fn block_of(channel: &str, group: ConfigGroup) -> Vec<u8> {
     let version = FabricVersion::new(2, 5, 16);
     block::encode_genesis(
         channel,
@@ -49,12 +47,12 @@ pub(super) fn block_of(channel: &str, group: ConfigGroup) -> Vec<u8> {
 }
 
 /// The public material of the fixture.
-pub(super) fn public(network: &Network) -> PublicMaterial {
+pub(crate) fn public(network: &Network) -> PublicMaterial {
     public_in(network, &fixture())
 }
 
 /// The public material of a network, from a folder that only contains what a block needs.
-pub(super) fn public_in(network: &Network, project: &Path) -> PublicMaterial {
+pub(crate) fn public_in(network: &Network, project: &Path) -> PublicMaterial {
     let dir = project.join("crypto-config");
     PublicMaterial {
         orgs: network
@@ -67,10 +65,8 @@ pub(super) fn public_in(network: &Network, project: &Path) -> PublicMaterial {
 
 fn org_public(org: &Org, dir: &Path) -> OrgCerts {
     let parsed = |below: &Path| {
-        Certificate::parse(
-            &fabkube_model::fs::testing::read(&dir.join(org.dir()).join(below)).unwrap(),
-        )
-        .unwrap()
+        Certificate::parse(&fabkube_fs::testing::read(&dir.join(org.dir()).join(below)).unwrap())
+            .unwrap()
     };
     let node = |common_name: &String| {
         let folder = Path::new("orderers").join(common_name);
@@ -78,7 +74,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgCerts {
         let signing = folder.join(format!("msp/signcerts/{common_name}-cert.pem"));
         // Blocks of Raft contain no signing certificates, so its fixture has none.
         let has_signing =
-            fabkube_model::fs::named::exists(&plain_path(dir.join(org.dir()).join(&signing)));
+            fabkube_fs::named::exists(&plain_path(dir.join(org.dir()).join(&signing)));
         MemberCerts {
             msp: MspFolder::default(),
             signing_cert: if has_signing.unwrap() {
@@ -120,12 +116,12 @@ fn org_public(org: &Org, dir: &Path) -> OrgCerts {
 }
 
 /// The Orderer section of a network's only channel.
-pub(super) fn orderer(network: &mut Network) -> &mut OrdererConfig {
+pub(crate) fn orderer(network: &mut Network) -> &mut OrdererConfig {
     network.channels[0].config.orderer.as_mut().unwrap()
 }
 
 /// The consenters of that channel, which must use Raft.
-pub(super) fn raft_consenters(network: &mut Network) -> &mut Vec<Consenter> {
+pub(crate) fn raft_consenters(network: &mut Network) -> &mut Vec<Consenter> {
     match &mut orderer(network).consensus {
         Consensus::Raft { consenters, .. } => consenters,
         other => panic!("not Raft: {other:?}"),
@@ -133,12 +129,12 @@ pub(super) fn raft_consenters(network: &mut Network) -> &mut Vec<Consenter> {
 }
 
 /// Its Application section.
-pub(super) fn application(network: &mut Network) -> &mut ApplicationConfig {
+pub(crate) fn application(network: &mut Network) -> &mut ApplicationConfig {
     network.channels[0].config.application.as_mut().unwrap()
 }
 
 /// Changes the consenters of a configuration.
-pub(super) fn edit_consenters(
+pub(crate) fn edit_consenters(
     group: &mut ConfigGroup,
     edit: impl FnOnce(&mut Vec<KnownConsenter>),
 ) {
@@ -148,12 +144,12 @@ pub(super) fn edit_consenters(
 }
 
 /// The configuration tree of a network's only channel. Fails if a problem is reported.
-pub(super) fn group(network: &Network, hosts: AddressForm) -> ConfigGroup {
+pub(crate) fn group(network: &Network, hosts: AddressForm) -> ConfigGroup {
     group_of(network, &public(network), hosts)
 }
 
 /// The same with the public material of another fixture.
-pub(super) fn group_of(
+pub(crate) fn group_of(
     network: &Network,
     public: &PublicMaterial,
     hosts: AddressForm,
@@ -165,6 +161,6 @@ pub(super) fn group_of(
     group
 }
 
-pub(super) fn codes(problems: &Problems) -> Vec<Code> {
+pub(crate) fn codes(problems: &Problems) -> Vec<Code> {
     problems.iter().map(|problem| problem.code).collect()
 }

@@ -1,20 +1,20 @@
 //! The blocks that Fabric's own programs write, and what a member needs to follow their channel. No
 //! signature leads from a genesis block to a newer one, so a person has to confirm what that adds.
 
-use super::local_state::LocalState;
-use super::party_file::{PartyFile, SUPPORTED_FILES_HELP};
-use super::{control, first_blocks, trust};
-use crate::channel::{self, BlockContent, OrdererHistory, ReceivedBlock};
-use crate::crypto::MspFolder;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::FileMode;
-use fabkube_model::lock::{ImportedChannel, Lock};
-use fabkube_model::network::{Channel, CreatedBy};
-use fabkube_model::store::Store;
+use crate::local_state::LocalState;
+use crate::party_file::{PartyFile, SUPPORTED_FILES_HELP};
+use crate::{control, first_blocks, trust};
+use fabkube_channel::{BlockContent, OrdererHistory, ReceivedBlock};
+use fabkube_crypto::MspFolder;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_fs::FileMode;
+use fabkube_network::{Channel, CreatedBy};
+use fabkube_project::lock::{ImportedChannel, Lock};
+use fabkube_project::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A config block in one of the files that are being imported.
-pub(super) struct BlockToImport {
+pub(crate) struct BlockToImport {
     pub received: ReceivedBlock,
     /// `sha256:` and the SHA-256 of the block as it was sent, which the sender can print too. It
     /// includes the bytes that a peer adds, which are not stored.
@@ -25,9 +25,9 @@ pub(super) struct BlockToImport {
 impl BlockToImport {
     /// Reads a binary file as a config block. Fails if it is not a valid block of a channel for
     /// peers.
-    pub(super) fn read(party_file: &PartyFile) -> Result<Self, Box<Problem>> {
+    pub(crate) fn read(party_file: &PartyFile) -> Result<Self, Box<Problem>> {
         let place = Place::file(&party_file.path);
-        let bytes = channel::without_peer_metadata(party_file.bytes.clone());
+        let bytes = fabkube_channel::without_peer_metadata(party_file.bytes.clone());
         let invalid_block = |reason: &str| {
             let message =
                 format!("this file is not a config block of a channel for peers: {reason}");
@@ -39,7 +39,7 @@ impl BlockToImport {
         };
 
         let content =
-            channel::read_config_block(&bytes).map_err(|reason| invalid_block(&reason))?;
+            fabkube_channel::read_config_block(&bytes).map_err(|reason| invalid_block(&reason))?;
         if let Some(reason) = content.rejection_reason() {
             return Err(invalid_block(reason));
         }
@@ -50,13 +50,13 @@ impl BlockToImport {
         }
         Ok(Self {
             received: ReceivedBlock { bytes, content },
-            fingerprint: channel::sha256(&party_file.bytes),
+            fingerprint: fabkube_channel::sha256(&party_file.bytes),
             place,
         })
     }
 
     /// Lines with the block's fingerprint, its members and its orderers, to compare by phone.
-    pub(super) fn describe(&self) -> Vec<String> {
+    pub(crate) fn describe(&self) -> Vec<String> {
         let BlockContent {
             channel, number, ..
         } = &self.received.content;
@@ -76,7 +76,7 @@ impl BlockToImport {
 
     /// Lines that describe a block from an export, to compare by phone. They list its members and
     /// orderers only if our files do not define its channel.
-    pub(super) fn describe_in_export(&self, local: LocalState<'_>) -> Vec<String> {
+    pub(crate) fn describe_in_export(&self, local: LocalState<'_>) -> Vec<String> {
         let content = &self.received.content;
         let mut lines = vec![trust::describe_block(&content.channel, &self.fingerprint)];
         if local.channel_with_own_profile(&content.channel).is_none() {
@@ -88,7 +88,7 @@ impl BlockToImport {
     /// The problem of a block that conflicts with a channel that our files define; `None` if it may
     /// be imported. Such a channel takes no later block, and another genesis block only if it is
     /// shared.
-    pub(super) fn conflict_with_own_channel(
+    pub(crate) fn conflict_with_own_channel(
         &self,
         local: LocalState<'_>,
     ) -> Result<Option<Problem>, Stop> {
@@ -112,7 +112,7 @@ impl BlockToImport {
 
         // The genesis block of a shared channel may come from another company.
         let is_shared = own_channel.created_by == CreatedBy::Block
-            && channel::first_external_participant(own_channel).is_some();
+            && fabkube_channel::first_external_participant(own_channel).is_some();
         if is_shared || self.is_stored_genesis_of(own_channel, local.block_store)? {
             return Ok(None);
         }
@@ -299,7 +299,7 @@ impl ChannelBlocks {
 
 /// The imported channels that an import adds or changes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ChannelChanges {
+pub(crate) struct ChannelChanges {
     changed: BTreeMap<String, ChannelBlocks>,
     /// The names of the imported channels that network.yaml does not list.
     pub unlisted: BTreeSet<String>,
@@ -309,7 +309,7 @@ pub(super) struct ChannelChanges {
 impl ChannelChanges {
     /// Compares genesis blocks and later config blocks with the channels that were imported before.
     /// Reports conflicts, and new trust that the user has not accepted.
-    pub(super) fn read(
+    pub(crate) fn read(
         genesis_blocks: &[BlockToImport],
         mut later_blocks: Vec<BlockToImport>,
         local: LocalState<'_>,
@@ -379,15 +379,15 @@ impl ChannelChanges {
     }
 
     /// Records the imported channels, and how their orderers have changed, in the lock file.
-    pub(super) fn record_in_lock(&self, lock: &mut Lock) {
+    pub(crate) fn record_in_lock(&self, lock: &mut Lock) {
         for (name, blocks) in &self.changed {
             let mut entry = ImportedChannel {
-                genesis_hash: channel::sha256(&blocks.genesis.bytes),
+                genesis_hash: fabkube_channel::sha256(&blocks.genesis.bytes),
                 ..blocks.newest_config.content.lock_entry()
             };
             let has_later_config = blocks.newest_config.content.number > 0;
             if has_later_config {
-                entry.newest_config_hash = channel::sha256(&blocks.newest_config.bytes);
+                entry.newest_config_hash = fabkube_channel::sha256(&blocks.newest_config.bytes);
             }
             lock.imported_channels.insert(name.clone(), entry);
         }
@@ -395,7 +395,7 @@ impl ChannelChanges {
     }
 
     /// Whether any of these channels has a config block that is newer than its genesis block.
-    pub(super) fn has_newer_blocks(&self) -> bool {
+    pub(crate) fn has_newer_blocks(&self) -> bool {
         self.newer_blocks().next().is_some()
     }
 
@@ -408,10 +408,10 @@ impl ChannelChanges {
 
     /// Saves the newest blocks, and returns the files that have changed. An earlier one is not
     /// kept, because the channel's ledger has it.
-    pub(super) fn save(&self, store: &Store) -> Result<Vec<String>, Stop> {
+    pub(crate) fn save(&self, store: &Store) -> Result<Vec<String>, Stop> {
         let mut written_files = Vec::new();
         for block in self.newer_blocks() {
-            let file = channel::newest_block_file(&block.content.channel);
+            let file = fabkube_channel::newest_block_file(&block.content.channel);
             match store.read(&file)? {
                 Some(stored_bytes) if stored_bytes == block.bytes => continue,
                 Some(_) => store.replace(&file, &block.bytes)?,
@@ -462,15 +462,19 @@ fn read_stored_channels(local: LocalState<'_>) -> Result<BTreeMap<String, Channe
             continue;
         };
         let stored_bytes = local.block_store.read(format!("{name}.block").as_ref())?;
-        let bytes = channel::without_peer_metadata(stored_bytes.unwrap_or_default());
-        let Ok(content) = channel::read_genesis_block(&bytes) else {
+        let bytes = fabkube_channel::without_peer_metadata(stored_bytes.unwrap_or_default());
+        let Ok(content) = fabkube_channel::read_genesis_block(&bytes) else {
             continue;
         };
 
         let genesis = ReceivedBlock { bytes, content };
-        let newest_config =
-            channel::stored_newest_block(name, lock_entry, &genesis.bytes, local.block_store)?
-                .unwrap_or_else(|| genesis.clone());
+        let newest_config = fabkube_channel::stored_newest_block(
+            name,
+            lock_entry,
+            &genesis.bytes,
+            local.block_store,
+        )?
+        .unwrap_or_else(|| genesis.clone());
         channels.insert(
             name.clone(),
             ChannelBlocks {

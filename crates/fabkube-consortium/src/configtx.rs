@@ -1,8 +1,8 @@
 //! Generates configtx.yaml entries for other parties' organizations and consenters, for the user to
 //! copy.
 
-use super::organization::{Organization, PartyNode};
-use fabkube_model::network::{OrgKind, Policy};
+use crate::organization::{Organization, PartyNode};
+use fabkube_network::{OrgKind, Policy};
 use serde_json::json;
 
 /// A YAML anchor for an organization that means nothing else in `configtx`, the text of the user's
@@ -38,7 +38,7 @@ fn first_msp_id(yaml: &str) -> Option<&str> {
 /// The YAML to copy into configtx.yaml for an imported organization: its entry in `Organizations`,
 /// and for an ordering organization also its consenters. `configtx` is the file's text, whose
 /// anchors must not be reused.
-pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
+pub(crate) fn org_entry(organization: &Organization, configtx: &str) -> String {
     let Organization { msp_id, nodes, .. } = organization;
     let is_orderer_org = organization.kind() == Some(OrgKind::Orderer);
     let dir = format!("crypto-config/{}", organization.dir().display());
@@ -89,7 +89,7 @@ fn consenter_lines(organization: &Organization, org_dir: &str) -> String {
 
 /// Whether the text of configtx.yaml has each line of an organization's [`org_entry`], apart from
 /// comments and indentation.
-pub(super) fn has_entry(organization: &Organization, configtx: &str) -> bool {
+pub(crate) fn has_entry(organization: &Organization, configtx: &str) -> bool {
     let entry = org_entry(organization, configtx);
     entry.lines().map(str::trim).all(|line| {
         line.starts_with('#')

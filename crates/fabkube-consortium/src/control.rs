@@ -1,16 +1,15 @@
 //! Checks who controls this party's own organizations in a block that others have sent.
 
-use super::first_blocks::disambiguate_orderer_msp_ids;
-use super::local_state::LocalState;
-use crate::channel::{BlockContent, ForeignRight, OwnOrg};
-use crate::crypto::{MspFolder, archived_msps};
-use fabkube_model::advice;
-use fabkube_model::diag::{Code, Problem, Stop};
+use crate::first_blocks::disambiguate_orderer_msp_ids;
+use crate::local_state::LocalState;
+use fabkube_channel::{BlockContent, ForeignRight, OwnOrg};
+use fabkube_crypto::{MspFolder, archived_msps};
+use fabkube_diagnostics::{Code, Problem, Stop, advice};
 
 /// A problem for each of our organizations over which a block gives rights that our files do not
 /// grant. They are warnings if the user trusts the block's fingerprint. `previous_block` is the
 /// channel's newest block so far.
-pub(super) fn foreign_rights_problems(
+pub(crate) fn foreign_rights_problems(
     block: &BlockContent,
     block_fingerprint: &str,
     previous_block: Option<&BlockContent>,

@@ -1,8 +1,8 @@
 //! Finds the external addresses of nodes that have no external host name: from the user's options
 //! about the cluster's machines, and from the addresses that Kubernetes assigned to Services.
 
-use fabkube_model::diag::{Code, Place, Problems};
-use fabkube_model::network::{ExposedBy, HostPort, Listener, Node, names};
+use fabkube_diagnostics::{Code, Place, Problems};
+use fabkube_network::{ExposedBy, HostPort, Listener, Node, names};
 use serde::Deserialize;
 use std::net::IpAddr;
 

@@ -1,20 +1,20 @@
 //! Checks genesis blocks from other parties: they must belong to the named channel, and agree with
 //! this party about organizations.
 
-use super::local_state::LocalState;
-use super::organization::Organization;
-use super::{PartyChannel, folder, trust};
-use crate::channel::{self, BlockContent};
-use crate::crypto::{MspFolder, archived_msps};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::lock;
-use fabkube_model::yaml::Spanned;
+use crate::local_state::LocalState;
+use crate::organization::Organization;
+use crate::{PartyChannel, folder, trust};
+use fabkube_channel::BlockContent;
+use fabkube_crypto::{MspFolder, archived_msps};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_project::lock;
+use fabkube_yaml::Spanned;
 use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Reads a genesis block from an export. If it is invalid, or belongs to another channel than the
 /// named one, reports that and returns `None`.
-pub(super) fn read_and_validate(
+pub(crate) fn read_and_validate(
     channel: &Spanned<PartyChannel>,
     bytes: &[u8],
     problems: &mut Problems,
@@ -25,7 +25,7 @@ pub(super) fn read_and_validate(
         problems.report_at(code, &channel.place, message, help);
     };
 
-    let block = match channel::read_genesis_block(bytes) {
+    let block = match fabkube_channel::read_genesis_block(bytes) {
         Ok(block) => block,
         Err(reason) => {
             let message =
@@ -58,7 +58,7 @@ pub(super) fn read_and_validate(
 
 /// The problem of a block that differs from the one in the lock file, which no longer exists here:
 /// the next run would reject it.
-pub(super) fn lock_conflict_problem(block: &BlockContent, place: &Place) -> Problem {
+pub(crate) fn lock_conflict_problem(block: &BlockContent, place: &Place) -> Problem {
     let message = format!(
         "`fabkube.lock` lists another genesis block for channel `{}`, but that block was not found",
         block.channel
@@ -73,7 +73,7 @@ pub(super) fn lock_conflict_problem(block: &BlockContent, place: &Place) -> Prob
 }
 
 /// The problem of a genesis block whose `file` already has another one.
-pub(super) fn store_conflict_problem(file: &Path) -> Problem {
+pub(crate) fn store_conflict_problem(file: &Path) -> Problem {
     let message = format!("a different `{}` already exists", file.display());
     Problem::new(Code::ImportConflict, message).help(
         "find out which block is right; if it is the imported one, and none of your nodes has \
@@ -87,7 +87,7 @@ pub(super) fn store_conflict_problem(file: &Path) -> Problem {
 
 /// Whether a block belongs to other companies, and none of our orgs orders for it. Otherwise, its
 /// channel has a profile, or needs one.
-pub(super) fn is_run_by_others(block: &BlockContent, local: LocalState<'_>) -> Result<bool, Stop> {
+pub(crate) fn is_run_by_others(block: &BlockContent, local: LocalState<'_>) -> Result<bool, Stop> {
     for org in &local.network.orgs {
         let msp = MspFolder::read_unchecked(local.key_store, &org.dir().join("msp"))?;
         if block.is_ordered_by(org, &msp, &[]) {
@@ -99,7 +99,7 @@ pub(super) fn is_run_by_others(block: &BlockContent, local: LocalState<'_>) -> R
 
 /// A block to compare with the organizations that we know. If its orderers only have the MSP ID of
 /// ours, such as `OrdererMSP`, they get another one.
-pub(super) fn disambiguate_orderer_msp_ids(
+pub(crate) fn disambiguate_orderer_msp_ids(
     block: &BlockContent,
     local: LocalState<'_>,
 ) -> Result<BlockContent, Stop> {
@@ -116,7 +116,7 @@ pub(super) fn disambiguate_orderer_msp_ids(
 
 /// Returns a problem for each organization whose CAs or TLS CAs differ between a block and the
 /// MSP folders that this party knows.
-pub(super) fn root_ca_problems(
+pub(crate) fn root_ca_problems(
     block: &BlockContent,
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
@@ -150,7 +150,7 @@ pub(super) fn root_ca_problems(
                 .to_owned();
             let belongs_to_other_party = local.channel_with_own_profile(&block.channel).is_none();
             if belongs_to_other_party {
-                help = format!("{}; otherwise, {help}", channel::SAME_MSP_ID_HELP);
+                help = format!("{}; otherwise, {help}", fabkube_channel::SAME_MSP_ID_HELP);
             }
             problems.push(Problem::new(Code::BlockWithOtherCas, message).help(help));
         }
@@ -183,7 +183,7 @@ fn claimed_and_archived_cas(
 
 /// Warns of a new block that lacks organizations of this party: those that its files have in the
 /// channel, or else all of them.
-pub(super) fn missing_own_orgs_problem(
+pub(crate) fn missing_own_orgs_problem(
     block: &BlockContent,
     local: LocalState<'_>,
 ) -> Option<Problem> {

@@ -1,16 +1,15 @@
 //! The folder of a partner's organization in `crypto-config`. An import replaces what the partner
 //! said before, except for its revocations.
 
-use super::local_state::LocalState;
-use super::organization::Organization;
-use crate::channel;
-use crate::crypto::{self, MspFolder, Revocations, TrustedItem};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{FileMode, NewFile};
-use fabkube_model::network::{MemberOrg, Network, OrgKind};
-use fabkube_model::store::Store;
-use fabkube_model::words::count;
-use fabkube_model::yaml::Spanned;
+use crate::local_state::LocalState;
+use crate::organization::Organization;
+use fabkube_crypto::{MspFolder, Revocations, TrustedItem};
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::{FileMode, NewFile};
+use fabkube_network::{MemberOrg, Network, OrgKind};
+use fabkube_project::store::Store;
+use fabkube_yaml::Spanned;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -21,7 +20,7 @@ type Files = BTreeMap<String, String>;
 
 /// The public files of an organization's folder, before and after an import.
 #[derive(Clone, Debug)]
-pub(super) struct OrgFolderUpdate {
+pub(crate) struct OrgFolderUpdate {
     dir: PathBuf,
     files_before: Files,
     files_after: Files,
@@ -30,21 +29,21 @@ pub(super) struct OrgFolderUpdate {
 impl OrgFolderUpdate {
     /// Decides which files the folder of an organization gets. Reports an organization that is
     /// invalid with its earlier revocations, and a folder that configtx.yaml uses differently.
-    pub(super) fn plan(
+    pub(crate) fn plan(
         organization: &Spanned<Organization>,
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let dir = organization.dir();
         let stored_msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;
-        let mut files_before = super::public_msp_files(&stored_msp);
+        let mut files_before = crate::public_msp_files(&stored_msp);
         // configtxgen's JSON has no consenter certificates, so importing it keeps the stored ones.
         if organization.configtxgen_org.is_none() {
             files_before.extend(consenter_files(local.key_store, &dir)?);
         }
 
         let validate =
-            |files: &Files| crypto::check_external_msp(files, local.network.fabric_version);
+            |files: &Files| fabkube_crypto::check_external_msp(files, local.network.fabric_version);
         // An old file must not undo the revocations and renewals that are already stored.
         let files_with_revocations = with_stored_revocations(&organization.files, &files_before);
         let files_with_renewals = with_stored_renewals(&files_with_revocations, &files_before);
@@ -80,7 +79,7 @@ impl OrgFolderUpdate {
     }
 
     /// Lines that say whom the import adds to a known organization, and whom it removes.
-    pub(super) fn describe_changes(&self, msp_id: &str) -> Vec<String> {
+    pub(crate) fn describe_changes(&self, msp_id: &str) -> Vec<String> {
         let old_msp = msp_from_files(&self.files_before);
         let new_msp = msp_from_files(&self.files_after);
         let is_first_import = old_msp.cacerts.is_empty();
@@ -125,7 +124,7 @@ impl OrgFolderUpdate {
 
     /// Writes the folder, and adds the paths of new files to `written_paths`. Returns a line that
     /// says where the old files are, if any were replaced or removed.
-    pub(super) fn save(
+    pub(crate) fn save(
         &self,
         key_store: &Store,
         written_paths: &mut Vec<String>,
@@ -140,8 +139,11 @@ impl OrgFolderUpdate {
 
         let mut notice = None;
         if !replacements_and_removals.is_empty() {
-            let archive_dir =
-                crypto::archive_and_replace(key_store, &self.dir, &replacements_and_removals)?;
+            let archive_dir = fabkube_crypto::archive_and_replace(
+                key_store,
+                &self.dir,
+                &replacements_and_removals,
+            )?;
             notice = Some(format!(
                 "replaced or removed {} of `{}`; the old files are in `{}`",
                 count(replacements_and_removals.len(), "file"),
@@ -170,7 +172,7 @@ impl OrgFolderUpdate {
             written_paths.push(key_store.path(&path_in_store).display().to_string());
             if key_store.exists(&path_in_store)? {
                 // The file exists but was not read as part of the MSP: it may be damaged.
-                crypto::archive_and_replace(key_store, &self.dir, &[(path, Some(bytes))])?;
+                fabkube_crypto::archive_and_replace(key_store, &self.dir, &[(path, Some(bytes))])?;
             } else {
                 let mode = FileMode::Public;
                 files_to_add.push(NewFile { path, bytes, mode });
@@ -202,7 +204,7 @@ fn consenter_files(key_store: &Store, org_dir: &Path) -> Result<Files, Stop> {
             format!("orderers/{orderer}/msp/signcerts/{orderer}-cert.pem"),
         ] {
             if let Some(bytes) = key_store.read(&org_dir.join(&path))? {
-                files.insert(path, super::lossy_string(&bytes));
+                files.insert(path, crate::lossy_string(&bytes));
             }
         }
     }
@@ -230,7 +232,7 @@ fn with_stored_revocations(sent_files: &Files, stored_files: &Files) -> Files {
         while let Some(stored_text) = files.get(&path)
             && stored_text != sent_text
         {
-            let digest = channel::sha256(sent_text.as_bytes());
+            let digest = fabkube_channel::sha256(sent_text.as_bytes());
             let short_digest = &digest.trim_start_matches("sha256:")[..8];
             path = path.replacen(CRL_DIR, &format!("{CRL_DIR}{short_digest}-"), 1);
         }
@@ -252,9 +254,9 @@ fn with_stored_renewals(sent_files: &Files, stored_files: &Files) -> Files {
         let is_consenter_certificate = path.starts_with("orderers/");
         // A consenter's newer certificate may have a new key, which an old file must not undo.
         let newer_pem = if is_consenter_certificate {
-            crypto::newer_of_same_holder(stored_pem, sent_pem)
+            fabkube_crypto::newer_of_same_holder(stored_pem, sent_pem)
         } else {
-            crypto::newer_with_same_key(stored_pem, sent_pem)
+            fabkube_crypto::newer_with_same_key(stored_pem, sent_pem)
         };
         if newer_pem == Some(stored_pem) {
             text.clone_from(stored_text);
@@ -264,7 +266,7 @@ fn with_stored_renewals(sent_files: &Files, stored_files: &Files) -> Files {
 }
 
 /// The organizations of other companies in our channels, each with its `MSPDir`.
-pub(super) fn external_members(network: &Network) -> impl Iterator<Item = (&MemberOrg, &Path)> {
+pub(crate) fn external_members(network: &Network) -> impl Iterator<Item = (&MemberOrg, &Path)> {
     [OrgKind::Orderer, OrgKind::Peer]
         .into_iter()
         .flat_map(|kind| network.external_members(kind))
@@ -320,7 +322,7 @@ fn msp_dir_mismatch_problem(
 
 /// The key fingerprints of the CAs that imports have removed from an organization of configtx.yaml,
 /// or will remove now. Genesis blocks can still contain them.
-pub(super) fn former_ca_fingerprints(
+pub(crate) fn former_ca_fingerprints(
     msp_id: &str,
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
@@ -337,7 +339,7 @@ pub(super) fn former_ca_fingerprints(
     let mut archive_dirs = Vec::new();
     for org_dir in imported_dirs.iter().cloned().chain(member_dirs) {
         for name in local.key_store.list(&org_dir)? {
-            if crypto::is_archive_dir(&name) {
+            if fabkube_crypto::is_archive_dir(&name) {
                 archive_dirs.push(org_dir.join(name));
             }
         }

@@ -1,26 +1,24 @@
 //! Saves the certificates and genesis blocks from the files of other parties. An organization
 //! replaces its earlier certificates, but a genesis block is never replaced.
 
-use super::blocks::{BlockToImport, ChannelChanges};
-use super::folder::OrgFolderUpdate;
-use super::local_state::LocalState;
-use super::organization::{self, Organization};
-use super::party_file::{MAX_FILE_SIZE, PartyFile, SUPPORTED_FILES_HELP, file_too_large_problem};
-use super::{
+use crate::blocks::{BlockToImport, ChannelChanges};
+use crate::folder::OrgFolderUpdate;
+use crate::local_state::LocalState;
+use crate::organization::{self, Organization};
+use crate::party_file::{MAX_FILE_SIZE, PartyFile, SUPPORTED_FILES_HELP, file_too_large_problem};
+use crate::{
     API_VERSION, ImportedFile, KIND, configtx, control, first_blocks, other_nodes, printed_org,
     trust,
 };
-use crate::channel;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, lookalike_msp_id_warnings};
-use fabkube_model::fs::FileMode;
-use fabkube_model::guard;
-use fabkube_model::input::{STRICT, is_non_empty};
-use fabkube_model::lock::{self, ChannelLock, Lock};
-use fabkube_model::network::Channel;
-use fabkube_model::store::Store;
-use fabkube_model::yaml::{self, Dialect, Spanned};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, lookalike_msp_id_warnings};
+use fabkube_fs::{FileMode, key_detection};
+use fabkube_network::Channel;
+use fabkube_project::lock::{self, ChannelLock, Lock};
+use fabkube_project::store::Store;
+use fabkube_project::{STRICT, is_non_empty};
+use fabkube_yaml::{Dialect, Spanned};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -36,7 +34,7 @@ pub struct Import {
     /// The lock file's entry for each imported genesis block, by channel name.
     channel_locks: BTreeMap<String, ChannelLock>,
     /// The imported channels that this import adds or changes.
-    pub(super) channel_changes: ChannelChanges,
+    pub(crate) channel_changes: ChannelChanges,
 }
 
 impl Import {
@@ -295,12 +293,12 @@ impl Import {
             let sent_bytes = BASE64_STANDARD
                 .decode(&sent_channel.block)
                 .unwrap_or_default();
-            let bytes = channel::without_peer_metadata(sent_bytes);
+            let bytes = fabkube_channel::without_peer_metadata(sent_bytes);
             if let Some(content) = first_blocks::read_and_validate(&sent_channel, &bytes, problems)
             {
                 let block = BlockToImport {
-                    fingerprint: channel::sha256(&bytes),
-                    received: channel::ReceivedBlock { bytes, content },
+                    fingerprint: fabkube_channel::sha256(&bytes),
+                    received: fabkube_channel::ReceivedBlock { bytes, content },
                     place: sent_channel.place,
                 };
                 self.messages.extend(block.describe_in_export(local));
@@ -417,7 +415,7 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
         problems.report_at(Code::InvalidImport, &place, "this file is empty", help);
         return None;
     }
-    if text.contains("PRIVATE KEY") || guard::contains_private_key(bytes) {
+    if text.contains("PRIVATE KEY") || key_detection::contains_private_key(bytes) {
         let message = "this file contains a private key, which must never be sent to others";
         let help = "delete the file, and tell the sender to replace the key";
         problems.report_at(Code::KeyInExport, &Place::file(path), message, help);
@@ -469,7 +467,7 @@ fn genesis_lock_entry(
     old_entry: Option<&ChannelLock>,
     local: LocalState<'_>,
 ) -> ChannelLock {
-    let block_hash = channel::sha256(&block.received.bytes);
+    let block_hash = fabkube_channel::sha256(&block.received.bytes);
     // The fingerprint is that of the file as it was sent, which may include a peer's metadata.
     let is_trusted = local.trusts(&block_hash) || local.trusts(&block.fingerprint);
     let were_rights_checked = old_entry
@@ -526,9 +524,9 @@ fn read_configtxgen_org(party_file: &PartyFile) -> Result<Spanned<Organization>,
 }
 
 fn read_export(file: &Path, text: &str, problems: &mut Problems) -> Option<ImportedFile> {
-    let tree = yaml::parse(file, text, problems)?;
+    let tree = fabkube_yaml::parse(file, text, problems)?;
     let merged_tree = tree.apply_merges(Dialect::Strict, problems);
-    let export: ImportedFile = yaml::read(&merged_tree, STRICT, problems)?;
+    let export: ImportedFile = fabkube_yaml::read(&merged_tree, STRICT, problems)?;
 
     let version = &export.api_version;
     let kind = &export.kind;

@@ -1,6 +1,8 @@
 //! The file that a party of a consortium sends to the others: its organizations, the addresses of
 //! their nodes, and the genesis blocks of shared channels. All of it is public: its types cannot
 //! contain a private key.
+//!
+//! Start reading at [`export`], which creates the file, and at [`Import`], which takes it in.
 
 mod blocks;
 mod configtx;
@@ -17,21 +19,20 @@ mod printed_org;
 mod trust;
 
 pub use external_access::{ExternalAccess, MachineAddress, Services};
-pub(crate) use import::Import;
-pub use import::read;
+pub use import::{Import, read};
 pub use local_state::LocalState;
 pub use party_file::{MAX_FILE_SIZE, PartyFile, file_too_large_problem};
 
-use crate::channel::{self, ChannelBlock};
-use crate::crypto::{MspFolder, PublicMaterial};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::{
+use fabkube_channel::ChannelBlock;
+use fabkube_crypto::{MspFolder, PublicMaterial};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_fs::key_detection;
+use fabkube_network::{
     ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_cluster_internal,
 };
-use fabkube_model::yaml::{self, Spanned};
-use fabkube_model::{advice, command, guard};
+use fabkube_yaml::Spanned;
 use organization::{Organization, PartyNode, role_name};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -99,7 +100,7 @@ pub struct Export {
 
 /// Builds the file for other parties, with the project's organizations and genesis blocks. Fails if
 /// a selected org or channel is unknown, or if others could not use the addresses in it.
-pub(crate) fn export(
+pub fn export(
     network: &Network,
     material: &PublicMaterial,
     blocks: &[ChannelBlock],
@@ -149,7 +150,8 @@ pub(crate) fn export(
         organizations: exported_orgs,
         channels,
     };
-    let yaml = yaml::to_text(&yaml::to_value(&exported_file).map_err(Stop::Internal)?);
+    let yaml =
+        fabkube_yaml::to_text(&fabkube_yaml::to_value(&exported_file).map_err(Stop::Internal)?);
     check_no_private_key(&yaml, &blocks)?;
     Ok(Export {
         yaml,
@@ -158,12 +160,12 @@ pub(crate) fn export(
 }
 
 fn check_no_private_key(yaml: &str, blocks: &[&ChannelBlock]) -> Result<(), Stop> {
-    if !guard::contains_private_key(yaml.as_bytes()) {
+    if !key_detection::contains_private_key(yaml.as_bytes()) {
         return Ok(());
     }
     let leaking_file = blocks
         .iter()
-        .find(|block| guard::contains_private_key(&block.bytes))
+        .find(|block| key_detection::contains_private_key(&block.bytes))
         .map_or("crypto-config", |block| &block.file);
     Err(Problem::key_in_public_text("the export")
         .at(&Place::cli_option(leaking_file))
@@ -389,7 +391,7 @@ fn check_addresses(
     external_access: &ExternalAccess,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let addresses = channel::read_genesis_block(&block.bytes)
+    let addresses = fabkube_channel::read_genesis_block(&block.bytes)
         .map_err(Stop::Internal)?
         .addresses;
     let unreachable_address = addresses

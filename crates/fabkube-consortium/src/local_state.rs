@@ -1,8 +1,8 @@
 //! This party's side of an import.
 
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Channel, MemberOrg, Network};
-use fabkube_model::store::Store;
+use fabkube_network::{Channel, MemberOrg, Network};
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
 
 /// This party's own project, with which imported files are compared.
 #[derive(Clone, Copy)]
@@ -22,14 +22,14 @@ pub struct LocalState<'a> {
 impl<'a> LocalState<'a> {
     /// The channel with this name, if a profile of ours defines it, so that we do not only follow
     /// it.
-    pub(super) fn channel_with_own_profile(&self, name: &str) -> Option<&'a Channel> {
+    pub(crate) fn channel_with_own_profile(&self, name: &str) -> Option<&'a Channel> {
         self.network
             .channel(name)
             .filter(|channel| channel.followed.is_none())
     }
 
     /// Whether the user accepts a fingerprint. `sha256sum` prints it without its prefix.
-    pub(super) fn trusts(&self, fingerprint: &str) -> bool {
+    pub(crate) fn trusts(&self, fingerprint: &str) -> bool {
         let digits = fingerprint.trim_start_matches("sha256:");
         self.trusted_fingerprints
             .iter()

@@ -1,10 +1,10 @@
 //! The description of an organization in a party's file, and its checks.
 
-use crate::crypto::{self, MspFolder};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::lock::ExternalNodeLock;
-use fabkube_model::network::{HostPort, Network, OrgKind, Policy, Role};
-use fabkube_model::yaml::Spanned;
+use fabkube_crypto::MspFolder;
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_network::{HostPort, Network, OrgKind, Policy, Role};
+use fabkube_project::lock::ExternalNodeLock;
+use fabkube_yaml::Spanned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// An organization in a party's file: its MSP ID, its public files and the addresses of its nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Organization {
+pub(crate) struct Organization {
     pub name: String,
     pub msp_id: String,
     pub domain: String,
@@ -33,7 +33,7 @@ pub(super) struct Organization {
 
 /// What only the JSON of `configtxgen -printOrg` says about an organization.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ConfigtxgenOrg {
+pub(crate) struct ConfigtxgenOrg {
     /// The fingerprint of the JSON file: `sha256:` and its hex SHA-256.
     pub file_fingerprint: String,
     /// The organization's policies, by name.
@@ -42,7 +42,7 @@ pub(super) struct ConfigtxgenOrg {
 
 impl Organization {
     /// The organization's MSP folder, built from `files`.
-    pub(super) fn msp(&self) -> MspFolder {
+    pub(crate) fn msp(&self) -> MspFolder {
         MspFolder::from_files(
             self.files
                 .iter()
@@ -52,7 +52,7 @@ impl Organization {
 
     /// The address of each of the organization's nodes, by common name, as the lock file records
     /// it.
-    pub(super) fn addresses(&self) -> BTreeMap<String, ExternalNodeLock> {
+    pub(crate) fn addresses(&self) -> BTreeMap<String, ExternalNodeLock> {
         self.nodes
             .iter()
             .map(|node| {
@@ -66,20 +66,20 @@ impl Organization {
     }
 
     /// The kind of organization that `role` names; `None` if `role` is invalid.
-    pub(super) fn kind(&self) -> Option<OrgKind> {
+    pub(crate) fn kind(&self) -> Option<OrgKind> {
         [OrgKind::Orderer, OrgKind::Peer]
             .into_iter()
             .find(|kind| role_name(*kind) == self.role)
     }
 
     /// The organization's folder in cryptogen's layout, such as `peerOrganizations/acme.com`.
-    pub(super) fn dir(&self) -> PathBuf {
+    pub(crate) fn dir(&self) -> PathBuf {
         self.kind().unwrap_or(OrgKind::Peer).dir(&self.domain)
     }
 
     /// Whether an `MSPDir` of configtx.yaml is the folder that an import of this organization
     /// writes.
-    pub(super) fn has_msp_dir(&self, msp_dir: &Path) -> bool {
+    pub(crate) fn has_msp_dir(&self, msp_dir: &Path) -> bool {
         msp_dir.ends_with(self.dir().join("msp"))
     }
 
@@ -121,7 +121,7 @@ impl Organization {
 /// A node and its address for others.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct PartyNode {
+pub(crate) struct PartyNode {
     /// The common name in the node's certificate.
     pub name: String,
     pub host: String,
@@ -132,13 +132,13 @@ pub(super) struct PartyNode {
 }
 
 impl PartyNode {
-    pub(super) fn address(&self) -> HostPort {
+    pub(crate) fn address(&self) -> HostPort {
         HostPort::new(self.host.clone(), self.port)
     }
 }
 
 /// The value of `role` for a kind of organization.
-pub(super) fn role_name(kind: OrgKind) -> &'static str {
+pub(crate) fn role_name(kind: OrgKind) -> &'static str {
     match kind {
         OrgKind::Orderer => Role::Orderer.as_str(),
         OrgKind::Peer => Role::Peer.as_str(),
@@ -147,7 +147,7 @@ pub(super) fn role_name(kind: OrgKind) -> &'static str {
 
 /// Checks that an organization can be imported. Fails if it has an unsafe value, the MSP ID or
 /// domain of one of our orgs, or invalid certificates.
-pub(super) fn check(
+pub(crate) fn check(
     organization: &Spanned<Organization>,
     network: &Network,
 ) -> Result<(), Problem> {
@@ -189,15 +189,17 @@ pub(super) fn check(
         ));
     }
 
-    crypto::check_external_msp(&organization.files, network.fabric_version).map_err(|reason| {
-        let message = format!("the organization `{name}` cannot be imported: {reason}");
-        import_problem(message).help(ASK_AGAIN)
-    })
+    fabkube_crypto::check_external_msp(&organization.files, network.fabric_version).map_err(
+        |reason| {
+            let message = format!("the organization `{name}` cannot be imported: {reason}");
+            import_problem(message).help(ASK_AGAIN)
+        },
+    )
 }
 
 /// Whether a word is safe as an ID, a host or the name of a node, which become parts of paths and
 /// of text to copy.
-pub(super) fn is_safe_name(word: &str) -> bool {
+pub(crate) fn is_safe_name(word: &str) -> bool {
     word.starts_with(|c: char| c.is_ascii_alphanumeric())
         && word
             .chars()

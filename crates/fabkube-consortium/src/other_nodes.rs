@@ -1,12 +1,12 @@
 //! Checks that no party declares nodes with the names or addresses of another one. It could
 //! redirect their connections to itself.
 
-use super::organization::Organization;
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::lock::{self, Lock};
-use fabkube_model::network::addresses::{normalize_host, port};
-use fabkube_model::network::{HostPort, Listener, Network};
-use fabkube_model::yaml::Spanned;
+use crate::organization::Organization;
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_network::addresses::{normalize_host, port};
+use fabkube_network::{HostPort, Listener, Network};
+use fabkube_project::lock::{self, Lock};
+use fabkube_yaml::Spanned;
 use std::path::{Path, PathBuf};
 
 /// A node of any party, with the name and the addresses that no other organization may use.
@@ -107,7 +107,7 @@ fn collect_known_nodes<'a>(
 
 /// Reports imported nodes that belong to this party, or to another organization that was imported
 /// now or before.
-pub(super) fn report_conflicts(
+pub(crate) fn report_conflicts(
     imported_orgs: &[Spanned<Organization>],
     network: &Network,
     lock: &Lock,

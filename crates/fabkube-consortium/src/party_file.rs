@@ -1,6 +1,6 @@
 //! A file from another company, before it is parsed.
 
-use fabkube_model::diag::{Code, Place, Problem};
+use fabkube_diagnostics::{Code, Place, Problem};
 use std::path::{Path, PathBuf};
 
 /// A file that another company has sent: an export, a config block, or the JSON of
@@ -28,6 +28,6 @@ pub fn file_too_large_problem(file: &Path) -> Problem {
 }
 
 /// The help for a file that cannot be read.
-pub(super) const SUPPORTED_FILES_HELP: &str = "ask the sender for a block from `peer channel fetch 0` or `peer \
+pub(crate) const SUPPORTED_FILES_HELP: &str = "ask the sender for a block from `peer channel fetch 0` or `peer \
                             channel fetch config`, for the JSON of `configtxgen -printOrg`, or for \
                             a file from `fabkube export`";

@@ -1,11 +1,10 @@
 //! Reads an organization from the JSON of `configtxgen -printOrg`, and turns its MSP into the
 //! folder that configtx.yaml needs.
 
-use super::organization::{ConfigtxgenOrg, Organization, PartyNode, is_safe_name, role_name};
-use crate::channel;
-use crate::crypto::TrustedItem;
+use crate::organization::{ConfigtxgenOrg, Organization, PartyNode, is_safe_name, role_name};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::network::{HostPort, OrgKind, Policy};
+use fabkube_crypto::TrustedItem;
+use fabkube_network::{HostPort, OrgKind, Policy};
 use fabric_proto::policies::{POLICY_IMPLICIT_META, POLICY_SIGNATURE};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -37,7 +36,7 @@ const IDENTITY_LENGTH_LIMIT: usize = 256;
 
 /// Reads an organization from the JSON of `configtxgen -printOrg`, or returns why the bytes are not
 /// one.
-pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
+pub(crate) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
     // PowerShell writes a byte order mark.
     let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     let group: Value =
@@ -76,7 +75,7 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
             .collect::<Result<_, _>>()?,
         former_cas: Vec::new(),
         configtxgen_org: Some(ConfigtxgenOrg {
-            file_fingerprint: channel::sha256(bytes),
+            file_fingerprint: fabkube_channel::sha256(bytes),
             policies: read_policies(&group["policies"])?,
         }),
     })
@@ -221,7 +220,7 @@ fn parse_policy(policy: &Value) -> Option<Policy> {
         Some(POLICY_IMPLICIT_META) => "ImplicitMeta",
         _ => return None,
     };
-    Policy::parse(type_name, &channel::format_json_policy(policy)).ok()
+    Policy::parse(type_name, &fabkube_channel::format_json_policy(policy)).ok()
 }
 
 /// The PEM in a field of bytes; empty if the field is not set.

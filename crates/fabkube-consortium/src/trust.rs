@@ -1,18 +1,18 @@
 //! What an import makes this party trust. Anybody can write an export, so more trust in a known
 //! organization needs consent.
 
-use super::folder::external_members;
-use super::local_state::LocalState;
-use super::organization::Organization;
-use crate::channel::BlockContent;
-use crate::crypto::{MspFolder, TrustedItem};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::lock;
-use fabkube_model::yaml::Spanned;
+use crate::folder::external_members;
+use crate::local_state::LocalState;
+use crate::organization::Organization;
+use fabkube_channel::BlockContent;
+use fabkube_crypto::{MspFolder, TrustedItem};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_project::lock;
+use fabkube_yaml::Spanned;
 
 /// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml,
 /// and of imported ones.
-pub(super) fn known_msp_folders(
+pub(crate) fn known_msp_folders(
     msp_id: &str,
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
@@ -42,7 +42,7 @@ pub(super) fn known_msp_folders(
 
 /// Reports new CAs, administrators, NodeOUs and addresses of an organization that this party knows,
 /// or that an earlier file describes.
-pub(super) fn check_organization(
+pub(crate) fn check_organization(
     organization: &Spanned<Organization>,
     local: LocalState<'_>,
     earlier_imports: &[Spanned<Organization>],
@@ -130,7 +130,7 @@ fn help_unless_trusted(
 
 /// The problem of a genesis block that lets others act for a partner that this party knows;
 /// `None` if it does not. The help offers `block_fingerprint` for `--trust`.
-pub(super) fn unknown_keys_problem(
+pub(crate) fn unknown_keys_problem(
     block: &BlockContent,
     block_fingerprint: &str,
     local: LocalState<'_>,
@@ -167,7 +167,7 @@ pub(super) fn unknown_keys_problem(
 }
 
 /// Lines with the fingerprints of an organization, to compare by phone.
-pub(super) fn describe_organization(organization: &Organization) -> Vec<String> {
+pub(crate) fn describe_organization(organization: &Organization) -> Vec<String> {
     let msp = organization.msp();
     let mut trusted_items = msp.trusted_keys();
     trusted_items.extend(msp.trusted_ou_config());
@@ -202,13 +202,13 @@ fn address_lines(organization: &Organization) -> Vec<String> {
 }
 
 /// The line with the fingerprint of a genesis block.
-pub(super) fn describe_block(channel: &str, hash: &str) -> String {
+pub(crate) fn describe_block(channel: &str, hash: &str) -> String {
     format!("the genesis block of `{channel}` ({hash})")
 }
 
 /// The help that asks the user to confirm the fingerprint of a file from Fabric's tools by phone,
 /// and to pass it to `--trust`.
-pub(super) fn confirm_checksum_help(fingerprint: &str) -> String {
+pub(crate) fn confirm_checksum_help(fingerprint: &str) -> String {
     format!(
         "ask the sender by phone whether this is their newest file, and compare its `sha256sum`; \
          if both are right, add `--trust {fingerprint}`"

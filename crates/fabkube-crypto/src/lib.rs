@@ -3,6 +3,8 @@
 //! a copy.
 //!
 //! Each part uses only those before it, and so do the modules within the first three.
+//!
+//! Start reading at [`provision`], which returns the [`Material`] of a network.
 
 mod x509;
 mod msp;
@@ -12,60 +14,51 @@ mod rotate;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub use msp::folder::MspFolder;
-pub(crate) use msp::folder::{PemFile, keep_public_pem_blocks};
-pub(crate) use msp::ou_config::{OuConfig, OuIdentifier, RoleOus};
+pub use msp::folder::{MspFolder, PemFile, keep_public_pem_blocks};
+pub use msp::ou_config::{OuConfig, OuIdentifier, RoleOus};
 pub use msp::revocations::Revocations;
-pub(crate) use msp::trust::{ChannelMsp, TrustedItem};
+pub use msp::trust::{ChannelMsp, TrustedItem};
 pub use rotate::{
     CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalSelection, Renewed,
-    ReplacedCa, ReplacedKeys, Revoked,
-};
-pub(crate) use rotate::{
-    archive_and_replace, newer_of_same_holder, newer_with_same_key, renew, revoke,
+    ReplacedCa, ReplacedKeys, Revoked, archive_and_replace, newer_of_same_holder,
+    newer_with_same_key, renew, revoke,
 };
 pub use store::ca_rotation::rotation_in_cluster;
 pub use store::check::check_external_msp;
-pub(crate) use store::check::counted_twice::warn_of_keys_counted_twice;
-pub use store::check::gitignore::warn_of_committable_keys;
-pub(crate) use store::check::gitignore::warn_of_keys_among;
-pub(crate) use store::check::orphans::note_orphaned_folders;
-pub(crate) use store::inventory::list_certificates;
-pub use store::inventory::{CertificateEntry, EntryRole};
-pub(crate) use store::layout::{gitignore_existing_keys, is_archive_dir, tls_root_path, user_dir};
+pub use store::check::counted_twice::warn_of_keys_counted_twice;
+pub use store::check::gitignore::{warn_of_committable_keys, warn_of_keys_among};
+pub use store::check::orphans::note_orphaned_folders;
+pub use store::inventory::{CertificateEntry, EntryRole, list_certificates};
+pub use store::layout::{gitignore_existing_keys, is_archive_dir, tls_root_path, user_dir};
 pub use store::match_keys::open_key_store;
-pub(crate) use store::material::tls_chains::{TlsChains, stored_tls_chains};
-pub(crate) use store::material::{
+pub use store::material::tls_chains::{TlsChains, stored_tls_chains};
+pub use store::material::{
     Material, MemberCerts, MemberKeys, OrgCerts, OwnCertificates, PublicMaterial, TlsCerts,
     UserCerts, UserKeys,
 };
-pub(crate) use store::provenance::{find_fabkube_tls_certificate, lacks_service_sans};
-pub(crate) use store::provision::provision;
-pub(crate) use store::public_keys::public_key_fingerprints;
-pub(crate) use store::reader::retired::{RetiredCa, archived_msps};
-pub use store::reader::retired::{RetiredKeys, retired_orderer_keys};
-pub(crate) use store::replaced::{
-    NetworkArchive, artifact_files, warn_of_current_keys_in_archives,
-};
-pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
-pub use store::request::{KeyRequest, KeyRequirement};
-pub use store::sealed::backup_key::{BackupKey, backup_recipient};
-pub(crate) use store::sealed::backup_key::{
-    backup_key, generate_backup_key, trust_backup_key, with_backup_proofs_updated,
+pub use store::provenance::{find_fabkube_tls_certificate, lacks_service_sans};
+pub use store::provision::provision;
+pub use store::public_keys::public_key_fingerprints;
+pub use store::reader::retired::{RetiredCa, RetiredKeys, archived_msps, retired_orderer_keys};
+pub use store::replaced::{NetworkArchive, artifact_files, warn_of_current_keys_in_archives};
+pub use store::request::{ConsenterKeyKind, KeyInBlock, KeyRequest, KeyRequirement, OrgInBlock};
+pub use store::sealed::backup_key::{
+    BackupKey, backup_key, backup_recipient, generate_backup_key, trust_backup_key,
+    with_backup_proofs_updated,
 };
 pub use store::sealed::encryption::{Identities, Recipient};
-pub use store::sealed::{Audience, SealCounts, UnsealCounts, warn_of_unsealed_keys};
-pub(crate) use store::sealed::{seal, unseal, warn_if_undeployable};
+pub use store::sealed::{
+    Audience, SealCounts, UnsealCounts, seal, unseal, warn_if_undeployable, warn_of_unsealed_keys,
+};
 pub use store::signing_identity::{
     SigningIdentity, administrators_of_removed_orgs, former_administrators, read_administrators,
 };
-pub(crate) use store::unfit::{hide_unusable_keys, is_for_other_namespace};
-pub(crate) use store::verify::verify;
+pub use store::unfit::{hide_unusable_keys, is_for_other_namespace};
+pub use store::verify::verify;
 pub use store::wallet::{Credentials, Wallet, read_wallets};
-pub(crate) use x509::certificate::KeyKind;
-pub use x509::certificate::{Certificate, key_fingerprint};
-pub(crate) use x509::describe::describe;
-pub(crate) use x509::key::derive_password;
+pub use x509::certificate::{Certificate, KeyKind, key_fingerprint};
+pub use x509::describe::describe;
+pub use x509::key::derive_password;
 pub use x509::profile::Usage;
 pub use x509::reissue::SanRetention;
-pub(crate) use x509::secret::Secret;
+pub use x509::secret::Secret;

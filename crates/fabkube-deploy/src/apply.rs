@@ -1,19 +1,18 @@
 //! `plan` and `apply`: first the proposals of other companies, then a plan for each stage of a CA
 //! replacement, or a single plan if there is none.
 
-use super::prepare::{channels_without_saved_block, save_block};
-use super::proposals::{self, WaitingProposal};
-use super::state::CommandState;
-use super::target::DeployTarget;
-use super::{Error, Message, Question, UserInterface, discarding_warnings, run_until};
-use crate::engine::ProposalHandler;
-use crate::reconcile::Plan;
-use crate::reconcile::action::Action;
-use crate::reconcile::history::{RunKind, RunOutcome};
-use crate::reconcile::progress::Ending;
-use fabkube_generate::channel::SignableUpdate;
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Problem, Problems};
+use crate::controller::ProposalHandler;
+use crate::prepare::{channels_without_saved_block, save_block};
+use crate::proposals::{self, WaitingProposal};
+use crate::state::CommandState;
+use crate::target::DeployTarget;
+use crate::{Error, Message, Question, UserInterface, discarding_warnings, run_until};
+use fabkube_channel::SignableUpdate;
+use fabkube_diagnostics::{Problem, Problems};
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::Action;
+use fabkube_reconcile::history::{RunKind, RunOutcome};
+use fabkube_reconcile::progress::Ending;
 
 /// Shows the proposals of other companies, and returns the first plan that `apply` would carry
 /// out. Writes nothing.
@@ -246,7 +245,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
 
         if let Some(ca_rotations) = &options.ca_rotations {
             discarding_warnings(|problems| {
-                pipeline::save_ca_rotations(&options.project, ca_rotations, problems)
+                fabkube_pipeline::save_ca_rotations(&options.project, ca_rotations, problems)
             })?;
         }
         Ok(())

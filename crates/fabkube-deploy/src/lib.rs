@@ -1,40 +1,38 @@
-//! The order of the work in `plan`, `apply`, `repair` and `backup`.
+//! Observes a running network, and carries out the plans of `fabkube-reconcile`.
 //!
-//! A command reads the files once, with [`fabkube_generate::pipeline::load_network`] and [`prepare()`].
-//! The functions here get the result, and reach the person who runs them only through
-//! [`UserInterface`].
+//! Start reading at `controller/converge.rs`, the loop that observes, plans and executes.
+//! [`apply()`] runs it with the result of [`prepare()`], and reaches the person who has started the
+//! command only through [`UserInterface`].
 
 mod apply;
-mod backups;
 mod prepare;
 mod proposals;
-mod repair;
-mod restore;
 mod stages;
 mod state;
 mod target;
+pub mod controller;
+pub mod world_state;
 
 pub use apply::{apply, plan};
-pub use backups::{BackupAccess, BackupSession, run_scheduled_backup};
 pub use prepare::{
-    AppliedBy, DeployOptions, Prepared, prepare, prepare_despite_faults, rendered_files,
+    AppliedBy, DeployOptions, Prepared, prepare, prepare_despite_faults, read_retired_keys,
+    rendered_files,
 };
 pub use proposals::WaitingProposal;
-pub use repair::repair;
+pub use state::CommandState;
 pub use target::DeployTarget;
 
-use crate::cluster;
-use crate::engine::{RunEvent, StepError};
-use crate::reconcile::Plan;
-use crate::reconcile::action::Step;
-use crate::reconcile::damage::Damage;
-use crate::reconcile::progress::{Consent, Ending};
-use fabkube_generate::channel::{Review, SignableUpdate};
-use fabkube_generate::pipeline::Additions;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Problem, Problems, Severity, Stop};
-use fabkube_model::network::ChaincodeServer;
-use fabkube_model::project::Project;
+use crate::controller::{RunEvent, StepError};
+use fabkube_channel::{Review, SignableUpdate};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
+use fabkube_network::ChaincodeServer;
+use fabkube_pipeline::Additions;
+use fabkube_project::Project;
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::Step;
+use fabkube_reconcile::damage::Damage;
+use fabkube_reconcile::progress::{Consent, Ending};
 use std::time::Duration;
 
 /// How a command talks to the person who runs it: messages, questions and progress. A method that
@@ -150,7 +148,7 @@ pub enum Question<'a> {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
-    Cluster(#[from] cluster::Error),
+    Cluster(#[from] fabkube_kubernetes::Error),
     #[error(transparent)]
     Step(#[from] StepError),
     #[error(transparent)]
@@ -183,7 +181,7 @@ impl From<Problem> for Error {
 
 /// Runs a stage of the generator, and drops its warnings: they were reported when the files were
 /// read.
-fn discarding_warnings<T>(
+pub fn discarding_warnings<T>(
     stage: impl FnOnce(&mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Error> {
     let mut problems = Problems::new();
@@ -198,7 +196,7 @@ fn discarding_warnings<T>(
 }
 
 /// The result of `work`, or `None` if `stop` ends first.
-async fn run_until<T>(stop: impl Future, work: impl Future<Output = T>) -> Option<T> {
+pub async fn run_until<T>(stop: impl Future, work: impl Future<Output = T>) -> Option<T> {
     tokio::select! {
         biased;
         _ = stop => None,

@@ -1,20 +1,19 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
-use crate::cluster::Manifests;
-use crate::engine::Deployment;
-use crate::reconcile::status::RenderedFiles;
-use crate::reconcile::{CliRun, PlanInput, RunLimits, RunMode};
-use fabkube_generate::crypto::{self, Credentials, RetiredKeys, Wallet};
-use fabkube_generate::desired::{Desired, Key, ProjectFacts, SettingDigests, WorkloadSettings};
-use fabkube_generate::pipeline::{self, Build, Generated};
-use fabkube_generate::render::{Manifest, SecretsMode, Templates};
-use fabkube_model::clock;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::FileMode;
-use fabkube_model::lock::{Lock, Replacements};
-use fabkube_model::network::{CreatedBy, Network, Org};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use crate::controller::Deployment;
+use fabkube_crypto::{Credentials, RetiredKeys, Wallet};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::FileMode;
+use fabkube_kubernetes::Manifests;
+use fabkube_network::{CreatedBy, Network, Org};
+use fabkube_pipeline::desired::{Desired, Key, ProjectFacts, SettingDigests, WorkloadSettings};
+use fabkube_pipeline::{Build, Generated};
+use fabkube_project::lock::{Lock, Replacements};
+use fabkube_project::store::Store;
+use fabkube_project::{Project, clock};
+use fabkube_reconcile::status::RenderedFiles;
+use fabkube_reconcile::{CliRun, PlanInput, RunLimits, RunMode};
+use fabkube_render::{Manifest, SecretsMode, Templates};
 use fabric_proto::signer::Signer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -70,17 +69,17 @@ impl DeployOptions {
         }
     }
 
-    fn build_options(&self) -> pipeline::BuildOptions<'_> {
+    fn build_options(&self) -> fabkube_pipeline::BuildOptions<'_> {
         let mode = if self.is_frozen {
-            pipeline::BuildMode::Frozen
+            fabkube_pipeline::BuildMode::Frozen
         } else {
-            pipeline::BuildMode::Plan
+            fabkube_pipeline::BuildMode::Plan
         };
-        pipeline::BuildOptions {
+        fabkube_pipeline::BuildOptions {
             private_keys: self.applied_by.secrets_mode().private_keys(),
             may_create_shared_channels: self.may_create_shared_channels,
             ca_rotations: self.ca_rotations.as_ref(),
-            ..pipeline::BuildOptions::new(&self.project, mode)
+            ..fabkube_pipeline::BuildOptions::new(&self.project, mode)
         }
     }
 }
@@ -101,8 +100,8 @@ pub struct Prepared {
 /// Loads and builds a project as `render` does, and adds the input for plans and the data that
 /// their actions send. Writes nothing. Fails if the project has errors.
 pub fn prepare(options: DeployOptions, problems: &mut Problems) -> Result<Prepared, Stop> {
-    let network = pipeline::load_network(&options.project, problems)?;
-    let build = pipeline::build(
+    let network = fabkube_pipeline::load_network(&options.project, problems)?;
+    let build = fabkube_pipeline::build(
         options.build_options(),
         network,
         &options.templates,
@@ -118,7 +117,7 @@ pub fn prepare_despite_faults(
     options: DeployOptions,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
-    let build = pipeline::build_without_deploy_checks(
+    let build = fabkube_pipeline::build_without_deploy_checks(
         options.build_options(),
         network,
         &options.templates,
@@ -139,8 +138,8 @@ pub fn rendered_files(
         applied_by: AppliedBy::OtherTool,
         ..options
     };
-    let network = pipeline::load_network(&options.project, problems)?;
-    let build = pipeline::build_without_deploy_checks(
+    let network = fabkube_pipeline::load_network(&options.project, problems)?;
+    let build = fabkube_pipeline::build_without_deploy_checks(
         options.build_options(),
         network,
         &options.templates,
@@ -194,10 +193,10 @@ fn prepare_from_build(
         network, stores, ..
     } = &build.generated;
     let key_store = &stores.keys;
-    let key_request = crypto::KeyRequest::new(network, key_store, &stores.old_lock);
-    let wallets = crypto::read_wallets(&key_request, problems)?;
+    let key_request = fabkube_crypto::KeyRequest::new(network, key_store, &stores.old_lock);
+    let wallets = fabkube_crypto::read_wallets(&key_request, problems)?;
     // The store is opened again, so that only the keys that are already on disk are checked.
-    crypto::warn_of_unsealed_keys(
+    fabkube_crypto::warn_of_unsealed_keys(
         &Store::open_for_private_keys(&options.project.crypto_dir())?,
         problems,
     )?;
@@ -208,7 +207,7 @@ fn prepare_from_build(
     let channel_facts = bundle.channel_facts(problems)?;
     let backup_recipient = match &bundle.facts.backup_key {
         Some(key) => Some(key.clone()),
-        None => crypto::backup_recipient(key_store)?,
+        None => fabkube_crypto::backup_recipient(key_store)?,
     };
 
     let secrets_mode = options.applied_by.secrets_mode();
@@ -226,11 +225,11 @@ fn prepare_from_build(
     };
 
     let mut signer_msp_ids = signer_msp_ids(network, &wallets, selected_org);
-    let mut administrators = crypto::read_administrators(&key_request, problems)?;
-    administrators.extend(crypto::former_administrators(network, key_store)?);
+    let mut administrators = fabkube_crypto::read_administrators(&key_request, problems)?;
+    administrators.extend(fabkube_crypto::former_administrators(network, key_store)?);
     if selected_org.is_none() {
         // An org that the files no longer have may have to sign its own removal.
-        let removed_org_admins = crypto::administrators_of_removed_orgs(&key_request);
+        let removed_org_admins = fabkube_crypto::administrators_of_removed_orgs(&key_request);
         signer_msp_ids.extend(
             removed_org_admins
                 .iter()
@@ -386,7 +385,7 @@ fn ca_fingerprints(lock: &Lock, desired: &Desired) -> BTreeSet<String> {
 
 /// The names of the channels that are created through the system channel, and whose genesis block
 /// the project lacks. The project needs these blocks when the system channel is removed.
-pub(super) fn channels_without_saved_block(
+pub(crate) fn channels_without_saved_block(
     project: &Project,
     network: &Network,
 ) -> Result<Vec<String>, Stop> {
@@ -402,7 +401,7 @@ pub(super) fn channels_without_saved_block(
 }
 
 /// Saves a channel's genesis block as `CHANNEL.block` in the project's `channel-artifacts/`.
-pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
+pub(crate) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
     let store = Store::open(&project.blocks_dir())?;
     store.add(
         Path::new(&format!("{channel}.block")),
@@ -414,10 +413,7 @@ pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
 
 /// The orderers' retired keys that are still in the project's `crypto-config/`. A restore of an
 /// older backup can need them.
-pub(super) fn read_retired_keys(
-    project: &Project,
-    network: &Network,
-) -> Result<Vec<RetiredKeys>, Stop> {
-    let store = crypto::open_key_store(&project.crypto_dir())?;
-    crypto::retired_orderer_keys(network, &store)
+pub fn read_retired_keys(project: &Project, network: &Network) -> Result<Vec<RetiredKeys>, Stop> {
+    let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
+    fabkube_crypto::retired_orderer_keys(network, &store)
 }

@@ -1,15 +1,15 @@
 //! Updates that several companies must sign: `apply` writes them to files, and signs those of
 //! others.
 
-use super::target::DeployTarget;
-use super::{Error, Message, UserInterface, discarding_warnings};
-use crate::engine::{Journal, ProposalHandler};
-use crate::reconcile::Plan;
-use crate::reconcile::action::Wait;
-use fabkube_generate::channel::{ConfigChange, ProposalState, Review, SignableUpdate};
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::words::list_at_most;
+use crate::controller::{Journal, ProposalHandler};
+use crate::target::DeployTarget;
+use crate::{Error, Message, UserInterface, discarding_warnings};
+use fabkube_channel::{ConfigChange, ProposalState, Review, SignableUpdate};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, Stop};
+use fabkube_fs::FileMode;
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::Wait;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -30,7 +30,7 @@ pub struct WaitingProposal {
 
 /// Shows what a proposal would do, and returns that review; `None` if the channel already has its
 /// changes. Fails if the proposal is outdated, or would break the channel.
-pub(super) async fn review(
+pub(crate) async fn review(
     handler: &ProposalHandler<'_>,
     proposal: &SignableUpdate,
     user: &impl UserInterface,
@@ -89,7 +89,7 @@ fn into_review_if_open(
 /// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it to a file
 /// and returns what it waits for. `None` if it was submitted, or the channel already has its
 /// changes.
-pub(super) async fn sign_and_submit_or_save(
+pub(crate) async fn sign_and_submit_or_save(
     target: &DeployTarget,
     handler: &ProposalHandler<'_>,
     mut proposal: SignableUpdate,
@@ -101,7 +101,7 @@ pub(super) async fn sign_and_submit_or_save(
         .project
         .proposals_dir()
         .join(proposal.file_name());
-    if fs::named::exists(&proposal_file).map_err(Stop::from)? {
+    if fabkube_fs::named::exists(&proposal_file).map_err(Stop::from)? {
         let saved_proposal =
             discarding_warnings(|problems| SignableUpdate::read(&proposal_file, problems))?;
         proposal.try_merge_signatures(&saved_proposal);
@@ -125,7 +125,7 @@ pub(super) async fn sign_and_submit_or_save(
         return Ok(None);
     };
 
-    fs::named::write(&proposal_file, &proposal.to_envelope(), FileMode::Public)
+    fabkube_fs::named::write(&proposal_file, &proposal.to_envelope(), FileMode::Public)
         .map_err(Stop::from)?;
     let missing_signers: BTreeSet<_> = missing_signers.into_iter().map(str::to_owned).collect();
     Ok(Some(WaitingProposal {
@@ -155,7 +155,7 @@ fn own_signers_among(
 
 /// Writes a signed proposal for each channel whose next update waits for other companies, and adds
 /// it to `waiting_proposals`, unless that has one with the same changes.
-pub(super) async fn write_for_other_orgs(
+pub(crate) async fn write_for_other_orgs(
     target: &DeployTarget,
     plan: &Plan,
     waiting_proposals: &mut Vec<WaitingProposal>,

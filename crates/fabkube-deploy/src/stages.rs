@@ -3,13 +3,12 @@
 //!
 //! The cluster says how far it has come. The lock file can be behind it, such as in CI, or ahead.
 
-use super::prepare::prepare_despite_faults;
-use super::target::DeployTarget;
-use super::{Error, UserInterface, discarding_warnings};
-use crate::cluster;
-use fabkube_generate::desired::DesiredOrg;
-use fabkube_model::lock::{self, Replacements, RotationStage};
-use fabkube_model::words::list_at_most;
+use crate::prepare::prepare_despite_faults;
+use crate::target::DeployTarget;
+use crate::{Error, UserInterface, discarding_warnings};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_pipeline::desired::DesiredOrg;
+use fabkube_project::lock::{self, Replacements, RotationStage};
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
 fn managed_orgs_with_lock_keys(
@@ -60,7 +59,10 @@ impl DeployTarget {
                 continue;
             }
             let secret = match self.live.cluster.read_secret(&org.msp_secret).await {
-                Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
+                Err(
+                    fabkube_kubernetes::Error::NotFound(_)
+                    | fabkube_kubernetes::Error::Forbidden(_),
+                ) => continue,
                 result => result?,
             };
             let retired_cas = org.retired_cas.keys().cloned().collect();
@@ -69,8 +71,7 @@ impl DeployTarget {
                 .difference(&retired_cas)
                 .cloned()
                 .collect();
-            match fabkube_generate::crypto::rotation_in_cluster(&secret, &current_cas, &retired_cas)
-            {
+            match fabkube_crypto::rotation_in_cluster(&secret, &current_cas, &retired_cas) {
                 Some(rotation) => rotations.insert(lock_key, rotation),
                 None => rotations.remove(&lock_key),
             };
@@ -92,7 +93,7 @@ impl DeployTarget {
 
     /// Advances the CA replacements of the orgs in the earliest stage, and rebuilds the target.
     /// Returns `false` if no org that this run may change has a stage left.
-    pub(super) fn advance_ca_stage(&mut self) -> Result<bool, Error> {
+    pub(crate) fn advance_ca_stage(&mut self) -> Result<bool, Error> {
         let Some(current_stage) = earliest_stage(self) else {
             return Ok(false);
         };
@@ -117,7 +118,7 @@ impl DeployTarget {
 
     /// Tells the user which stage of a CA replacement the next plan is for, and what follows it.
     /// Says nothing if no further stage follows.
-    pub(super) fn announce_ca_stage(&self, user: &impl UserInterface) {
+    pub(crate) fn announce_ca_stage(&self, user: &impl UserInterface) {
         let stage = match earliest_stage(self) {
             None => return,
             Some(RotationStage::Trust) => {

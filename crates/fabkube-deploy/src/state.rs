@@ -1,22 +1,21 @@
 //! A run of the loop by a person, and what is known about it when it ends or is interrupted.
 
-use super::target::DeployTarget;
-use super::{Error, Message, UserInterface};
-use crate::cluster::OutdatedJobs;
-use crate::engine::{self, ClusterDriver, Journal, Run};
-use crate::reconcile::Plan;
-use crate::reconcile::history::{RunKind, RunOutcome};
-use crate::reconcile::progress::{Consent, Ending, RunState};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::controller::{self, ClusterDriver, Journal, Run};
+use crate::target::DeployTarget;
+use crate::{Error, Message, UserInterface};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_kubernetes::OutdatedJobs;
+use fabkube_project::Project;
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::history::{RunKind, RunOutcome};
+use fabkube_reconcile::progress::{Consent, Ending, RunState};
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use tokio::time::Instant;
 
 /// The progress of an `apply`, `repair` or restore, for its history entry and for the report after
 /// an interruption.
-pub(super) struct CommandState {
+pub struct CommandState {
     /// The changes that the command has made so far.
     pub journal: Journal,
     run_state: RunState,
@@ -28,7 +27,7 @@ pub(super) struct CommandState {
 impl CommandState {
     /// The state at the start of a command. The journal gets the project's git commit, if it has
     /// one.
-    pub(super) fn new(command: RunKind, project: &Project) -> Self {
+    pub fn new(command: RunKind, project: &Project) -> Self {
         let commit = project.open_dir().ok().and_then(|dir| dir.head_commit());
         Self {
             journal: Journal::new(command, commit),
@@ -38,17 +37,17 @@ impl CommandState {
     }
 
     /// Sets the outcome for the history, with the reason why the command is not done.
-    pub(super) fn set_outcome(&mut self, outcome: RunOutcome, reason: &str) {
+    pub(crate) fn set_outcome(&mut self, outcome: RunOutcome, reason: &str) {
         self.outcome_and_reason = (outcome, Some(reason.to_owned()));
     }
 
-    pub(super) fn set_done(&mut self) {
+    pub fn set_done(&mut self) {
         self.outcome_and_reason = (RunOutcome::Done, None);
     }
 
     /// Runs the loop once, beginning with a plan that the user has accepted, and returns how it has
     /// ended.
-    pub(super) async fn converge(
+    pub(crate) async fn converge(
         &mut self,
         target: &DeployTarget,
         plan: Plan,
@@ -72,20 +71,20 @@ impl CommandState {
         self.run_state = RunState::new(plan);
         let ending = run.converge(&mut self.run_state).await;
         self.outcome_and_reason = match &ending {
-            Ok(ending) => engine::outcome_and_reason(ending),
+            Ok(ending) => controller::outcome_and_reason(ending),
             Err(error) => (RunOutcome::Failed, Some(error.to_string())),
         };
         Ok(ending?)
     }
 
     /// The newest plan of the loop.
-    pub(super) fn plan(&self) -> &Plan {
+    pub(crate) fn plan(&self) -> &Plan {
         &self.run_state.plan
     }
 
     /// Runs the loop after a repair or a restore has changed volumes. Consent for that change does
     /// not extend to any other destructive step, so such a step ends the run with a refusal.
-    pub(super) async fn converge_without_consent(
+    pub async fn converge_without_consent(
         &mut self,
         target: &DeployTarget,
         user: &impl UserInterface,
@@ -110,7 +109,7 @@ impl CommandState {
     /// Writes the command's history entry, and returns its result. After a success, also
     /// deletes outdated Jobs. `None` means that the command was interrupted: this then releases the
     /// Leases, and fails with [`Error::Interrupted`].
-    pub(super) async fn finish<T, E: From<Error>>(
+    pub async fn finish<T, E: From<Error>>(
         self,
         target: &DeployTarget,
         result_unless_interrupted: Option<Result<T, E>>,

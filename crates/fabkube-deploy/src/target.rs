@@ -1,20 +1,19 @@
 //! The files as they were read, and access to their network.
 
-use super::prepare::{DeployOptions, Prepared};
-use super::{Error, UserInterface};
-use crate::cluster::{Cluster, IN_CLUSTER};
-use crate::engine::{Deployment, Live};
-use crate::reconcile::action::{Action, Effect, Step};
-use crate::reconcile::{self, Observed, Plan, PlanInput};
-use fabkube_generate::chaincode::image;
-use fabkube_generate::crypto::EntryRole;
-use fabkube_generate::desired::{DesiredOrg, Key};
-use fabkube_generate::pipeline::Stores;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::lock::Replacements;
-use fabkube_model::network::{ChaincodeServer, Network};
-use fabkube_model::words::format_minute;
-use fabkube_model::{advice, command};
+use crate::controller::{Deployment, Live};
+use crate::prepare::{DeployOptions, Prepared};
+use crate::{Error, UserInterface};
+use fabkube_chaincode::image;
+use fabkube_crypto::EntryRole;
+use fabkube_diagnostics::words::format_minute;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_kubernetes::{Cluster, IN_CLUSTER};
+use fabkube_network::{ChaincodeServer, Network};
+use fabkube_pipeline::Stores;
+use fabkube_pipeline::desired::{DesiredOrg, Key};
+use fabkube_project::lock::Replacements;
+use fabkube_reconcile::action::{Action, Effect, Step};
+use fabkube_reconcile::{Observed, Plan, PlanInput};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
@@ -22,19 +21,19 @@ use std::rc::Rc;
 /// A built project together with the cluster that it is deployed to. Its files are not read again,
 /// so what was shown is what runs.
 pub struct DeployTarget {
-    pub(super) options: DeployOptions,
-    pub(super) network: Network,
+    pub options: DeployOptions,
+    pub network: Network,
     /// The desired network, the facts for its plans, and the limits of this run.
-    pub(super) input: Rc<PlanInput>,
+    pub input: Rc<PlanInput>,
     /// Access to the running network: the cluster and its Fabric nodes.
     pub live: Rc<Live>,
     /// The manifests, payloads and administrators' keys that carrying out a plan needs.
-    pub(super) deployment: Deployment,
+    pub deployment: Deployment,
     /// The stores with the new keys and blocks that exist only in memory; `None` once they are
     /// saved.
-    pub(super) unsaved_stores: Option<Stores>,
+    pub(crate) unsaved_stores: Option<Stores>,
     /// The stage of each org's CA replacement for which this target was built.
-    pub(super) ca_rotations: Replacements,
+    pub(crate) ca_rotations: Replacements,
 }
 
 impl DeployTarget {
@@ -65,7 +64,7 @@ impl DeployTarget {
     pub async fn plan(&self) -> Result<(Plan, Vec<ChaincodeServer>), Error> {
         self.live.check_no_unfinished_restore().await?;
         let observed = self.live.observe_for_plan(&self.deployment).await?;
-        let mut plan = reconcile::plan(&self.input, &observed);
+        let mut plan = fabkube_reconcile::plan(&self.input, &observed);
         if let Some(problem) = self.not_yet_valid_problem() {
             plan.refusals.push(problem);
         }
@@ -150,16 +149,16 @@ impl DeployTarget {
 
     /// Observes the running network. Fails if the network or one of its channels is not the one in
     /// the files.
-    pub(super) async fn observe_own_network(&self) -> Result<Observed, Error> {
+    pub(crate) async fn observe_own_network(&self) -> Result<Observed, Error> {
         let observed = self.live.observe_for_plan(&self.deployment).await?;
-        match reconcile::other_ledgers_problem(&self.input, &observed) {
+        match fabkube_reconcile::other_ledgers_problem(&self.input, &observed) {
             Some(refusal) => Err(refusal.into()),
             None => Ok(observed),
         }
     }
 
     /// Before the first run in a remote cluster, advises to name its context in the files.
-    pub(super) async fn suggest_pinning_kube_context(&self, user: &impl UserInterface) {
+    pub(crate) async fn suggest_pinning_kube_context(&self, user: &impl UserInterface) {
         let Live {
             cluster, desired, ..
         } = &*self.live;

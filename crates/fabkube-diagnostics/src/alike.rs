@@ -1,6 +1,6 @@
 //! MSP IDs that a reviewer could take for each other. Policies compare them exactly.
 
-use super::{Code, Problem};
+use crate::{Code, Problem};
 use std::collections::BTreeSet;
 
 /// A warning for each of the `new_ids` that looks like another one, new or in `known_ids`.

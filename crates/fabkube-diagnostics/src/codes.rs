@@ -1,7 +1,7 @@
 //! The number, the usual severity and the name of each kind of problem. Users see only the number,
 //! which is stable and never reused. `docs/problems.md` explains each.
 
-use super::Severity;
+use crate::Severity;
 use std::fmt;
 use std::str::FromStr;
 

@@ -1,7 +1,7 @@
 //! The line that a problem shows. Others can read it in the log of CI, so it never has a key.
 
-use super::{Place, Problem};
-use crate::guard;
+use crate::{Place, Problem};
+use fabkube_fs::key_detection;
 
 /// A word of base64 with this length could be a line of PEM, which has 64 characters unless it is
 /// the last. The paths of Fabric's samples have up to 43 between their dots.
@@ -16,7 +16,7 @@ impl SourceText {
     /// The caller must know that the file is not a values file, and not behind a link.
     pub fn new(text: &str) -> Option<Self> {
         // One line of a key does not look like a key, so the whole file is judged.
-        if text.contains("PRIVATE KEY") || guard::contains_private_key(text.as_bytes()) {
+        if text.contains("PRIVATE KEY") || key_detection::contains_private_key(text.as_bytes()) {
             return None;
         }
         // For YAML, a single CR also ends a line, so a number would select the wrong text.
@@ -30,7 +30,10 @@ impl SourceText {
     fn line(&self, number: u32) -> Option<String> {
         let index = usize::try_from(number).ok()?.checked_sub(1)?;
         let line = self.0.lines().nth(index)?;
-        if line.trim().is_empty() || may_be_part_of_key(line) || guard::may_hold_password(line) {
+        if line.trim().is_empty()
+            || may_be_part_of_key(line)
+            || key_detection::may_hold_password(line)
+        {
             return None;
         }
         Some(line.to_owned())

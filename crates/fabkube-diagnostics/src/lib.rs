@@ -1,5 +1,7 @@
 //! Problems in a user's files: what is wrong, where, and what to do. They are collected and
 //! reported together. `cli` prints them and chooses the exit code.
+//!
+//! Start reading at [`Problem`] and [`Problems`]. [`Code`] lists every kind of problem.
 
 mod alike;
 mod codes;
@@ -7,16 +9,17 @@ mod excerpt;
 mod near;
 mod place;
 mod refusal;
+pub mod advice;
+pub mod command;
+pub mod words;
 
 pub use alike::lookalike_msp_id_warnings;
 pub use codes::Code;
 pub use excerpt::SourceText;
-pub(crate) use near::edit_distance;
-pub use near::{closest_match, resembles};
+pub use near::{closest_match, edit_distance, resembles};
 pub use place::Place;
 
 use crate::advice::Advice;
-use crate::{advice, command};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
@@ -163,7 +166,7 @@ impl Problems {
 
     /// Lets the problems that are added from now on show their line of this file. See
     /// [`SourceText::new`] for the files that are allowed.
-    pub(crate) fn add_excerpt_source(&mut self, file: &Path, text: &str) {
+    pub fn add_excerpt_source(&mut self, file: &Path, text: &str) {
         if let Some(source) = SourceText::new(text) {
             let name = Place::file(file).source_name().to_owned();
             self.sources.insert(name, source);
@@ -322,7 +325,7 @@ pub enum Stop {
     Reported,
     /// Something outside the input failed: a disk, a permission.
     #[error(transparent)]
-    Failed(crate::fs::Error),
+    Failed(fabkube_fs::Error),
     /// A problem that was found where no [`Problems`] are at hand. See
     /// [`Problems::report_refusal`].
     #[error("{0}")]

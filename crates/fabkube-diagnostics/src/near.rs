@@ -24,7 +24,7 @@ pub fn resembles(name: &str, expected: &str) -> bool {
 }
 
 /// The number of typos between two texts. Two swapped letters count as one.
-pub(crate) fn edit_distance(a: &str, b: &str) -> usize {
+pub fn edit_distance(a: &str, b: &str) -> usize {
     // The time is quadratic, and both texts can come from a file.
     if a.len() > MAX_NAME_LENGTH {
         return usize::MAX;

@@ -40,7 +40,7 @@ impl Place {
     }
 
     /// A line of the file or option with this [`Self::source_name`]. Line 0 means all of it.
-    pub(crate) fn in_source(source_name: &str, line: u32) -> Self {
+    pub fn in_source(source_name: &str, line: u32) -> Self {
         Self {
             file: source_name.into(),
             line,

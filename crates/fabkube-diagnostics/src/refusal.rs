@@ -1,14 +1,14 @@
-//! The problems of paths that `fs` refuses, and of private keys that `guard` finds.
+//! The problems of paths that `fabkube-fs` refuses, and of private keys that it detects.
 
-use super::{Code, Place, Problem, Stop};
 use crate::command::shell_quoted_path;
-use crate::fs::{self, PathRefusal, RefusalReason};
+use crate::{Code, Place, Problem, Stop};
+use fabkube_fs::{PathRefusal, RefusalReason};
 
-impl From<fs::Error> for Stop {
-    fn from(error: fs::Error) -> Self {
+impl From<fabkube_fs::Error> for Stop {
+    fn from(error: fabkube_fs::Error) -> Self {
         match error {
-            fs::Error::Refused(refusal) => Problem::from(refusal).into(),
-            fs::Error::Failed { .. } => Stop::Failed(error),
+            fabkube_fs::Error::Refused(refusal) => Problem::from(refusal).into(),
+            fabkube_fs::Error::Failed { .. } => Stop::Failed(error),
         }
     }
 }
@@ -71,8 +71,8 @@ impl From<PathRefusal> for Problem {
     }
 }
 
-impl From<fs::GitError> for Problem {
-    fn from(error: fs::GitError) -> Self {
+impl From<fabkube_fs::GitError> for Problem {
+    fn from(error: fabkube_fs::GitError) -> Self {
         Problem::new(Code::UnreadableRepository, error.to_string())
             .at(&Place::file(&error.work_tree))
             .help("install git if it is missing, and make sure that `git status` works there")
@@ -83,7 +83,7 @@ impl Problem {
     /// The problem of a merge conflict at a line of a file, which only the user can resolve.
     pub fn merge_conflict(file: &std::path::Path, line: u32) -> Self {
         let extension = file.extension().and_then(|extension| extension.to_str());
-        let is_revocation_list = fs::parent(file).ends_with("crls");
+        let is_revocation_list = fabkube_fs::parent(file).ends_with("crls");
         let is_certificate_or_public_key = matches!(extension, Some("pem" | "crt" | "cer" | "pub"));
 
         let help = if is_revocation_list {
@@ -129,6 +129,6 @@ impl Problem {
 fn is_identity_dir(dir: &std::path::Path) -> bool {
     ["peers", "orderers", "users"]
         .iter()
-        .any(|kind| fs::parent(dir).ends_with(kind))
-        && fs::is_in_key_tree(dir)
+        .any(|kind| fabkube_fs::parent(dir).ends_with(kind))
+        && fabkube_fs::is_in_key_tree(dir)
 }

@@ -1,12 +1,12 @@
 //! A folder that code may use, and cannot leave: neither by `..`, nor by an absolute path, nor by a
 //! link. Links within it are followed for reading, but never for writing.
 
-use super::UserPath;
-use super::error::{
+use crate::UserPath;
+use crate::error::{
     Error, RefusalReason, Result, check_no_merge_conflict, io_context, is_missing, none_if_missing,
 };
-use super::key_paths::{is_in_key_tree, is_key_file};
-use super::links::{self, FollowLinks, ResolvedPath, check_inside, resolve_path};
+use crate::key_paths::{is_in_key_tree, is_key_file};
+use crate::links::{self, FollowLinks, ResolvedPath, check_inside, resolve_path};
 use cap_fs_ext::{FollowSymlinks, OpenOptionsFollowExt, OpenOptionsSyncExt};
 use cap_std::fs::{Metadata, OpenOptions};
 use std::ffi::OsString;
@@ -16,7 +16,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 /// A confined folder, which need not exist yet. The paths of its methods are relative to it, and
-/// fail with a [`super::PathRefusal`] if they leave it.
+/// fail with a [`crate::PathRefusal`] if they leave it.
 #[derive(Clone, Debug)]
 pub struct Dir {
     /// The folder's path as the user has written it, for messages.
@@ -26,7 +26,7 @@ pub struct Dir {
     /// folder is read-only.
     untrusted_link: Option<PathBuf>,
     /// The real path of the selected project: see [`UserPath`].
-    pub(super) project: Option<PathBuf>,
+    pub(crate) project: Option<PathBuf>,
     /// The open folder, after [`Dir::held_open`]; otherwise, each access opens it.
     handle: Option<Arc<cap_std::fs::Dir>>,
 }
@@ -110,7 +110,7 @@ impl Dir {
     }
 
     /// The root of the git work tree that contains this folder.
-    pub(super) fn work_tree(&self) -> Option<&Path> {
+    pub(crate) fn work_tree(&self) -> Option<&Path> {
         links::work_tree(&self.real_path)
     }
 
@@ -144,7 +144,7 @@ impl Dir {
 
     /// The bytes of a regular file, or `None` if it does not exist. Lines of text end with LF, so
     /// that nothing depends on how git has checked it out.
-    /// It refuses to open a private key: see [`super::KeyDir`].
+    /// It refuses to open a private key: see [`crate::KeyDir`].
     pub fn read(&self, relative_path: &Path) -> Result<Option<Vec<u8>>> {
         let is_forbidden_key_file = |candidate: &Path| {
             let absolute_path = self.real_path.join(candidate);
@@ -183,7 +183,7 @@ impl Dir {
 
     /// Reads a regular file into `bytes`, with LF as line ends; false if it does not exist. Fails
     /// if `is_forbidden_key_file` returns true for its path or for the target of its link.
-    pub(super) fn read_into(
+    pub(crate) fn read_into(
         &self,
         relative_path: &Path,
         bytes: &mut Vec<u8>,
@@ -342,7 +342,7 @@ impl Dir {
 
     /// The paths of all files and links under `relative_path`. Unlike [`Dir::walk`], this follows
     /// no links.
-    pub(super) fn files_and_links(&self, relative_path: &Path) -> Result<Vec<PathBuf>> {
+    pub(crate) fn files_and_links(&self, relative_path: &Path) -> Result<Vec<PathBuf>> {
         let mut paths = Vec::new();
         for name in self.list(relative_path)? {
             let path = relative_path.join(name);

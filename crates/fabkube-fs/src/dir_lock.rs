@@ -1,7 +1,7 @@
 //! Locks folders, so that only one process at a time changes a project.
 
-use super::Dir;
-use super::error::Result;
+use crate::Dir;
+use crate::error::Result;
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -68,7 +68,7 @@ pub enum RefusalReason {
 }
 
 impl RefusalReason {
-    pub(super) fn into_error_at(self, path: &Path) -> Error {
+    pub(crate) fn into_error_at(self, path: &Path) -> Error {
         Error::Refused(PathRefusal {
             path: path.to_owned(),
             reason: self,
@@ -78,7 +78,7 @@ impl RefusalReason {
 
 impl Error {
     /// An error of the operating system, with the action that failed and its path.
-    pub(super) fn io(action: &'static str, path: &Path, source: io::Error) -> Self {
+    pub(crate) fn io(action: &'static str, path: &Path, source: io::Error) -> Self {
         Self::Failed {
             action,
             path: path.to_path_buf(),
@@ -108,25 +108,25 @@ impl Error {
     }
 }
 
-pub(super) type Result<T> = std::result::Result<T, Error>;
+pub(crate) type Result<T> = std::result::Result<T, Error>;
 
 /// Fails for a certificate, a template or the like with a merge conflict. Their parsers would
 /// silently take one side, or both. Other files, such as a chaincode's, may quote markers.
-pub(super) fn check_no_merge_conflict(path: &Path, bytes: &[u8]) -> Result<()> {
+pub(crate) fn check_no_merge_conflict(path: &Path, bytes: &[u8]) -> Result<()> {
     let Some(MergeConflict { line, .. }) = MergeConflict::find(bytes) else {
         return Ok(());
     };
     match path.extension().and_then(|extension| extension.to_str()) {
         Some("pem" | "crt" | "cer" | "crl" | "pub" | "json" | "j2" | "sh") => {}
         Some("age") => return Ok(()),
-        _ if super::is_in_key_tree(path) => {}
+        _ if crate::is_in_key_tree(path) => {}
         _ => return Ok(()),
     }
     Err(RefusalReason::MergeConflict { line }.into_error_at(path))
 }
 
 /// A function for `map_err` that adds the action and the path to an I/O error.
-pub(super) fn io_context<'a>(
+pub(crate) fn io_context<'a>(
     action: &'static str,
     path: &'a Path,
 ) -> impl FnOnce(io::Error) -> Error + 'a {
@@ -134,7 +134,7 @@ pub(super) fn io_context<'a>(
 }
 
 /// Whether a path does not exist. This includes a missing parent folder, or a file in its place.
-pub(super) fn is_missing(error: &io::Error) -> bool {
+pub(crate) fn is_missing(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
@@ -143,7 +143,7 @@ pub(super) fn is_missing(error: &io::Error) -> bool {
 
 /// Converts the result of an operation on `path`: `None` if the path does not exist. A broken link
 /// on the way is an error.
-pub(super) fn none_if_missing<T>(
+pub(crate) fn none_if_missing<T>(
     path: &Path,
     action: &'static str,
     result: io::Result<T>,
@@ -160,7 +160,7 @@ pub(super) fn none_if_missing<T>(
 
 /// An error for a broken link on the way to a path, if that is why nothing was found. Its target
 /// may be on a disk that is not mounted, so it must not be created again.
-pub(super) fn broken_link_error(path: &Path) -> Option<Error> {
+pub(crate) fn broken_link_error(path: &Path) -> Option<Error> {
     let (link, metadata) = path
         .ancestors()
         .find_map(|path| Some((path, path.symlink_metadata().ok()?)))?;

@@ -3,9 +3,9 @@
 //!
 //! Outside of a work tree, all lists are empty. Paths match in any case, as on macOS and Windows.
 
-use super::error::Result;
-use super::gitignore::GitRules;
-use super::{Dir, FileMode, git_index, to_slash_path};
+use crate::error::Result;
+use crate::gitignore::GitRules;
+use crate::{Dir, FileMode, git_index, to_slash_path};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};

@@ -26,7 +26,7 @@ const EXTENSION_HEADER_LENGTH: usize = 8;
 
 /// The paths of the tracked files in the bytes of `.git/index`. `None` unless the index has git's
 /// default format: version 2 or 3, with SHA-1.
-pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
+pub(crate) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
     let (header, mut rest) = index.split_at_checked(HEADER_LENGTH)?;
     let version = read_big_endian(&header[4..8]);
     let entry_count = read_big_endian(&header[8..]);

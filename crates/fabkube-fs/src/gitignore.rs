@@ -1,14 +1,14 @@
 //! The rules of `.gitignore` files. The crate `ignore` only matches their patterns: its own walker
 //! would leave a [`Dir`], and use the settings of this machine.
 
-use super::Dir;
-use super::error::{RefusalReason, Result, none_if_missing};
+use crate::Dir;
+use crate::error::{RefusalReason, Result, none_if_missing};
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The `.gitignore` files in a folder and below it. Each is read when it is first needed.
-pub(crate) struct GitRules {
+pub struct GitRules {
     root: Dir,
     /// The parsed `.gitignore` of each folder, by the folder's path relative to `root`.
     rules_by_folder: BTreeMap<PathBuf, Gitignore>,
@@ -17,7 +17,7 @@ pub(crate) struct GitRules {
 }
 
 impl GitRules {
-    pub(super) fn new(root: &Path) -> Result<Self> {
+    pub(crate) fn new(root: &Path) -> Result<Self> {
         Ok(Self {
             root: Dir::at_any_path(root)?,
             rules_by_folder: BTreeMap::new(),
@@ -27,7 +27,7 @@ impl GitRules {
 
     /// The rules for a folder that a project names, from the root of its work tree. Without one,
     /// they start at the folder that contains both, so that an archive of a commit has them too.
-    pub(crate) fn from_gitignore_files(dir: &Dir, project: &Dir) -> Result<Self> {
+    pub fn from_gitignore_files(dir: &Dir, project: &Dir) -> Result<Self> {
         if let Some(work_tree) = dir.work_tree() {
             let mut rules = Self::new(work_tree)?;
             // Don't use the rules of a repository that merely surrounds the project, such as one
@@ -47,13 +47,13 @@ impl GitRules {
     }
 
     /// Adds the rules that only this clone has.
-    pub(super) fn add_excludes(&mut self, repository: &Dir) -> Result<()> {
+    pub(crate) fn add_excludes(&mut self, repository: &Dir) -> Result<()> {
         self.info_exclude_rules = read_ignore_file(repository, Path::new("info/exclude"))?;
         Ok(())
     }
 
     /// Whether the rules ignore `path`, or one of its folders below `start`. Both are real paths.
-    pub(crate) fn ignores_below(&mut self, path: &Path, start: &Path) -> Result<bool> {
+    pub fn ignores_below(&mut self, path: &Path, start: &Path) -> Result<bool> {
         for entry in path.ancestors().take_while(|entry| *entry != start) {
             if self.ignores_entry(entry)? {
                 return Ok(true);
@@ -111,7 +111,7 @@ fn read_ignore_file(dir: &Dir, file: &Path) -> Result<Gitignore> {
 }
 
 /// A matcher for relative paths. Fails with the number of a line that the library cannot use.
-pub(crate) fn parse(text: &str) -> std::result::Result<Gitignore, u32> {
+pub fn parse(text: &str) -> std::result::Result<Gitignore, u32> {
     let mut builder = GitignoreBuilder::new(".");
     for (number, line) in (1_u32..).zip(text.trim_start_matches('\u{feff}').lines()) {
         if let Some(pattern) = to_globset_syntax(line) {

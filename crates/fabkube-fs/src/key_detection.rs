@@ -2,7 +2,7 @@
 //!
 //! It finds keys of age, in DER and in PEM, also in the base64 of a Secret or an export. It does
 //! not stop an attacker, who can always encode a key once more, so do not add patterns for that:
-//! [`crate::fs::KeyDir`] keeps keys out of reach.
+//! [`crate::KeyDir`] keeps keys out of reach.
 
 use base64::Engine as _;
 use base64::alphabet::STANDARD;

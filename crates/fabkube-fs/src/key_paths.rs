@@ -1,6 +1,6 @@
 //! Recognizes the paths at which private keys are kept.
 
-use super::{TEMPORARY_PREFIX, parent};
+use crate::{TEMPORARY_PREFIX, parent};
 use std::path::Path;
 
 /// Whether a path has a component `ordererOrganizations` or `peerOrganizations`, as in cryptogen's

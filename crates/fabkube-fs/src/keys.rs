@@ -1,8 +1,8 @@
 //! The files with private keys. A [`Dir`] refuses to open them, whichever path or link leads there.
 //! Only a [`KeyDir`] does, and commands for review never get one.
 
-use super::error::{RefusalReason, Result, broken_link_error, check_no_merge_conflict};
-use super::{Dir, SecretBytes, links};
+use crate::error::{RefusalReason, Result, broken_link_error, check_no_merge_conflict};
+use crate::{Dir, SecretBytes, links};
 use rayon::prelude::*;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,6 +1,8 @@
 //! All access to files. Others can choose paths and links in a project, so code gets a [`Dir`] that
 //! it cannot leave, or reads a file that the user has [`named`]. Errors contain the path, and
 //! writes are atomic.
+//!
+//! Start reading at [`Dir`], and then at [`KeyDir`], the only type that opens private keys.
 
 #![expect(
     clippy::disallowed_methods,
@@ -12,7 +14,7 @@ mod dir;
 mod error;
 mod git;
 mod git_index;
-pub(crate) mod gitignore;
+pub mod gitignore;
 mod key_paths;
 mod keys;
 mod links;
@@ -26,6 +28,8 @@ pub mod testing;
 #[cfg(unix)]
 mod tests;
 mod write;
+pub mod conflict;
+pub mod key_detection;
 
 pub use dir::Dir;
 pub use dir_lock::DirLock;

@@ -1,7 +1,7 @@
 //! Follows the links in a path. A pull request can add links to a repository, so these must stay
 //! inside it. All other links are the user's own, and may lead anywhere.
 
-use super::error::{Error, RefusalReason, Result, broken_link_error, io_context};
+use crate::error::{Error, RefusalReason, Result, broken_link_error, io_context};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
@@ -53,7 +53,7 @@ fn has_same_owner(_: &fs::Metadata, _: &fs::Metadata) -> bool {
 }
 
 /// Where a path leads.
-pub(super) struct ResolvedPath {
+pub(crate) struct ResolvedPath {
     /// The absolute path, without links and `..`. It need not exist.
     pub real_path: PathBuf,
     /// The first link on the way that a repository or a project contains.
@@ -64,7 +64,7 @@ pub(super) struct ResolvedPath {
 
 /// How the links of repositories and projects are followed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum FollowLinks {
+pub(crate) enum FollowLinks {
     /// Only to places in the same repository; without git, in the same project.
     WithinSharedTree,
     /// To any place, because the caller checks the result.
@@ -72,7 +72,7 @@ pub(super) enum FollowLinks {
 }
 
 /// Resolves a path, one component at a time. `project` is the real path of the selected project.
-pub(super) fn resolve_path(
+pub(crate) fn resolve_path(
     path: &Path,
     project: Option<&Path>,
     follow: FollowLinks,
@@ -146,7 +146,7 @@ fn check_link(tree: &Path, link: &Path, target: &Path) -> std::result::Result<()
 
 /// Checks that a link does not disguise a file. A `values.yaml` must not be a key or a file with
 /// passwords, because messages quote it. It can be `values.yaml.dev` or `prod.yml`.
-pub(super) fn check_not_disguised_by_link(
+pub(crate) fn check_not_disguised_by_link(
     link: &Path,
     target: &Path,
 ) -> std::result::Result<(), RefusalReason> {
@@ -177,7 +177,7 @@ pub(super) fn check_not_disguised_by_link(
 
 /// Checks that the way from `origin` to `target` stays in `tree`, and enters no hidden folder, such
 /// as `.git` with the token of CI. All three are real paths.
-pub(super) fn check_inside(
+pub(crate) fn check_inside(
     tree: &Path,
     origin: &Path,
     target: &Path,
@@ -199,19 +199,19 @@ pub(super) fn check_inside(
 
 /// Whether a path's last name begins with a single dot. Names with two dots are not hidden:
 /// Kubernetes mounts Secrets and ConfigMaps through `..data`.
-pub(super) fn is_hidden(path: &Path) -> bool {
+pub(crate) fn is_hidden(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().as_encoded_bytes();
     name.starts_with(b".") && !name.starts_with(b"..")
 }
 
 /// The root of the git work tree that contains a real path. git never checks out a `.git`, so a
 /// pull request cannot move this root.
-pub(super) fn work_tree(path: &Path) -> Option<&Path> {
+pub(crate) fn work_tree(path: &Path) -> Option<&Path> {
     path.ancestors().find(|dir| has_entry(dir, ".git"))
 }
 
 /// The work tree that contains a real path; without git, the project.
-pub(super) fn work_tree_or_project<'a>(path: &'a Path, project: Option<&Path>) -> Option<&'a Path> {
+pub(crate) fn work_tree_or_project<'a>(path: &'a Path, project: Option<&Path>) -> Option<&'a Path> {
     work_tree(path).or_else(|| path.ancestors().find(|dir| is_project(dir, project)))
 }
 

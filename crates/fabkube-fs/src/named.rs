@@ -1,15 +1,15 @@
 //! Files that the command line names, and those with a fixed name in the project. They can be
 //! anywhere, but not through a link that leaves its repository.
 
-use super::error::{Error, RefusalReason, Result, none_if_missing};
-use super::{Dir, FileMode, UserPath};
+use crate::error::{Error, RefusalReason, Result, none_if_missing};
+use crate::{Dir, FileMode, UserPath};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The bytes of a file, or `None` if it does not exist. Outside of projects, it can be a pipe.
 pub fn read(path: &UserPath) -> Result<Option<Vec<u8>>> {
     let resolved_path = path.resolve()?;
-    if resolved_path.untrusted_link.is_some() && super::is_key_file(&resolved_path.real_path) {
+    if resolved_path.untrusted_link.is_some() && crate::is_key_file(&resolved_path.real_path) {
         return Err(RefusalReason::KeyFile.into_error_at(path));
     }
     if resolved_path.is_in_shared_tree
@@ -37,14 +37,14 @@ pub fn is_reached_through_repository(path: &UserPath) -> Result<bool> {
 
 /// The real path of a file; `None` if the file is a link, or if a link of a repository or a project
 /// is on the way.
-pub(crate) fn real_path_unless_linked(path: &UserPath) -> Option<PathBuf> {
+pub fn real_path_unless_linked(path: &UserPath) -> Option<PathBuf> {
     let resolved_path = path.resolve().ok()?;
     (resolved_path.untrusted_link.is_none() && !path.is_symlink())
         .then_some(resolved_path.real_path)
 }
 
 /// Whether a path leads to the file with this real path.
-pub(crate) fn leads_to(path: &UserPath, real_path: &Path) -> bool {
+pub fn leads_to(path: &UserPath, real_path: &Path) -> bool {
     path.resolve()
         .is_ok_and(|resolved_path| resolved_path.real_path == real_path)
 }

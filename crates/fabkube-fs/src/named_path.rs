@@ -1,8 +1,8 @@
 //! A path that a command names, together with the project that confines its links.
 
-use super::error::Result;
-use super::links::{FollowLinks, ResolvedPath, resolve_path};
-use super::parent;
+use crate::error::Result;
+use crate::links::{FollowLinks, ResolvedPath, resolve_path};
+use crate::parent;
 use std::fs;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -11,8 +11,8 @@ use std::path::{Path, PathBuf};
 /// without git and without a project's usual files: whoever adds links can also move these files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UserPath {
-    pub(super) path: PathBuf,
-    pub(super) project: Option<PathBuf>,
+    pub(crate) path: PathBuf,
+    pub(crate) project: Option<PathBuf>,
 }
 
 impl UserPath {
@@ -47,13 +47,13 @@ impl UserPath {
         self.in_same_project(parent(self).to_owned())
     }
 
-    pub(super) fn real_project(&self) -> Option<PathBuf> {
+    pub(crate) fn real_project(&self) -> Option<PathBuf> {
         let real_path = fs::canonicalize(self.project.as_ref()?).ok()?;
         // In a container, the current folder is often the root, which contains the system's links.
         real_path.parent().is_some().then_some(real_path)
     }
 
-    pub(super) fn resolve(&self) -> Result<ResolvedPath> {
+    pub(crate) fn resolve(&self) -> Result<ResolvedPath> {
         resolve_path(
             self,
             self.real_project().as_deref(),

@@ -1,8 +1,8 @@
 //! Creates and moves folders atomically with all their files.
 
-use super::error::{Error, Result, io_context};
-use super::write::{create_dir_all, scratch_dir_name};
-use super::{Dir, NewFile, parent};
+use crate::error::{Error, Result, io_context};
+use crate::write::{create_dir_all, scratch_dir_name};
+use crate::{Dir, NewFile, parent};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};

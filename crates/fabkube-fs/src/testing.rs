@@ -1,6 +1,6 @@
 //! Unchecked access to files, for unit tests that prepare and inspect folders.
 
-use super::{Dir, UserPath};
+use crate::{Dir, UserPath};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,16 +22,16 @@ pub fn make_dir(dir: &Path) -> io::Result<()> {
 
 /// Writes a file and its missing folders.
 pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    make_dir(super::parent(path))?;
+    make_dir(crate::parent(path))?;
     fs::write(path, bytes)
 }
 
 /// The files below `dir`, sorted and relative to it, as [`Dir::walk`] finds them.
-pub fn walk(dir: &Path) -> Result<Vec<PathBuf>, super::Error> {
+pub fn walk(dir: &Path) -> Result<Vec<PathBuf>, crate::Error> {
     Dir::from_user_path(&plain_path(dir))?.walk(Path::new(""))
 }
 
 /// The root of fabkube's repository, with `samples` and `tests/fixtures`.
 pub fn repository() -> &'static Path {
-    super::parent(super::parent(Path::new(env!("CARGO_MANIFEST_DIR"))))
+    crate::parent(crate::parent(Path::new(env!("CARGO_MANIFEST_DIR"))))
 }

@@ -1,8 +1,7 @@
 //! Tests of the access to files.
 
-use super::testing::{make_dir, write};
 use super::*;
-use crate::fs::testing::plain_path;
+use crate::testing::{make_dir, plain_path, write};
 use std::os::unix::fs::{MetadataExt, symlink};
 use tempfile::TempDir;
 
@@ -38,7 +37,7 @@ fn look(dir: &Dir, path: &str) -> String {
     let path = Path::new(path);
     let mut outcomes = vec![
         outcome(dir.read(path)),
-        outcome(super::KeyDir::new(dir).read(path)),
+        outcome(crate::KeyDir::new(dir).read(path)),
         outcome(dir.exists(path)),
         outcome(dir.is_dir(path)),
         outcome(dir.list(path)),

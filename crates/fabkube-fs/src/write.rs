@@ -1,8 +1,7 @@
 //! Atomic writes into a confined folder. A public file never gets a private key.
 
-use super::error::{Error, RefusalReason, Result, broken_link_error, io_context};
-use super::{Dir, TEMPORARY_PREFIX, parent};
-use crate::guard;
+use crate::error::{Error, RefusalReason, Result, broken_link_error, io_context};
+use crate::{Dir, TEMPORARY_PREFIX, key_detection, parent};
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -23,7 +22,7 @@ pub enum FileMode {
 
 impl FileMode {
     #[cfg(unix)]
-    pub(super) fn bits(self) -> u32 {
+    pub(crate) fn bits(self) -> u32 {
         match self {
             FileMode::Public | FileMode::PublicWithoutKeyCheck => 0o644,
             FileMode::Secret => 0o600,
@@ -32,7 +31,7 @@ impl FileMode {
 
     /// Fails if a public file would contain a private key.
     pub fn check_no_key_leak(self, path: &Path, bytes: &[u8]) -> Result<()> {
-        if self == FileMode::Public && guard::contains_private_key(bytes) {
+        if self == FileMode::Public && key_detection::contains_private_key(bytes) {
             return Err(RefusalReason::ContainsPrivateKey.into_error_at(path));
         }
         Ok(())
@@ -199,12 +198,12 @@ impl Dir {
 }
 
 /// The folder of [`Staging::ScratchDir`].
-pub(super) fn scratch_dir_name() -> PathBuf {
+pub(crate) fn scratch_dir_name() -> PathBuf {
     format!("{TEMPORARY_PREFIX}new").into()
 }
 
 /// Creates a folder and its parents.
-pub(super) fn create_dir_all(dir: &Path) -> Result<()> {
+pub(crate) fn create_dir_all(dir: &Path) -> Result<()> {
     fs::create_dir_all(dir).map_err(|error| {
         broken_link_error(dir).unwrap_or_else(|| Error::io("create the folder", dir, error))
     })

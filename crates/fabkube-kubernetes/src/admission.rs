@@ -1,10 +1,10 @@
 //! Finds out whether a cluster would refuse the pods of a workload. A dry run of the workload
 //! itself does not show that.
 
-use super::labels::array_items;
-use super::manifests::resource_api;
-use super::{Cluster, Error};
-use fabkube_generate::desired::ObjectKey;
+use crate::labels::array_items;
+use crate::manifests::resource_api;
+use crate::{Cluster, Error};
+use fabkube_pipeline::desired::ObjectKey;
 use kube::api::PostParams;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ const ADMISSION_REFUSALS: [&str; 5] = [
 
 /// Part of the message with which Pod Security admission refuses a pod. This refusal depends on the
 /// labels of the namespace.
-pub(super) const POD_SECURITY_VIOLATION: &str = "violates PodSecurity";
+pub(crate) const POD_SECURITY_VIOLATION: &str = "violates PodSecurity";
 
 /// Part of the message for an exceeded ResourceQuota. It only counts for a new workload, because
 /// the pod of an existing one replaces another.
@@ -30,7 +30,7 @@ const QUOTA_EXCEEDED: &str = "exceeded quota";
 
 /// Whether a workload is new, or already exists in the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Existence {
+pub(crate) enum Existence {
     New,
     Existing,
 }
@@ -38,7 +38,7 @@ pub(super) enum Existence {
 impl Cluster {
     /// The reason why admission would refuse a workload's pods, from a dry run. `None` if the pod
     /// is admitted, or the refusal may concern only the dry run. Fails only for transient errors.
-    pub(super) async fn pod_refusal_reason(
+    pub(crate) async fn pod_refusal_reason(
         &self,
         workload: &ObjectKey,
         manifest: &Value,

@@ -1,9 +1,9 @@
 //! The bundles of agents, and the Events of the operator.
 
-use super::manifests::resource_api;
-use super::{Cluster, Error, objects};
-use fabkube_generate::desired::{Key, digest};
-use fabkube_model::network::names;
+use crate::manifests::resource_api;
+use crate::{Cluster, Error, objects};
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Key, digest};
 use kube::api::{GetParams, PostParams};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};

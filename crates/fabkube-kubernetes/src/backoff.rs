@@ -1,6 +1,6 @@
 //! Waits between attempts, as [`retry`] says.
 
-use crate::reconcile::retry;
+use fabkube_reconcile::retry;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

@@ -1,12 +1,12 @@
 //! Reads, marks and labels volume claims.
 
-use super::labels::{CLAIM_OWNER_LABEL, array_items, name_of};
-use super::manifests::{Manifests, resource_api};
-use super::write::WriteMode;
-use super::{Cluster, Error, objects, unexpected_error};
-use crate::reconcile::observed::Claim;
-use fabkube_generate::desired::{DesiredVolume, Key, ObjectKey, VolumeMark};
-use fabkube_model::network::parse_quantity;
+use crate::labels::{CLAIM_OWNER_LABEL, array_items, name_of};
+use crate::manifests::{Manifests, resource_api};
+use crate::write::WriteMode;
+use crate::{Cluster, Error, objects, unexpected_error};
+use fabkube_network::parse_quantity;
+use fabkube_pipeline::desired::{DesiredVolume, Key, ObjectKey, VolumeMark};
+use fabkube_reconcile::observed::Claim;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
@@ -32,7 +32,7 @@ impl Cluster {
 
     /// Changes the labels of a StatefulSet's claims as its manifest changes their templates.
     /// Kubernetes reads a template only when it creates a claim.
-    pub(super) async fn relabel_claims(
+    pub(crate) async fn relabel_claims(
         &self,
         manifests: &Manifests,
         stateful_set: &ObjectKey,
@@ -71,10 +71,7 @@ impl Cluster {
     }
 
     /// The UID of each volume claim in a namespace, by the claim's name.
-    pub(crate) async fn claim_uids(
-        &self,
-        namespace: &str,
-    ) -> Result<BTreeMap<String, String>, Error> {
+    pub async fn claim_uids(&self, namespace: &str) -> Result<BTreeMap<String, String>, Error> {
         let path = resource_api("v1", "PersistentVolumeClaim", namespace).url_path;
         Ok(self
             .list::<objects::PersistentVolumeClaim>(path, &ListParams::default())
@@ -150,7 +147,7 @@ impl Cluster {
 }
 
 /// The labels that differ between two claim templates, as a merge patch: a removed one is null.
-pub(super) fn label_changes(old: &Value, new: &Value) -> Map<String, Value> {
+pub(crate) fn label_changes(old: &Value, new: &Value) -> Map<String, Value> {
     let old_labels = &old["metadata"]["labels"];
     let new_labels = &new["metadata"]["labels"];
     [old_labels, new_labels]

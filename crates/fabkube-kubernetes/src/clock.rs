@@ -1,9 +1,9 @@
 //! Compares this machine's clock with that of the API server.
 
-use super::Cluster;
-use fabkube_model::clock;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::count;
+use crate::Cluster;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_project::clock;
 use http::header::DATE;
 use kube::client::Body;
 use time::format_description::well_known::Rfc2822;

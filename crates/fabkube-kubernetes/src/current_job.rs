@@ -1,11 +1,11 @@
 //! Reads the Job of the manifests that were applied last.
 
-use super::manifests::resource_api;
-use super::workloads::status_message;
-use super::{Cluster, Error, objects};
-use crate::reconcile::observed::{JobState, ObservedJob};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::names;
+use crate::manifests::resource_api;
+use crate::workloads::status_message;
+use crate::{Cluster, Error, objects};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::observed::{JobState, ObservedJob};
 use kube::api::ListParams;
 
 impl Cluster {
@@ -43,7 +43,7 @@ impl Cluster {
 
     /// The state of a Job that has not succeeded. If it has failed, `find_failure_reason` gets its
     /// pods.
-    pub(super) async fn incomplete_job_state(
+    pub(crate) async fn incomplete_job_state(
         &self,
         namespace: &str,
         job: &objects::Job,
@@ -121,7 +121,7 @@ fn last_termination_line(pods: &[objects::Pod]) -> Option<&str> {
 }
 
 /// The termination message of the main container that has ended last in these pods.
-pub(super) fn last_termination_message(pods: &[objects::Pod]) -> Option<&str> {
+pub(crate) fn last_termination_message(pods: &[objects::Pod]) -> Option<&str> {
     let last_termination = pods
         .iter()
         .filter_map(main_termination)

@@ -1,8 +1,8 @@
 //! The fields in which two versions of an object differ.
 
-use super::labels::array_items;
-use super::manifests::LAST_APPLIED;
-use fabkube_model::network::names::MANIFEST_CHECKSUM;
+use crate::labels::array_items;
+use crate::manifests::LAST_APPLIED;
+use fabkube_network::names::MANIFEST_CHECKSUM;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ const IGNORED_PATHS: [&str; 8] = [
 ];
 
 /// A field that differs between two versions of an object. A missing value is null.
-pub(super) struct FieldChange<'a> {
+pub(crate) struct FieldChange<'a> {
     /// The path of the field, such as `spec.containers[peer].image`.
     pub path: String,
     pub old: &'a Value,
@@ -32,7 +32,7 @@ pub(super) struct FieldChange<'a> {
 
 impl FieldChange<'_> {
     /// Whether this field has the same path as `other`, or is nested in it.
-    pub(super) fn is_within(&self, other: &FieldChange<'_>) -> bool {
+    pub(crate) fn is_within(&self, other: &FieldChange<'_>) -> bool {
         self.path
             .strip_prefix(&other.path)
             .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
@@ -74,7 +74,7 @@ fn short_text(value: &Value) -> Option<String> {
 }
 
 /// All differing fields, in the order of their keys. Empty and missing values are equal.
-pub(super) fn changed_fields<'a>(old: &'a Value, new: &'a Value) -> Vec<FieldChange<'a>> {
+pub(crate) fn changed_fields<'a>(old: &'a Value, new: &'a Value) -> Vec<FieldChange<'a>> {
     let mut changes = Vec::new();
     collect_changes("", old, new, &mut changes);
     changes
@@ -145,7 +145,7 @@ fn field_path(parent_path: &str, name: &str) -> String {
 
 /// The fields of an object that a manager has applied, and that the manifest lacks.
 /// `managed_fields` is the manager's `fieldsV1`.
-pub(super) fn leftover_fields<'a>(
+pub(crate) fn leftover_fields<'a>(
     managed_fields: &Value,
     live: &'a Value,
     manifest: &Value,
@@ -225,7 +225,7 @@ fn is_ignored(path: &str) -> bool {
 
 /// Describes the changed fields of an object of this kind, in one sorted line each. The checksum of
 /// a manifest changes with any other field, so it is listed only if nothing else differs.
-pub(super) fn describe(fields: &[FieldChange<'_>], kind: &str) -> Vec<String> {
+pub(crate) fn describe(fields: &[FieldChange<'_>], kind: &str) -> Vec<String> {
     let is_checksum = |field: &FieldChange<'_>| field.path.ends_with(MANIFEST_CHECKSUM);
     let is_only_checksum = fields.iter().all(is_checksum);
     let lines: BTreeSet<_> = fields

@@ -1,7 +1,7 @@
 //! Finds out whether the cluster's DNS knows the domain in the addresses of nodes.
 
-use super::{Cluster, Error, Script};
-use fabkube_generate::desired::DesiredNode;
+use crate::{Cluster, Error, Script};
+use fabkube_pipeline::desired::DesiredNode;
 
 /// A script that prints the cluster domain from the resolv.conf at `$2`, if that domain resolves
 /// and the domain `$1` does not. It asks twice for `$1`, because a cluster can serve several
@@ -18,7 +18,7 @@ impl Cluster {
     /// Checks from a node's pod that `domain` is the cluster's DNS domain. Fails only if the node
     /// proves it wrong: users may lack the right to run commands in pods, and images may lack the
     /// programs.
-    pub(crate) async fn check_domain(&self, node: &DesiredNode, domain: &str) -> Result<(), Error> {
+    pub async fn check_domain(&self, node: &DesiredNode, domain: &str) -> Result<(), Error> {
         let script = Script {
             pod: &node.pod(),
             container: node.role.as_str(),

@@ -1,7 +1,7 @@
 //! Runs programs in containers: for backups, and for the few tasks that Fabric has no call for.
 
-use super::{Cluster, Error, REQUEST_TIMEOUT};
-use fabkube_generate::desired::Key;
+use crate::{Cluster, Error, REQUEST_TIMEOUT};
+use fabkube_pipeline::desired::Key;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use k8s_openapi::api::core::v1::Pod;
@@ -130,7 +130,7 @@ impl<'a, T> Stream<'a, T> {
         pipe: Option<T>,
     ) -> Result<Self, Error> {
         let (Some(status_future), Some(pipe)) = (process.take_status(), pipe) else {
-            return Err(super::unexpected_error("a stream is missing"));
+            return Err(crate::unexpected_error("a stream is missing"));
         };
         Ok(Self {
             script,
@@ -279,7 +279,7 @@ impl Cluster {
         let mut sender_process = self.start_script(from, options).await?;
         let mut sender_stdout = sender_process
             .stdout()
-            .ok_or_else(|| super::unexpected_error("a stream is missing"))?;
+            .ok_or_else(|| crate::unexpected_error("a stream is missing"))?;
         let sender_stdin = sender_process.stdin();
         let mut sender = Stream::new(from, sender_process, sender_stdin)?;
         let mut receiver = self.exec_writer(to).await?;

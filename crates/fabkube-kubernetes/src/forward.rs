@@ -1,6 +1,6 @@
 //! Connections to pods through the API server, without a local port.
 
-use super::Cluster;
+use crate::Cluster;
 use fabric_client::Error;
 use fabric_client::endpoint::{Connection, Dialer};
 use futures_util::future::BoxFuture;
@@ -58,14 +58,14 @@ impl Dialer for PortForwardDialer {
 }
 
 impl PortForwardDialer {
-    fn no_route_error(&self, error: super::Error) -> Error {
+    fn no_route_error(&self, error: crate::Error) -> Error {
         let namespace = self.pods.namespace().unwrap_or_default();
         let pod = format!("`{namespace}/{}`", self.pod);
         Error::NoRoute(match error {
-            super::Error::Forbidden(_) => {
+            crate::Error::Forbidden(_) => {
                 format!("no permission to `get` and `create` `pods/portforward` for {pod}")
             }
-            super::Error::NotFound(_) => format!("the pod {pod} does not run"),
+            crate::Error::NotFound(_) => format!("the pod {pod} does not run"),
             error => error.to_string(),
         })
     }

@@ -1,12 +1,12 @@
 //! Keeps the last runs of a namespace in a ConfigMap. Each has its own key, so that a run can note
 //! its end without the Lease.
 
-use super::labels::MANAGER_NAME;
-use super::manifests::resource_api;
-use super::{Cluster, Error, objects, unexpected_error};
-use crate::reconcile::history::{HistoryEntry, RunOutcome};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::names;
+use crate::labels::MANAGER_NAME;
+use crate::manifests::resource_api;
+use crate::{Cluster, Error, objects, unexpected_error};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::history::{HistoryEntry, RunOutcome};
 use kube::api::{Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};

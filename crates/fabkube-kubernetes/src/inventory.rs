@@ -1,19 +1,19 @@
 //! Compares the objects in the cluster with their manifests.
 
-use super::admission::{Existence, POD_SECURITY_VIOLATION};
-use super::claims::label_changes;
-use super::labels::{
+use crate::admission::{Existence, POD_SECURITY_VIOLATION};
+use crate::claims::label_changes;
+use crate::labels::{
     BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL,
     field_managers, is_kubectl_apply, label_value, last_writer, name_of,
 };
-use super::manifests::{ESSENTIAL_KINDS, EXTERNAL_SECRET, Manifests, PRUNED_KINDS, resource_api};
-use super::tools::{self, AppliedManifest, HELM};
-use super::write::WriteMode;
-use super::{Cluster, Error, diff, objects, run_concurrently, secrets};
-use crate::reconcile::observed::{ObjectChange, ObjectState};
+use crate::manifests::{ESSENTIAL_KINDS, EXTERNAL_SECRET, Manifests, PRUNED_KINDS, resource_api};
+use crate::tools::{self, AppliedManifest, HELM};
+use crate::write::WriteMode;
+use crate::{Cluster, Error, diff, objects, run_concurrently, secrets};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::desired::ObjectKey;
-use fabkube_model::network::{names, parse_quantity};
+use fabkube_network::{names, parse_quantity};
+use fabkube_pipeline::desired::ObjectKey;
+use fabkube_reconcile::observed::{ObjectChange, ObjectState};
 use kube::api::{ListParams, PostParams};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -290,7 +290,7 @@ impl Cluster {
 
     /// Reads an object from the cluster; `None` if it does not exist. `manifests` only supplies its
     /// API version.
-    pub(super) async fn get_object(
+    pub(crate) async fn get_object(
         &self,
         manifests: &Manifests,
         object: &ObjectKey,

@@ -1,11 +1,11 @@
 //! Deletes the Jobs of earlier manifests. kubectl never runs a Job twice, so a finished one would
 //! make its manifests look carried out when they are applied again, as after an undo.
 
-use super::labels::{array_items, name_of};
-use super::manifests::resource_api;
-use super::{Backoff, Cluster, Error, objects};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::names;
+use crate::labels::{array_items, name_of};
+use crate::manifests::resource_api;
+use crate::{Backoff, Cluster, Error, objects};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
 use kube::api::{DeleteParams, ListParams};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -117,7 +117,7 @@ impl Cluster {
 
     /// The name of the Job in the manifests that were applied last; `None` if no ConfigMap in the
     /// namespace names one.
-    pub(super) async fn current_job_name(
+    pub(crate) async fn current_job_name(
         &self,
         network: &str,
         namespace: &str,
@@ -129,7 +129,7 @@ impl Cluster {
         Ok(config_map.and_then(|mut map| map.data.remove("current")))
     }
 
-    pub(super) async fn list_jobs<T: DeserializeOwned>(
+    pub(crate) async fn list_jobs<T: DeserializeOwned>(
         &self,
         network: &str,
         namespace: &str,

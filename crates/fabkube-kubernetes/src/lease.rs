@@ -1,8 +1,8 @@
 //! One writer at a time: an expiring Lease in each namespace.
 
-use super::manifests::resource_api;
-use super::{Backoff, Cluster, Error};
-use fabkube_model::network::names::LEASE as LEASE_NAME;
+use crate::manifests::resource_api;
+use crate::{Backoff, Cluster, Error};
+use fabkube_network::names::LEASE as LEASE_NAME;
 use futures_util::future::{join_all, try_join_all};
 use kube::api::{DeleteParams, PostParams, Preconditions};
 use kube::core::Request;
@@ -71,7 +71,7 @@ impl Cluster {
     }
 
     /// Like [`Self::with_leases`], but the caller must release the Leases, or resume them.
-    pub(crate) async fn hold_leases<T>(
+    pub async fn hold_leases<T>(
         &self,
         namespaces: &BTreeSet<&str>,
         wait_limit: Duration,
@@ -98,7 +98,7 @@ impl Cluster {
     /// Waits up to `wait_limit` until the Leases of [`Self::hold_leases`] can be renewed again, and
     /// runs `work` with them. A run that takes a Lease replaces its holder, so `work` begins only if
     /// none has done so. Fails with [`Error::LeaseTakenOver`] otherwise.
-    pub(crate) async fn resume_leases<T>(
+    pub async fn resume_leases<T>(
         &self,
         namespaces: &BTreeSet<&str>,
         wait_limit: Duration,

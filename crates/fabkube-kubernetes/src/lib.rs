@@ -1,5 +1,7 @@
 //! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline, and
 //! most are retried after a transient failure.
+//!
+//! Start reading at [`Cluster`]. Most modules add the methods for one subject to it.
 
 mod admission;
 mod agents;
@@ -41,12 +43,12 @@ pub use tunnel::Tunnel;
 pub use volumes::{StatefulSet, VOLUME_HELPER};
 pub use write::WriteMode;
 
-use crate::reconcile::retry::RETRY_TIME_LIMIT;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use fabkube_generate::desired::Key;
-use fabkube_model::advice::Advice;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use futures_util::{StreamExt, stream};
 use kube::api::{GetParams, ListParams};
 use kube::client::{AuthError, RustlsTlsError};
@@ -547,7 +549,7 @@ fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
 /// Reads and merges the user's kubeconfig files. Like kubectl, but unlike [`Kubeconfig::read`], it
 /// skips files that do not exist.
 fn read_kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
-    fabkube_model::input::kubeconfig::kubeconfig_paths()
+    fabkube_project::kubeconfig::kubeconfig_paths()
         .iter()
         .try_fold(Kubeconfig::default(), |merged_config, path| {
             merged_config.merge(Kubeconfig::read_from(path)?)

@@ -1,9 +1,9 @@
 //! The logs of pods: whole, or the few lines that explain a problem.
 
-use super::manifests::resource_api;
-use super::{Cluster, Error, objects};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::{Labels, names};
+use crate::manifests::resource_api;
+use crate::{Cluster, Error, objects};
+use fabkube_network::{Labels, names};
+use fabkube_pipeline::desired::Key;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};
@@ -216,7 +216,7 @@ impl Cluster {
         };
         let http_request = resource_api("v1", "Pod", &run.namespace)
             .logs(&run.pod, &log_params)
-            .map_err(super::unexpected_error)?;
+            .map_err(crate::unexpected_error)?;
         let open_stream = self.client.request_stream(http_request);
         let mut stream = std::pin::pin!(self.with_deadline("reading a log", open_stream).await?);
 
@@ -289,7 +289,7 @@ impl Cluster {
     }
 
     /// The log lines that explain a container's crash; empty if its log cannot be read.
-    pub(super) async fn crash_lines(&self, pod: &Key, container: &str) -> Vec<String> {
+    pub(crate) async fn crash_lines(&self, pod: &Key, container: &str) -> Vec<String> {
         cause_of_crash(&self.read_log(pod, container, LAST_LINES).await)
     }
 
@@ -347,7 +347,7 @@ impl Cluster {
 
     /// Up to 1 MiB of a container's log: the last `tail_lines` lines, or with `None` from its
     /// start. Empty if the log cannot be read.
-    pub(super) async fn read_log(
+    pub(crate) async fn read_log(
         &self,
         pod: &Key,
         container: &str,
@@ -401,7 +401,7 @@ mod tests {
     #[test]
     fn panic_that_the_start_script_has_mended_is_not_the_cause_of_a_later_crash() {
         // Only lines of the same stream keep their order in a container's log.
-        let script = include_str!("../../../../templates/orderer/_start.sh");
+        let script = include_str!("../../../templates/orderer/_start.sh");
         assert!(script.contains(&format!("{RESTART_NOTICE}\" >&2\n")));
 
         let mended = "panic: failed to restore persisted raft data";

@@ -1,12 +1,12 @@
 //! The rendered objects as Kubernetes' API takes them, and the paths of their kinds.
 
-use super::labels::label_value;
-use super::objects;
+use crate::labels::label_value;
+use crate::objects;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::crypto::RetiredKeys;
-use fabkube_generate::desired::{DesiredNode, Key, ObjectKey, PlanFacts};
-use fabkube_generate::render::Manifest;
-use fabkube_model::network::names;
+use fabkube_crypto::RetiredKeys;
+use fabkube_network::names;
+use fabkube_pipeline::desired::{DesiredNode, Key, ObjectKey, PlanFacts};
+use fabkube_render::Manifest;
 use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde::Deserialize;
 use serde_json::Value;
@@ -14,14 +14,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The annotation in which kubectl keeps the last applied manifest. fabkube does the same, so that
 /// each of them knows which fields to remove after the other.
-pub(super) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 /// The size limit in bytes for a manifest in [`LAST_APPLIED`]. All annotations together may have
 /// 256 KiB.
 const MAX_LAST_APPLIED_BYTES: usize = 200 * 1024;
 
 /// The kinds that every user must be allowed to list. Users may lack the rights for other kinds.
-pub(super) const ESSENTIAL_KINDS: [&str; 5] = [
+pub(crate) const ESSENTIAL_KINDS: [&str; 5] = [
     "ConfigMap",
     "Deployment",
     "Secret",
@@ -31,10 +31,10 @@ pub(super) const ESSENTIAL_KINDS: [&str; 5] = [
 
 /// The kind `ExternalSecret`, which only `destroy` deletes. `apply` never renders one, and pruning
 /// it would delete its Secret too.
-pub(super) const EXTERNAL_SECRET: &str = "ExternalSecret";
+pub(crate) const EXTERNAL_SECRET: &str = "ExternalSecret";
 
 /// The kinds that are deleted when the files no longer have them, with their API versions.
-pub(super) const PRUNED_KINDS: [(&str, &str); 18] = [
+pub(crate) const PRUNED_KINDS: [(&str, &str); 18] = [
     ("ConfigMap", "v1"),
     ("CronJob", "batch/v1"),
     ("Deployment", "apps/v1"),
@@ -59,7 +59,7 @@ pub(super) const PRUNED_KINDS: [(&str, &str); 18] = [
 /// cannot be printed.
 #[derive(Clone, Default)]
 pub struct Manifests {
-    pub(super) by_key: BTreeMap<ObjectKey, Value>,
+    pub(crate) by_key: BTreeMap<ObjectKey, Value>,
 }
 
 impl From<BTreeMap<ObjectKey, Value>> for Manifests {
@@ -144,7 +144,7 @@ impl Manifests {
 
     /// The manifests of these StatefulSets with 0 replicas, of their own Secrets, and of all
     /// Secrets and ConfigMaps that their pods mount.
-    pub(super) fn for_stopped_workloads(&self, workloads: &[&Key]) -> Self {
+    pub(crate) fn for_stopped_workloads(&self, workloads: &[&Key]) -> Self {
         let is_stopped = |workload: &Key| workloads.contains(&workload);
         let mut mounted_objects = BTreeSet::new();
         let mut needed_manifests = BTreeMap::new();
@@ -180,7 +180,7 @@ impl Manifests {
 
     /// A request builder for the API collection that contains an object. The API version is that of
     /// its manifest, or else that in [`PRUNED_KINDS`], or else `v1`.
-    pub(super) fn api_for(&self, object: &ObjectKey) -> Request {
+    pub(crate) fn api_for(&self, object: &ObjectKey) -> Request {
         let manifest_version = self
             .by_key
             .get(object)
@@ -205,7 +205,7 @@ fn unmount_crls(volumes: &mut Value) {
 
 /// A request builder for the objects of a kind in a namespace. `namespace` is empty for
 /// cluster-wide kinds.
-pub(super) fn resource_api(api_version: &str, kind: &str, namespace: &str) -> Request {
+pub(crate) fn resource_api(api_version: &str, kind: &str, namespace: &str) -> Request {
     let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
     let plural = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind)).plural;
     let root = if group.is_empty() { "api" } else { "apis" };
@@ -217,7 +217,7 @@ pub(super) fn resource_api(api_version: &str, kind: &str, namespace: &str) -> Re
 
 /// A manifest with a copy of itself in the annotation [`LAST_APPLIED`], unless it is too large.
 /// Secrets get no copy, because tools show annotations.
-pub(super) fn with_last_applied_annotation(manifest: &Value) -> Value {
+pub(crate) fn with_last_applied_annotation(manifest: &Value) -> Value {
     let json = manifest.to_string();
     let mut manifest = manifest.clone();
     let annotations = &manifest["metadata"]["annotations"];
@@ -233,7 +233,7 @@ pub(super) fn with_last_applied_annotation(manifest: &Value) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_generate::render::Templates;
+    use fabkube_render::Templates;
 
     #[test]
     fn every_rendered_kind_is_pruned_or_exempt() {

@@ -1,20 +1,20 @@
 //! The fields of Kubernetes objects that fabkube reads. The complete types of k8s-openapi would
 //! compile a deserializer for every field of a pod.
 
-use fabkube_generate::desired::WorkloadSettings;
-use fabkube_model::network::{Labels, names};
+use fabkube_network::{Labels, names};
+use fabkube_pipeline::desired::WorkloadSettings;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
 #[derive(Deserialize)]
-pub(super) struct List<T> {
+pub(crate) struct List<T> {
     pub items: Vec<T>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Metadata {
+pub(crate) struct Metadata {
     pub name: String,
     pub uid: String,
     pub generation: u64,
@@ -28,7 +28,7 @@ pub(super) struct Metadata {
 
 impl Metadata {
     /// The value of a label; empty if the object does not have that label.
-    pub(super) fn label(&self, name: &str) -> &str {
+    pub(crate) fn label(&self, name: &str) -> &str {
         self.labels.get(name).map_or("", String::as_str)
     }
 }
@@ -36,7 +36,7 @@ impl Metadata {
 /// An entry of `metadata.ownerReferences`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Owner {
+pub(crate) struct Owner {
     pub kind: String,
     pub name: String,
 }
@@ -44,7 +44,7 @@ pub(super) struct Owner {
 /// A Secret or a ConfigMap, or any other object of which only the metadata is needed.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct DataObject {
+pub(crate) struct DataObject {
     pub metadata: Metadata,
     /// The values by key. Those of a Secret are in base64.
     pub data: BTreeMap<String, String>,
@@ -52,14 +52,14 @@ pub(super) struct DataObject {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Job {
+pub(crate) struct Job {
     pub metadata: Metadata,
     pub status: WorkloadStatus,
 }
 
 impl Job {
     /// The Job's condition of the type `name`, if its status is `True`.
-    pub(super) fn active_condition(&self, name: &str) -> Option<&Condition> {
+    pub(crate) fn active_condition(&self, name: &str) -> Option<&Condition> {
         self.status
             .conditions
             .iter()
@@ -69,7 +69,7 @@ impl Job {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct CronJob {
+pub(crate) struct CronJob {
     pub metadata: Metadata,
     pub spec: CronJobSpec,
     pub status: CronJobStatus,
@@ -77,14 +77,14 @@ pub(super) struct CronJob {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct CronJobSpec {
+pub(crate) struct CronJobSpec {
     pub schedule: String,
     pub suspend: bool,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct CronJobStatus {
+pub(crate) struct CronJobStatus {
     /// When a Job has last succeeded, including those of `kubectl create job --from`.
     #[serde(with = "time::serde::rfc3339::option")]
     pub last_successful_time: Option<OffsetDateTime>,
@@ -93,7 +93,7 @@ pub(super) struct CronJobStatus {
 /// A StatefulSet or a Deployment.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Workload {
+pub(crate) struct Workload {
     pub metadata: Metadata,
     pub spec: WorkloadSpec,
     pub status: WorkloadStatus,
@@ -101,14 +101,14 @@ pub(super) struct Workload {
 
 impl Workload {
     /// Whether this is a Deployment. Only StatefulSets have an update revision.
-    pub(super) fn is_deployment(&self) -> bool {
+    pub(crate) fn is_deployment(&self) -> bool {
         self.status.update_revision.is_none()
     }
 
     /// Digests of the workload's manifest checksum, its pod annotations, and the variables and
     /// image tag of its first container. They show whether a manifest was applied, even if other
     /// tools have added to it.
-    pub(super) fn setting_digests(&self) -> BTreeSet<String> {
+    pub(crate) fn setting_digests(&self) -> BTreeSet<String> {
         let template = &self.spec.template;
         let main_container = template.spec.containers.first();
         let main_env = main_container
@@ -136,7 +136,7 @@ impl Workload {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct WorkloadSpec {
+pub(crate) struct WorkloadSpec {
     pub replicas: u32,
     pub selector: Selector,
     pub template: Pod,
@@ -144,13 +144,13 @@ pub(super) struct WorkloadSpec {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Selector {
+pub(crate) struct Selector {
     pub match_labels: Labels,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct WorkloadStatus {
+pub(crate) struct WorkloadStatus {
     pub observed_generation: u64,
     pub replicas: u32,
     pub updated_replicas: u32,
@@ -161,7 +161,7 @@ pub(super) struct WorkloadStatus {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Condition {
+pub(crate) struct Condition {
     pub r#type: String,
     pub status: String,
     pub reason: String,
@@ -171,14 +171,14 @@ pub(super) struct Condition {
 /// A pod, or the pod template of a workload.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Pod {
+pub(crate) struct Pod {
     pub metadata: Metadata,
     pub spec: PodSpec,
     pub status: PodStatus,
 }
 
 impl Pod {
-    pub(super) fn has_labels(&self, labels: &Labels) -> bool {
+    pub(crate) fn has_labels(&self, labels: &Labels) -> bool {
         labels
             .iter()
             .all(|(key, value)| self.metadata.labels.get(key) == Some(value))
@@ -186,7 +186,7 @@ impl Pod {
 
     /// The tag of a container's image; `None` if the container or the tag is missing. Only tags can
     /// be compared, because admission webhooks can change the registry, and add a digest.
-    pub(super) fn image_tag(&self, container_name: &str) -> Option<&str> {
+    pub(crate) fn image_tag(&self, container_name: &str) -> Option<&str> {
         let container = self
             .spec
             .containers
@@ -200,7 +200,7 @@ impl Pod {
 
     /// Whether the pod has the condition `Ready`. It keeps it while it is being deleted, until its
     /// container has stopped.
-    pub(super) fn is_ready(&self) -> bool {
+    pub(crate) fn is_ready(&self) -> bool {
         self.status.condition("Ready", "True").is_some()
     }
 
@@ -208,7 +208,7 @@ impl Pod {
     /// not ready, and leaves the rest of its status unchanged (kubernetes
     /// `pkg/controller/util/node`, MarkPodsNotReady). Asking for the machine itself would need
     /// rights for the whole cluster.
-    pub(super) fn is_machine_down(&self) -> bool {
+    pub(crate) fn is_machine_down(&self) -> bool {
         self.status
             .condition("Ready", "False")
             .is_some_and(|condition| condition.reason.is_empty())
@@ -216,7 +216,7 @@ impl Pod {
     }
 
     /// The names of the volume claims that the pod mounts.
-    pub(super) fn claim_names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn claim_names(&self) -> impl Iterator<Item = &str> {
         self.spec
             .volumes
             .iter()
@@ -227,7 +227,7 @@ impl Pod {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct PodSpec {
+pub(crate) struct PodSpec {
     pub node_name: String,
     pub containers: Vec<Container>,
     init_containers: Vec<Container>,
@@ -243,7 +243,7 @@ struct SecurityContext {
 
 impl PodSpec {
     /// The ID of the user as whom a container runs; `None` if its image decides.
-    pub(super) fn run_as_user(&self, container_name: &str) -> Option<u32> {
+    pub(crate) fn run_as_user(&self, container_name: &str) -> Option<u32> {
         let container = self
             .init_containers
             .iter()
@@ -257,7 +257,7 @@ impl PodSpec {
 
     /// The container that does the work, recognized by its name. If none has such a name, as in a
     /// user's template, the first container.
-    pub(super) fn main_container(&self) -> Option<&Container> {
+    pub(crate) fn main_container(&self) -> Option<&Container> {
         self.containers
             .iter()
             .find(|container| names::is_main_container(&container.name))
@@ -267,7 +267,7 @@ impl PodSpec {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Container {
+pub(crate) struct Container {
     pub name: String,
     pub image: String,
     pub env: Vec<Variable>,
@@ -277,14 +277,14 @@ pub(super) struct Container {
 /// An environment variable of a container. Its value is empty if it comes from `valueFrom`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Variable {
+pub(crate) struct Variable {
     pub name: String,
     pub value: String,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Volume {
+pub(crate) struct Volume {
     pub persistent_volume_claim: Option<ClaimSource>,
     secret: Option<ObjectSource>,
     config_map: Option<ObjectSource>,
@@ -292,7 +292,7 @@ pub(super) struct Volume {
 }
 
 /// The kinds and names of the Secrets and ConfigMaps that these volumes require.
-pub(super) fn required_secrets_and_config_maps(
+pub(crate) fn required_secrets_and_config_maps(
     volumes: &[Volume],
 ) -> BTreeSet<(&'static str, String)> {
     // The sources of a projected volume are parsed as volumes, because they have the same fields.
@@ -318,7 +318,7 @@ pub(super) fn required_secrets_and_config_maps(
 }
 
 /// The name of a Secret and a key in its data, for each file that these volumes require by name.
-pub(super) fn secret_items(volumes: &[Volume]) -> BTreeSet<(String, String)> {
+pub(crate) fn secret_items(volumes: &[Volume]) -> BTreeSet<(String, String)> {
     let mut required_items = BTreeSet::new();
     for source in volumes.iter().filter_map(|volume| volume.secret.as_ref()) {
         if !source.optional {
@@ -355,13 +355,13 @@ struct ObjectSource {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct ClaimSource {
+pub(crate) struct ClaimSource {
     pub claim_name: String,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct PodStatus {
+pub(crate) struct PodStatus {
     pub phase: String,
     pub conditions: Vec<Condition>,
     pub init_container_statuses: Vec<ContainerStatus>,
@@ -370,14 +370,14 @@ pub(super) struct PodStatus {
 
 impl PodStatus {
     /// The statuses of all containers, with init containers first.
-    pub(super) fn containers(&self) -> impl Iterator<Item = &ContainerStatus> {
+    pub(crate) fn containers(&self) -> impl Iterator<Item = &ContainerStatus> {
         self.init_container_statuses
             .iter()
             .chain(&self.container_statuses)
     }
 
     /// The pod's condition of the type `name`, if it has this status.
-    pub(super) fn condition(&self, name: &str, status: &str) -> Option<&Condition> {
+    pub(crate) fn condition(&self, name: &str, status: &str) -> Option<&Condition> {
         self.conditions
             .iter()
             .find(|condition| condition.r#type == name && condition.status == status)
@@ -386,7 +386,7 @@ impl PodStatus {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct ContainerStatus {
+pub(crate) struct ContainerStatus {
     pub name: String,
     pub image: String,
     pub restart_count: u32,
@@ -396,7 +396,7 @@ pub(super) struct ContainerStatus {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct ContainerState {
+pub(crate) struct ContainerState {
     pub running: Option<StateDetails>,
     pub waiting: Option<StateDetails>,
     pub terminated: Option<StateDetails>,
@@ -405,7 +405,7 @@ pub(super) struct ContainerState {
 /// The details of a container's state: running, waiting or terminated.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct StateDetails {
+pub(crate) struct StateDetails {
     pub reason: String,
     pub message: String,
     pub exit_code: i32,
@@ -414,7 +414,7 @@ pub(super) struct StateDetails {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct PersistentVolumeClaim {
+pub(crate) struct PersistentVolumeClaim {
     pub metadata: Metadata,
     pub spec: ClaimSpec,
     pub status: ClaimStatus,
@@ -422,26 +422,26 @@ pub(super) struct PersistentVolumeClaim {
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct ClaimSpec {
+pub(crate) struct ClaimSpec {
     pub storage_class_name: Option<String>,
     pub resources: Resources,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Resources {
+pub(crate) struct Resources {
     pub requests: BTreeMap<String, String>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct ClaimStatus {
+pub(crate) struct ClaimStatus {
     pub phase: String,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(super) struct Event {
+pub(crate) struct Event {
     pub reason: String,
     pub message: String,
     pub last_timestamp: Option<String>,

@@ -1,14 +1,14 @@
 //! Chooses the proxy for the API server as kubectl does (Go's `x/net/http/httpproxy`). kube
 //! compares `NO_PROXY` with the proxy's address instead of the server's.
 
-use super::Error;
+use crate::Error;
 use http::Uri;
 use hyper_util::client::proxy::matcher::Matcher;
 use kube::config::Kubeconfig;
 use std::net::IpAddr;
 
 /// The `proxy-url` of a context's cluster.
-pub(super) fn in_kubeconfig(kubeconfig: &Kubeconfig, context_name: &str) -> Option<String> {
+pub(crate) fn in_kubeconfig(kubeconfig: &Kubeconfig, context_name: &str) -> Option<String> {
     let named_context = kubeconfig
         .contexts
         .iter()
@@ -24,7 +24,7 @@ pub(super) fn in_kubeconfig(kubeconfig: &Kubeconfig, context_name: &str) -> Opti
 
 /// The proxy for a server: `configured_proxy`, or else that of the environment, which `read_env`
 /// reads. `None` for a direct connection. Fails if the proxy's address is invalid.
-pub(super) fn choose_proxy(
+pub(crate) fn choose_proxy(
     server: &Uri,
     configured_proxy: Option<String>,
     read_env: impl Fn(&str) -> Option<String>,

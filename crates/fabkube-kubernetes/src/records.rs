@@ -1,13 +1,13 @@
 //! fabkube's bookkeeping in ConfigMaps: the record of each channel, the signatures of agents, and
 //! the markers of backups and restores.
 
-use super::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL};
-use super::manifests::resource_api;
-use super::{Cluster, Error, objects, unexpected_error};
-use crate::reconcile::observed::{Claim, Revision};
-use crate::reconcile::record::{PublishedSignature, Record};
-use fabkube_generate::desired::{Desired, Digests, Key};
-use fabkube_model::network::{check_channel_name, names};
+use crate::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL};
+use crate::manifests::resource_api;
+use crate::{Cluster, Error, objects, unexpected_error};
+use fabkube_network::{check_channel_name, names};
+use fabkube_pipeline::desired::{Desired, Digests, Key};
+use fabkube_reconcile::observed::{Claim, Revision};
+use fabkube_reconcile::record::{PublishedSignature, Record};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
 use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -256,7 +256,7 @@ impl Cluster {
     }
 
     /// Creates or replaces the ConfigMap `key`, with `content` as JSON under the data key `file`.
-    pub(super) async fn write_bookkeeping_config_map(
+    pub(crate) async fn write_bookkeeping_config_map(
         &self,
         network: &str,
         key: &Key,
@@ -418,7 +418,7 @@ impl Cluster {
     }
 
     /// Deletes a ConfigMap, if it exists.
-    pub(super) async fn delete_config_map(&self, namespace: &str, name: &str) -> Result<(), Error> {
+    pub(crate) async fn delete_config_map(&self, namespace: &str, name: &str) -> Result<(), Error> {
         let config_maps = resource_api("v1", "ConfigMap", namespace);
         self.delete_if_exists(&config_maps, name, DeleteParams::default())
             .await

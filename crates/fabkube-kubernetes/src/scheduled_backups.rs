@@ -1,11 +1,11 @@
 //! Reads the CronJob for backups, and its Jobs.
 
-use super::current_job::last_termination_message;
-use super::manifests::resource_api;
-use super::{Cluster, Error, objects};
-use crate::reconcile::observed::{ObservedCronJob, ObservedJob, ScheduledBackups};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::names;
+use crate::current_job::last_termination_message;
+use crate::manifests::resource_api;
+use crate::{Cluster, Error, objects};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::observed::{ObservedCronJob, ObservedJob, ScheduledBackups};
 use kube::api::ListParams;
 use std::cmp::Reverse;
 use time::OffsetDateTime;

@@ -1,17 +1,17 @@
 //! Secrets that another controller owns, such as that of External Secrets or Sealed Secrets. It
 //! would undo each change, so fabkube only compares their data.
 
-use super::labels::array_items;
-use super::manifests::{Manifests, resource_api};
-use super::{Cluster, Error};
-use crate::reconcile::observed::{Controller, ObjectState, StaleSecret};
+use crate::labels::array_items;
+use crate::manifests::{Manifests, resource_api};
+use crate::{Cluster, Error};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_pipeline::desired::{Key, ObjectKey};
+use fabkube_reconcile::observed::{Controller, ObjectState, StaleSecret};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The controller of a `live` object; `None` if it has none, or is not a Secret.
-pub(super) fn controller_of_secret(object: &ObjectKey, live: &Value) -> Option<Controller> {
+pub(crate) fn controller_of_secret(object: &ObjectKey, live: &Value) -> Option<Controller> {
     if object.kind != "Secret" {
         return None;
     }
@@ -25,7 +25,7 @@ pub(super) fn controller_of_secret(object: &ObjectKey, live: &Value) -> Option<C
 
 /// The state of a Secret that another controller owns; `None` for any other object. Only the data
 /// is compared, because the controller decides on labels and annotations.
-pub(super) fn controlled_secret_state(
+pub(crate) fn controlled_secret_state(
     manifests: &Manifests,
     object: &ObjectKey,
     live_secret: &Value,

@@ -1,21 +1,21 @@
 //! Recognizes changes by Helm, overlays and autoscalers, so that plans do not report them.
 
-use super::labels::{
+use crate::labels::{
     MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL, field_managers, is_kubectl_apply,
     label_value,
 };
-use super::manifests::LAST_APPLIED;
-use fabkube_model::network::names;
+use crate::manifests::LAST_APPLIED;
+use fabkube_network::names;
 use serde_json::Value;
 use std::borrow::Cow;
 
 /// The value of the label `managed-by` that Helm sets on the objects of a chart, but not in their
 /// pod templates.
-pub(super) const HELM: &str = "Helm";
+pub(crate) const HELM: &str = "Helm";
 
 /// The tool that has applied an object according to its labels: `Helm` or `Kustomize`. `None` for
 /// any other tool.
-pub(super) fn applying_tool(live: &Value) -> Option<&'static str> {
+pub(crate) fn applying_tool(live: &Value) -> Option<&'static str> {
     match label_value(live, MANAGED_BY_LABEL) {
         HELM => Some(HELM),
         _ => (!label_value(live, names::RENDERED_LABEL).is_empty()).then_some("Kustomize"),
@@ -26,7 +26,7 @@ pub(super) fn applying_tool(live: &Value) -> Option<&'static str> {
 /// An overlay can replace [`PART_OF_LABEL`]. If Argo CD tracks by label, [`NETWORK_LABEL`] is the
 /// name of its application, which can be that of another network, so both values are
 /// [`PART_OF_LABEL`].
-pub(super) fn candidate_network_names(live_object: &Value) -> [&str; 2] {
+pub(crate) fn candidate_network_names(live_object: &Value) -> [&str; 2] {
     let is_tracked_by_argo_label = field_managers(live_object)
         .any(|entry| entry["manager"] == "argocd-controller")
         && live_object["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
@@ -44,7 +44,7 @@ pub(super) fn candidate_network_names(live_object: &Value) -> [&str; 2] {
 
 /// Whether an object belongs to this network, and fabkube may delete it. Helm deletes its own
 /// objects, except those that the manifests tell it to keep.
-pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
+pub(crate) fn is_deletable(live: &Value, network: &str) -> bool {
     let owners = candidate_network_names(live);
     match label_value(live, MANAGED_BY_LABEL) {
         MANAGER_NAME => owners.contains(&network),
@@ -54,7 +54,7 @@ pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
 }
 
 /// Whether `helm uninstall` would delete this object of a network.
-pub(super) fn is_in_helm_release(live: &Value, network: &str) -> bool {
+pub(crate) fn is_in_helm_release(live: &Value, network: &str) -> bool {
     label_value(live, MANAGED_BY_LABEL) == HELM
         && label_value(live, NETWORK_LABEL) == network
         && label_value(live, PART_OF_LABEL) == network
@@ -71,7 +71,7 @@ fn has_keep_annotations(live: &Value) -> bool {
 
 /// Whether an object has fabkube's labels only because a user has copied it from another one. Any
 /// tool may apply the manifests, so only the traces of copying show this.
-pub(super) fn is_manual_copy(live: &Value) -> bool {
+pub(crate) fn is_manual_copy(live: &Value) -> bool {
     let applied_manifest = last_applied(live);
     let differs_from_applied = |field: &str| {
         applied_manifest["metadata"][field]
@@ -109,7 +109,7 @@ fn is_imperative_kubectl(entry: &Value) -> bool {
 
 /// The manifest that kubectl, Argo CD or fabkube has last applied to an object, from its
 /// annotation; null if it is unknown.
-pub(super) fn last_applied(live: &Value) -> Value {
+pub(crate) fn last_applied(live: &Value) -> Value {
     live["metadata"]["annotations"][LAST_APPLIED]
         .as_str()
         .and_then(|json| serde_json::from_str(json).ok())
@@ -118,7 +118,7 @@ pub(super) fn last_applied(live: &Value) -> Value {
 
 /// The form in which Helm, Argo CD or an overlay has applied a manifest.
 #[derive(Debug, PartialEq)]
-pub(super) enum AppliedManifest {
+pub(crate) enum AppliedManifest {
     /// The manifest with the tool's changes.
     Known(Value),
     /// An overlay of the same manifest was applied, but its result is unknown, because a
@@ -128,7 +128,7 @@ pub(super) enum AppliedManifest {
 
 /// The manifest as another tool has applied it to the `live` object. `None` unless a tool has
 /// replaced a label of the object, or applied an overlay of exactly this manifest.
-pub(super) fn as_applied_by_tool(manifest: &Value, live_object: &Value) -> Option<AppliedManifest> {
+pub(crate) fn as_applied_by_tool(manifest: &Value, live_object: &Value) -> Option<AppliedManifest> {
     // Argo CD can overwrite the network label with the name of its Application.
     let live_network = label_value(live_object, NETWORK_LABEL);
     let is_relabelled =
@@ -174,7 +174,7 @@ fn manifest_checksum(object: &Value) -> Option<&str> {
 
 /// The manifest with the live number of replicas, if an autoscaler scales this Deployment and
 /// neither number is 0. Otherwise, the unchanged manifest.
-pub(super) fn with_autoscaled_replicas<'a>(manifest: &'a Value, live: &Value) -> Cow<'a, Value> {
+pub(crate) fn with_autoscaled_replicas<'a>(manifest: &'a Value, live: &Value) -> Cow<'a, Value> {
     let has_autoscaler = field_managers(live).any(|entry| {
         let manager = entry["manager"].as_str().unwrap_or_default();
         let is_fabkube_or_kubectl = manager == MANAGER_NAME || manager.starts_with("kubectl");

@@ -1,9 +1,9 @@
 //! Forwards connections from a port on localhost to pods. Each connection selects its pod when it
 //! begins, so clients can reconnect after a restart.
 
-use super::manifests::resource_api;
-use super::{Cluster, REQUEST_TIMEOUT, objects};
-use fabkube_model::network::Upstream;
+use crate::manifests::resource_api;
+use crate::{Cluster, REQUEST_TIMEOUT, objects};
+use fabkube_network::Upstream;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use kube::api::GetParams;

@@ -1,12 +1,12 @@
 //! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user
 //! and the placement of the container that owns the volume, so it needs no other image.
 
-use super::labels::{NETWORK_LABEL, array_items, label_value, name_of, network_selector};
-use super::manifests::resource_api;
-use super::{Backoff, Cluster, Error, objects};
-use crate::reconcile::observed::Revision;
-use fabkube_generate::desired::Key;
-use fabkube_model::network::names;
+use crate::labels::{NETWORK_LABEL, array_items, label_value, name_of, network_selector};
+use crate::manifests::resource_api;
+use crate::{Backoff, Cluster, Error, objects};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::observed::Revision;
 use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams, PostParams};
 use kube::core::Request;
 use rand_core::{OsRng, RngCore};
@@ -117,7 +117,7 @@ impl StatefulSet {
 
     /// Turns the placement of the pods into a preference, for helpers whose claim belongs to no
     /// node. They must also start if the node's machine is lost, or cannot mount that claim.
-    pub(crate) fn relax_placement(&mut self) {
+    pub fn relax_placement(&mut self) {
         const MAX_WEIGHT: u32 = 100;
 
         let Some(Value::Object(pod_spec)) = self.object.pointer_mut("/spec/template/spec") else {

@@ -1,12 +1,12 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
-use super::labels::{MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, name_of, network_selector};
-use super::manifests::resource_api;
-use super::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
-use super::{CONCURRENCY, Cluster, Error, VOLUME_HELPER};
-use crate::reconcile::observed::{ObservedPod, ObservedWorkload, PodState, Revision};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::names;
+use crate::labels::{MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, name_of, network_selector};
+use crate::manifests::resource_api;
+use crate::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
+use crate::{CONCURRENCY, Cluster, Error, VOLUME_HELPER};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::observed::{ObservedPod, ObservedWorkload, PodState, Revision};
 use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::{BTreeMap, BTreeSet};
@@ -270,7 +270,7 @@ impl Cluster {
 
     /// The message of the last warning event about the object with this name; `None` if there is
     /// none, or events cannot be read.
-    pub(super) async fn last_warning_event(&self, namespace: &str, name: &str) -> Option<String> {
+    pub(crate) async fn last_warning_event(&self, namespace: &str, name: &str) -> Option<String> {
         let event = self
             .list_events(namespace, name, "type=Warning")
             .await
@@ -281,7 +281,7 @@ impl Cluster {
     /// The message of the last `FailedCreate` event of `controller`, which says why it
     /// cannot create pods. It selects by UID, because events outlive an earlier object with the
     /// same name.
-    pub(super) async fn pod_creation_error(
+    pub(crate) async fn pod_creation_error(
         &self,
         namespace: &str,
         controller: &objects::Metadata,
@@ -422,7 +422,7 @@ fn to_observed_pod(
 }
 
 /// The first message with which a container or the scheduler explains the state of a pod.
-pub(super) fn status_message(status: &objects::PodStatus) -> Option<String> {
+pub(crate) fn status_message(status: &objects::PodStatus) -> Option<String> {
     let container_messages = status
         .containers()
         .filter_map(|container| match &container.state.waiting {

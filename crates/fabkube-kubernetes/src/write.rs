@@ -1,13 +1,13 @@
 //! Changes and deletes objects.
 
-use super::labels::{
+use crate::labels::{
     CLAIM_OWNER_LABEL, MANAGER_NAME, NETWORK_LABEL, is_kubectl_apply, label_value, network_selector,
 };
-use super::manifests::{Manifests, resource_api, with_last_applied_annotation};
-use super::tools::with_autoscaled_replicas;
-use super::{Backoff, Cluster, Error, REQUEST_TIMEOUT, objects, secrets};
-use fabkube_generate::desired::{Key, ObjectKey};
-use fabkube_model::network::names;
+use crate::manifests::{Manifests, resource_api, with_last_applied_annotation};
+use crate::tools::with_autoscaled_replicas;
+use crate::{Backoff, Cluster, Error, REQUEST_TIMEOUT, objects, secrets};
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Key, ObjectKey};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
 use serde::de::IgnoredAny;
@@ -105,7 +105,7 @@ impl Cluster {
 
     /// Sends `manifest` in a forced server-side apply, and returns the resulting object.
     /// `manifests` only supplies the API version.
-    pub(super) async fn server_side_apply(
+    pub(crate) async fn server_side_apply(
         &self,
         manifests: &Manifests,
         object: &ObjectKey,
@@ -296,7 +296,7 @@ impl Cluster {
     }
 
     /// Deletes an object from a collection. Succeeds if it does not exist.
-    pub(super) async fn delete_if_exists(
+    pub(crate) async fn delete_if_exists(
         &self,
         api: &Request,
         name: &str,

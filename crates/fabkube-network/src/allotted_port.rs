@@ -1,10 +1,9 @@
 //! New node ports, which are allocated once and then stored in `fabkube.lock`. `resolve` chooses
 //! them.
 
-use super::{ExposedPort, Exposure, Listener, Network};
-use crate::diag::{Code, Place, Problems};
-use crate::lock::{Lock, NodePorts};
-use crate::{advice, command};
+use crate::{ExposedPort, Exposure, Listener, Network};
+use fabkube_diagnostics::{Code, Place, Problems, advice, command};
+use fabkube_project::lock::{Lock, NodePorts};
 use std::fmt;
 use std::path::Path;
 
@@ -118,7 +117,7 @@ impl Network {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::network::sample;
+    use crate::sample;
 
     fn ports(list: &[(&str, u16)]) -> NodePorts {
         list.iter()

@@ -1,6 +1,6 @@
 //! Endorsement in a channel's Application section: who has to endorse.
 
-use super::{ApplicationConfig, Endorsement, MemberOrg, Policy, Rule};
+use crate::{ApplicationConfig, Endorsement, MemberOrg, Policy, Rule};
 
 /// The path of the policies in a channel's Application section.
 const APPLICATION_PATH: &str = "/Channel/Application/";

@@ -1,8 +1,8 @@
 //! Where backups are kept, and when they are made.
 
-use super::kubernetes::cron;
-use super::{Network, StateDatabase};
-use crate::diag::{Code, Problems};
+use crate::kubernetes::cron;
+use crate::{Network, StateDatabase};
+use fabkube_diagnostics::{Code, Problems};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use time::Duration;

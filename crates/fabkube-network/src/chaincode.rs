@@ -1,10 +1,11 @@
 //! A chaincode: its definition in channels, and the package that each org installs.
 
-use super::{Channel, EnvVar, OrgId, Policy, Workload, workload::embeds};
-use crate::diag::Place;
-use crate::input::choices::Language;
-use crate::input::sources::{BuildSources, Dockerfile, SourceFolder};
-use crate::yaml::{Spanned, Value};
+use crate::workload::embeds;
+use crate::{Channel, EnvVar, OrgId, Policy, Workload};
+use fabkube_diagnostics::Place;
+use fabkube_project::choices::Language;
+use fabkube_project::sources::{BuildSources, Dockerfile, SourceFolder};
+use fabkube_yaml::{Spanned, Value};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -183,7 +184,7 @@ pub enum ServerTls {
 }
 
 /// The folder whose `META-INF` has the indexes for CouchDB, if there is one.
-pub(super) type Indexes = Option<SourceFolder>;
+pub(crate) type Indexes = Option<SourceFolder>;
 
 /// The server of a chaincode that an org runs for its peers.
 #[derive(Clone, Debug, Serialize)]

@@ -1,8 +1,8 @@
 //! Where a peer's chaincodes run.
 
-use super::docker::{Docker, DockerHost};
-use super::{Image, Labels};
-use crate::input::choices::RuntimeKind;
+use crate::docker::{Docker, DockerHost};
+use crate::{Image, Labels};
+use fabkube_project::choices::RuntimeKind;
 use serde::Serialize;
 
 /// A chaincode runtime; templates read `kind`.

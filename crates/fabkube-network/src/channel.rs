@@ -1,9 +1,9 @@
-//! A channel with the checked configuration for its genesis block. `fabkube_generate::channel`
+//! A channel with the checked configuration for its genesis block. `fabkube_channel`
 //! encodes it.
 
-use super::{Address, Consensus, Consenter, HostPort, Lifecycle, Listener, Node, OrgId, Policy};
-use crate::diag::Place;
-use crate::lock::ImportedChannel;
+use crate::{Address, Consensus, Consenter, HostPort, Lifecycle, Listener, Node, OrgId, Policy};
+use fabkube_diagnostics::Place;
+use fabkube_project::lock::ImportedChannel;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 pub const SYSTEM_BLOCK_FILE: &str = "genesis.block";
 
 /// The length of the longest channel name that Fabric accepts.
-pub(super) const MAX_CHANNEL_NAME_LENGTH: usize = 249;
+pub(crate) const MAX_CHANNEL_NAME_LENGTH: usize = 249;
 
 /// A channel of the network.
 #[derive(Clone, Debug, Serialize)]
@@ -355,7 +355,7 @@ pub struct AnchorPeer {
 }
 
 impl AnchorPeer {
-    pub(super) fn for_peer(peer: &Node) -> Option<Self> {
+    pub(crate) fn for_peer(peer: &Node) -> Option<Self> {
         let cluster_address: HostPort = peer.address.parse().ok()?;
         let exposure = peer.exposure.as_ref();
         let address = Address {
@@ -392,7 +392,7 @@ pub fn check_channel_name(name: &str) -> Result<(), String> {
     Ok(())
 }
 
-pub(super) fn is_channel_name_char(c: char) -> bool {
+pub(crate) fn is_channel_name_char(c: char) -> bool {
     c.is_ascii_lowercase() || c.is_ascii_digit() || c == '.' || c == '-'
 }
 

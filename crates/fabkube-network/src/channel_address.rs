@@ -1,7 +1,7 @@
 //! The addresses of orderers and anchor peers in a channel's configuration.
 
-use super::{HostPort, NodeId};
-use crate::project::AddressForm;
+use crate::{HostPort, NodeId};
+use fabkube_project::AddressForm;
 use serde::Serialize;
 
 /// An address in the channel's configuration, in all its forms.

@@ -1,7 +1,8 @@
 //! An organization's CLI pod: Fabric's command line in the cluster, which acts as the org's
 //! administrator.
 
-use super::{EnvVar, OrgRoot, Tls, Workload, workload::embeds};
+use crate::workload::embeds;
+use crate::{EnvVar, OrgRoot, Tls, Workload};
 use serde::Serialize;
 
 /// An org's pod with Fabric's command line, in which users run commands as the org's administrator.

@@ -1,8 +1,8 @@
 //! How a channel orders transactions: its ordering service with the consenters.
 
-use super::{Address, NodeId};
-use crate::diag::Place;
-use crate::yaml::Spanned;
+use crate::{Address, NodeId};
+use fabkube_diagnostics::Place;
+use fabkube_yaml::Spanned;
 use serde::Serialize;
 use std::path::PathBuf;
 

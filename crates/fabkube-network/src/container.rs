@@ -1,8 +1,8 @@
 //! What the containers of all workloads have: images, variables, resources and volumes.
 
-use super::Labels;
-use crate::input::choices::PullPolicy;
-use crate::yaml::{Mapping, Value};
+use crate::Labels;
+use fabkube_project::choices::PullPolicy;
+use fabkube_yaml::{Mapping, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
 

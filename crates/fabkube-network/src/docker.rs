@@ -1,6 +1,7 @@
 //! The Docker that peers build and start chaincodes with.
 
-use super::{Image, Resources, Storage, Workload, workload::embeds};
+use crate::workload::embeds;
+use crate::{Image, Resources, Storage, Workload};
 use serde::Serialize;
 
 /// The connection of a peer to its Docker.

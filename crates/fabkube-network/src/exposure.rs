@@ -1,8 +1,8 @@
 //! How a node or the gateway of an org is reached from outside the cluster.
 
-use super::{HostPort, Labels, Listener, SessionAffinity, addresses};
-use crate::diag::Place;
-use crate::input::choices::TrafficPolicy;
+use crate::{HostPort, Labels, Listener, SessionAffinity, addresses};
+use fabkube_diagnostics::Place;
+use fabkube_project::choices::TrafficPolicy;
 use serde::Serialize;
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
 //! External nodes whose host names the cluster's DNS does not resolve, and how pods reach them.
 
-use super::{HostPort, Labels, addresses, names};
+use crate::{HostPort, Labels, addresses, names};
 use serde::Serialize;
 use std::net::IpAddr;
 

@@ -1,6 +1,6 @@
 //! The store outside of the cluster that can hold the contents of Secrets.
 
-use crate::input::choices::SecretStoreKind;
+use fabkube_project::choices::SecretStoreKind;
 
 /// A store that the External Secrets Operator reads.
 #[derive(Clone, Debug)]

@@ -1,9 +1,10 @@
 //! An organization's Fabric CA: a server that runs the org's CA and its TLS CA.
 
-use super::monitoring::ServiceMonitor;
-use super::{Exposure, Port, ServicePort, Storage, Workload, workload::embeds};
-use crate::input::choices::CaLogLevel;
-use crate::yaml::Value;
+use crate::monitoring::ServiceMonitor;
+use crate::workload::embeds;
+use crate::{Exposure, Port, ServicePort, Storage, Workload};
+use fabkube_project::choices::CaLogLevel;
+use fabkube_yaml::Value;
 use serde::Serialize;
 
 /// One server for both CAs of an org.

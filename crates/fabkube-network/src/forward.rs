@@ -1,7 +1,7 @@
 //! The ports on the user's machine that `fabkube connect` forwards. They depend only on the files,
 //! so a connection profile can name them, and they are those of Fabric's test-network.
 
-use super::{Listener, Network, Node, OrgId, OrgKind, Port, Role, Workload};
+use crate::{Listener, Network, Node, OrgId, OrgKind, Port, Role, Workload};
 
 /// The host of all forwarded ports. Every generated TLS certificate contains it.
 pub const LOCALHOST: &str = "localhost";

@@ -1,6 +1,6 @@
 //! An address: a host and a port.
 
-use super::addresses::{check_host, parse_port};
+use crate::addresses::{check_host, parse_port};
 use serde::Serialize;
 use std::fmt;
 use std::str::FromStr;

@@ -7,11 +7,11 @@ use serde::Serialize;
 pub struct OrgId(usize);
 
 impl OrgId {
-    pub(super) fn new(index: usize) -> Self {
+    pub(crate) fn new(index: usize) -> Self {
         Self(index)
     }
 
-    /// Its index in [`super::Network::orgs`]. Key material has the same order.
+    /// Its index in [`crate::Network::orgs`]. Key material has the same order.
     pub fn index(self) -> usize {
         self.0
     }
@@ -25,7 +25,7 @@ pub struct NodeId {
 }
 
 impl NodeId {
-    pub(super) fn new(org: OrgId, index: usize) -> Self {
+    pub(crate) fn new(org: OrgId, index: usize) -> Self {
         Self { org, index }
     }
 
@@ -33,7 +33,7 @@ impl NodeId {
         self.org
     }
 
-    /// Its index in [`super::Org::nodes`]. Key material has the same order.
+    /// Its index in [`crate::Org::nodes`]. Key material has the same order.
     pub fn index(self) -> usize {
         self.index
     }

@@ -1,6 +1,7 @@
 //! Kafka and its ZooKeeper, if fabkube runs the brokers of the channels.
 
-use super::{DisruptionBudget, Storage, Workload, workload::embeds};
+use crate::workload::embeds;
+use crate::{DisruptionBudget, Storage, Workload};
 use serde::Serialize;
 use std::collections::BTreeMap;
 

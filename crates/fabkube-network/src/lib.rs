@@ -1,6 +1,7 @@
 //! The network model: every name, address, port, label, image and setting, decided once. It
-//! contains no secrets and is always valid; only [`resolve()`] creates it. The crate
-//! `fabkube-generate` makes its keys, blocks and manifests.
+//! contains no secrets and is always valid.
+//!
+//! Start reading at [`Network`], and then at [`resolve()`], the only function that creates one.
 
 pub mod agent;
 mod allotted_port;
@@ -44,8 +45,8 @@ pub mod sample;
 mod stage;
 mod state_database;
 mod workload;
+pub mod scaffold;
 
-pub use crate::input::choices::{Addressing, JoinBy, Language};
 pub(crate) use allotted_port::PortAllocation;
 pub(crate) use chaincode::ChaincodePlugins;
 pub use chaincode::{
@@ -74,6 +75,7 @@ pub use exposure::{ExposedBy, Exposure};
 pub use external_node::{ExternalNode, is_cluster_internal};
 pub(crate) use external_node::{ExternalService, Redirect};
 pub use external_secrets::ExternalSecrets;
+pub use fabkube_project::choices::{Addressing, JoinBy, Language};
 pub(crate) use fabric::features::Features;
 pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, format_n_out_of};
@@ -115,8 +117,8 @@ pub(crate) use state_database::{CouchDb, ExternalCouchDb};
 pub(crate) use workload::PodTemplate;
 pub use workload::Workload;
 
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::words::list_names_or_fallback;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Fabric settings that fabkube controls and users cannot override, with the reason and the remedy.
 //! The rules apply to environment variables and to the matching keys of core.yaml and orderer.yaml.
 
-use super::EnvVar;
+use crate::EnvVar;
 
 /// The variables that another setting of values.yaml controls, each with the help that names that
 /// setting. They apply to all nodes.

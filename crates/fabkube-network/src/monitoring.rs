@@ -1,6 +1,6 @@
 //! Monitoring of a network: objects of the Prometheus operator, and a Grafana dashboard.
 
-use super::Labels;
+use crate::Labels;
 use serde::Serialize;
 
 /// Monitoring of the whole network.

@@ -1,7 +1,7 @@
 //! NetworkPolicies: who may reach which pods.
 
-use super::Labels;
-use crate::yaml::Value;
+use crate::Labels;
+use fabkube_yaml::Value;
 use serde::Serialize;
 
 /// Allowed connections to some pods of a namespace. The policies of a pod add up; everything that

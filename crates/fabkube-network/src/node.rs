@@ -1,13 +1,14 @@
 //! A node: a peer or an orderer, with everything that its pod, its Service and its certificates
 //! need.
 
-use super::{
+use crate::workload::embeds;
+use crate::{
     ChaincodeRuntime, EnvVar, Exposure, KeyAlgorithm, NodeId, OperationsPort, Overrides, Port,
-    ServicePort, StateDatabase, VolumeClaim, Workload, workload::embeds,
+    ServicePort, StateDatabase, VolumeClaim, Workload,
 };
-use crate::diag::Place;
-use crate::input::choices::{JoinBy, Rollout};
-use crate::yaml::Value;
+use fabkube_diagnostics::Place;
+use fabkube_project::choices::{JoinBy, Rollout};
+use fabkube_yaml::Value;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -115,7 +116,7 @@ embeds!(Node, workload: Workload);
 
 impl Node {
     /// Whether `host` is the node's external host, and not also its host inside the cluster.
-    pub(super) fn is_external_host(&self, host: &str) -> bool {
+    pub(crate) fn is_external_host(&self, host: &str) -> bool {
         let external_host = self
             .exposure
             .as_ref()

@@ -1,8 +1,8 @@
 //! Compares the network with the lock file: new nodes and renamed nodes.
 
-use super::{Network, Node, Org, names};
-use crate::diag::{Code, Problem, Problems, help_with_new_network_hint};
-use crate::lock::{self, DeployedOrg, Lock};
+use crate::{Network, Node, Org, names};
+use fabkube_diagnostics::{Code, Problem, Problems, help_with_new_network_hint};
+use fabkube_project::lock::{self, DeployedOrg, Lock};
 use std::collections::BTreeMap;
 
 /// The namespace and the name of a node, which identify its volumes.

@@ -1,12 +1,12 @@
 //! An organization: its names, its CA, its users and its nodes.
 
-use super::{
+use crate::{
     ChaincodeRuntime, ChaincodeServer, CliPod, DockerServer, Exposure, FabricCa, K8sBuilder,
     KeyAlgorithm, Labels, Node, NodeId, NodeOus, OrgId, OrgMonitoring, OrgRoot, ServicePort,
     SessionAffinity, Workload,
 };
-use crate::diag::Place;
-use crate::input::choices::UserRole;
+use fabkube_diagnostics::Place;
+use fabkube_project::choices::UserRole;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -52,7 +52,7 @@ pub struct Org {
     pub nodes: Vec<Node>,
     /// The node from which gossip starts.
     #[serde(skip)]
-    pub(super) bootstrap_node: Option<NodeId>,
+    pub(crate) bootstrap_node: Option<NodeId>,
     pub namespace: String,
     pub secrets: OrgSecrets,
     pub admin_secrets: AdminSecrets,

@@ -1,8 +1,8 @@
 //! The Fabric settings of a node that differ from the defaults in its template.
 
-use super::fabric::units;
-use crate::diag::Place;
-use crate::yaml::Spanned;
+use crate::fabric::units;
+use fabkube_diagnostics::Place;
+use fabkube_yaml::Spanned;
 use std::collections::BTreeMap;
 
 /// A node's Fabric settings from `config` and `extraEnv`, and those derived from them. They are

@@ -1,8 +1,8 @@
 //! The user's additions to a pod, and the names that fabkube reserves.
 
-use super::Labels;
-use crate::diag::Place;
-use crate::yaml::{Spanned, Value};
+use crate::Labels;
+use fabkube_diagnostics::Place;
+use fabkube_yaml::{Spanned, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! TLS root certificates of orgs as files in a Secret, for pods that cannot mount the Secrets of
 //! orgs in other namespaces.
 
-use super::OrgId;
+use crate::OrgId;
 use serde::Serialize;
 
 /// The file with the TLS root certificates of an org.

@@ -5,16 +5,13 @@
 
 #![allow(clippy::unwrap_used, reason = "only tests call this")]
 
-use super::{
-    Network, OrgId, Stage,
-    resolve::{self, resolve},
-};
-use crate::diag::{Problems, Severity};
-use crate::fs::testing::repository;
-use crate::input::{self, Inputs};
-use crate::lock::Lock;
-use crate::project::{AddressForm, ChannelChoice, Project, SetOption};
-use crate::yaml::SetKind;
+use crate::resolve::{self, resolve};
+use crate::{Network, OrgId, Stage};
+use fabkube_diagnostics::{Problems, Severity};
+use fabkube_fs::testing::repository;
+use fabkube_project::lock::Lock;
+use fabkube_project::{AddressForm, ChannelChoice, Inputs, Project, SetOption};
+use fabkube_yaml::SetKind;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The lock file of a new network.
@@ -98,8 +95,8 @@ pub fn inputs(values: &str) -> Inputs {
     for file in ["crypto-config.yaml", "configtx.yaml"] {
         std::fs::copy(samples.join(file), dir.path().join(file)).unwrap();
     }
-    crate::fs::testing::write(&dir.path().join("values.yaml"), values.as_bytes()).unwrap();
-    input::load(&Project::in_dir(dir.path()), &mut Problems::new()).unwrap()
+    fabkube_fs::testing::write(&dir.path().join("values.yaml"), values.as_bytes()).unwrap();
+    fabkube_project::load(&Project::in_dir(dir.path()), &mut Problems::new()).unwrap()
 }
 
 /// The ID of an org by its index.
@@ -117,7 +114,7 @@ fn project_in_repository(dir: &str) -> Project {
 
 fn resolve_project(project: &Project, stage: Stage) -> Network {
     let mut problems = Problems::new();
-    let network = input::load(project, &mut problems)
+    let network = fabkube_project::load(project, &mut problems)
         .and_then(|inputs| resolve(&inputs, NO_LOCK, stage, &mut problems));
     assert_eq!(problems.count(Severity::Error), 0, "{problems:?}");
     network.unwrap()

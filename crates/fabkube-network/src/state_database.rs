@@ -1,6 +1,6 @@
 //! The state database of a peer.
 
-use super::{EnvVar, Image, Resources, Storage};
+use crate::{EnvVar, Image, Resources, Storage};
 use serde::Serialize;
 
 /// The kinds of state databases; templates read `kind`.

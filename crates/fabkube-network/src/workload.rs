@@ -1,7 +1,7 @@
 //! The common fields of all kinds of pods. Each kind embeds them, so templates see them as its own
 //! fields.
 
-use super::{Image, Labels, PodOptions, Resources, Toleration};
+use crate::{Image, Labels, PodOptions, Resources, Toleration};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -46,6 +46,6 @@ macro_rules! embeds {
         }
     };
 }
-pub(super) use embeds;
+pub(crate) use embeds;
 
 embeds!(Workload, template: PodTemplate);

@@ -8,12 +8,45 @@
 //!
 //! `render`, `check`, `plan` and `apply` run these stages. [`crate::commands`] builds the other
 //! offline commands from them.
+//!
+//! Start reading at [`build()`]. This is all that `fabkube render` needs:
+//!
+//! ```
+//! use fabkube_pipeline::BuildOptions;
+//! use fabkube_render::{SecretsMode, Templates};
+//! use fabkube_diagnostics::{Problems, NoProgress};
+//! use fabkube_project::Project;
+//!
+//! let folder = tempfile::tempdir()?;
+//! for file in ["crypto-config.yaml", "configtx.yaml", "network.yaml"] {
+//!     std::fs::copy(format!("../../samples/{file}"), folder.path().join(file))?;
+//! }
+//! let project = Project::in_dir(folder.path());
+//!
+//! // Each stage adds the user's mistakes to `problems`, and fails if it cannot continue.
+//! let mut problems = Problems::new();
+//! let network = fabkube_pipeline::load_network(&project, &mut problems)?;
+//! let options = BuildOptions::generating(&project, &NoProgress);
+//! let build = fabkube_pipeline::build(options, network, &Templates::built_in(), &mut problems)?;
+//! let (generated, manifests) = build.into_manifests(SecretsMode::Include, &mut problems)?;
+//!
+//! // Until now, the new keys and genesis blocks were only in memory.
+//! generated.stores.save(&mut problems)?;
+//! assert!(folder.path().join("channel-artifacts/mychannel.block").exists());
+//!
+//! let mut yaml = Vec::new();
+//! fabkube_render::output::stream(&manifests, &mut yaml)?;
+//! assert!(String::from_utf8(yaml)?.contains("name: org1-peer0"));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 mod options;
 pub(crate) mod load;
 pub(crate) mod generate;
 pub(crate) mod assemble;
 pub(crate) mod save;
+pub mod desired;
+pub mod commands;
 
 pub use assemble::{Build, build, build_without_deploy_checks};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};

@@ -1,9 +1,9 @@
 //! The options with which a command runs the pipeline.
 
-use crate::crypto::KeyRequirement;
-use fabkube_model::diag::{NoProgress, Progress};
-use fabkube_model::lock::{LockPolicy, Replacements};
-use fabkube_model::project::Project;
+use fabkube_crypto::KeyRequirement;
+use fabkube_diagnostics::{NoProgress, Progress};
+use fabkube_project::Project;
+use fabkube_project::lock::{LockPolicy, Replacements};
 
 /// How a build treats missing keys, genesis blocks and node ports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

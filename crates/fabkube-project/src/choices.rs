@@ -1,8 +1,8 @@
 //! The enums of settings that have a fixed set of values. A field of the type
-//! [`crate::yaml::VariantName`] reads one, the schema lists its names, and `network` reports
+//! [`fabkube_yaml::VariantName`] reads one, the schema lists its names, and `network` reports
 //! unknown names.
 
-use crate::yaml::Variants;
+use fabkube_yaml::Variants;
 use serde::{Deserialize, Serialize};
 
 /// Defines enums with the name of each variant in files and templates.

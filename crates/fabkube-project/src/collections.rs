@@ -2,16 +2,16 @@
 //! replaces its path in the tree, so that problems show the lines of that file. `network`
 //! interprets the collections.
 
-use super::sources::outside_repository_error;
-use super::yaml_file;
-use crate::diag::{Code, Place, Problems, Stop};
-use crate::fs::{Dir, UserPath};
-use crate::yaml::{Dialect, YamlContent, YamlNode};
+use crate::sources::outside_repository_error;
+use crate::yaml_file;
+use fabkube_diagnostics::{Code, Place, Problems, Stop};
+use fabkube_fs::{Dir, UserPath};
+use fabkube_yaml::{Dialect, YamlContent, YamlNode};
 use std::path::Path;
 
 /// If the `collections` of a chaincode is a path, relative to `project_path`, replaces it with the
 /// list in that file. If the file is missing or invalid, reports that and uses an empty list.
-pub(super) fn inline_file(
+pub(crate) fn inline_file(
     chaincode: &mut YamlNode,
     project_path: &UserPath,
     problems: &mut Problems,

@@ -2,7 +2,7 @@
 //! it. Fields: fabric `internal/configtxgen/genesisconfig/config.go`. Sizes and durations stay text
 //! here.
 
-use crate::yaml::{OrderedMap, Spanned};
+use fabkube_yaml::{OrderedMap, Spanned};
 use serde::Deserialize;
 
 /// The content of configtx.yaml. Only `Profiles` has an effect; the other sections exist for YAML

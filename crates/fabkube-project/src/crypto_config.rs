@@ -1,7 +1,7 @@
 //! crypto-config.yaml as cryptogen reads it, and PIVT's external orgs. `network` interprets it.
 //! Fields and defaults: fabric `cmd/cryptogen/main.go`.
 
-use crate::yaml::Spanned;
+use fabkube_yaml::Spanned;
 use serde::Deserialize;
 
 /// The content of crypto-config.yaml.

@@ -1,11 +1,11 @@
 //! Finds the environments of a project, and selects one. A name becomes a path only if a folder has
 //! it, and it needs no quotes in a shell.
 
-use super::find::normalize_path;
-use crate::command::shell_quoted_path;
-use crate::diag::{Code, Place, Problem, Stop};
-use crate::fs::{Dir, UserPath};
-use crate::project::{ENVIRONMENTS, Project};
+use crate::find::normalize_path;
+use crate::{ENVIRONMENTS, Project};
+use fabkube_diagnostics::command::shell_quoted_path;
+use fabkube_diagnostics::{Code, Place, Problem, Stop};
+use fabkube_fs::{Dir, UserPath};
 use std::path::{Path, PathBuf};
 
 /// The files that mark a folder as an environment. Other tools use `environments` too, so a folder

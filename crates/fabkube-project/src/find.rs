@@ -1,11 +1,11 @@
 //! Finds the project from its subfolders, and Fabric's files in subfolders of the project, as in
 //! Fabric's test-network.
 
-use crate::command::shell_quoted_path;
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs::{self, Dir, UserPath};
-use crate::project::{ENVIRONMENTS, Project};
-use crate::yaml::{self, YamlNode};
+use crate::{ENVIRONMENTS, Project};
+use fabkube_diagnostics::command::shell_quoted_path;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_fs::{Dir, UserPath};
+use fabkube_yaml::YamlNode;
 use std::path::{Component, Path, PathBuf};
 
 /// The maximum depth of subfolders to search.
@@ -22,7 +22,7 @@ const GENERATED_FOLDERS: &[&str] = &[
 /// there is none, or if the current folder or its subfolders have their own crypto-config files.
 pub fn enclosing_project() -> Option<PathBuf> {
     let current_project = Project::in_dir(Path::new("."));
-    let enclosing_dir = fs::path_to_enclosing_project()?;
+    let enclosing_dir = fabkube_fs::path_to_enclosing_project()?;
     search_crypto_config_files(&current_project)
         .is_empty()
         .then_some(enclosing_dir)
@@ -61,7 +61,7 @@ fn search_configtx_files(project: &Project) -> Vec<PathBuf> {
     // Fabric's test-network has it in `configtx`, and variants in other folders.
     let preferred_file = candidates
         .iter()
-        .find(|file| fs::parent(file).ends_with("configtx"));
+        .find(|file| fabkube_fs::parent(file).ends_with("configtx"));
     match preferred_file {
         Some(preferred_file) => vec![preferred_file.clone()],
         None => candidates,
@@ -211,12 +211,15 @@ fn search_crypto_config_files(project: &Project) -> Vec<PathBuf> {
 /// The values of `key` in a file, at any level. Problems with the file are reported when it is
 /// loaded.
 fn scan_yaml_for_key(file: &UserPath, key: &str) -> Vec<String> {
-    let bytes = fs::named::read(file).ok().flatten().unwrap_or_default();
+    let bytes = fabkube_fs::named::read(file)
+        .ok()
+        .flatten()
+        .unwrap_or_default();
     values_in_text(&String::from_utf8_lossy(&bytes), key)
 }
 
 fn values_in_text(text: &str, key: &str) -> Vec<String> {
-    let parse = |text: &str| yaml::parse(Path::new(""), text, &mut Problems::new());
+    let parse = |text: &str| fabkube_yaml::parse(Path::new(""), text, &mut Problems::new());
     match parse(text) {
         Some(root) => find_values_of_key(&root, key),
         // A mistake elsewhere in the file must not hide the keys, or new ones would be generated.
@@ -284,7 +287,7 @@ pub fn crypto_config_files(
 
     // Stop if the candidates belong to a project in a subfolder: without the rest of its files,
     // commands would act on a different network.
-    let candidate_dir = fs::parent(first_candidate);
+    let candidate_dir = fabkube_fs::parent(first_candidate);
     let has_network_files =
         |project: &Project| project.network_file().exists() || project.lock_file().exists();
     let belongs_to_other_project =
@@ -322,7 +325,7 @@ pub fn crypto_config_files(
 fn project_in_subfolder_problem(crypto_config_files: &[PathBuf], suggested_dir: &Path) -> Problem {
     let mut folders: Vec<String> = crypto_config_files
         .iter()
-        .map(|file| format!("`{}`", fs::parent(file).display()))
+        .map(|file| format!("`{}`", fabkube_fs::parent(file).display()))
         .collect();
     folders.dedup();
 

@@ -1,6 +1,6 @@
 //! The user's kubeconfig, as far as commands without a connection need it.
 
-use crate::yaml::Value;
+use fabkube_yaml::Value;
 use std::env;
 use std::path::PathBuf;
 

@@ -1,15 +1,18 @@
-//! The user's crypto-config.yaml, configtx.yaml, network.yaml and values.yaml, loaded and merged
-//! into structs with the same keys. `network` interprets them.
+//! A project on disk: the user's crypto-config.yaml, configtx.yaml, network.yaml and values.yaml,
+//! the [`lock`] file, and the [`store`] of generated keys and blocks.
+//!
+//! Start reading at [`Project`], which has the paths, and at [`load()`], which merges the files
+//! into [`Inputs`]: structs with the same keys. `fabkube-network` interprets them.
 
 pub mod choices;
 mod collections;
 pub mod configtx;
-pub(crate) mod crypto_config;
+pub mod crypto_config;
 pub mod environments;
 pub mod find;
 pub mod kubeconfig;
 mod load;
-pub(crate) mod network_file;
+pub mod network_file;
 mod network_overrides;
 mod org_names;
 mod pivt;
@@ -19,15 +22,22 @@ mod unread;
 pub mod values;
 pub mod watch;
 mod yaml_file;
+pub mod clock;
+pub mod lock;
+pub mod memo;
+pub mod store;
+pub mod test_sampling;
+mod project;
 
 pub use load::{load, load_values};
+pub(crate) use project::ENVIRONMENTS;
+pub use project::{AddressForm, ChannelChoice, Project, SetOption};
 
-use crate::diag::Place;
-use crate::fs::UserPath;
-use crate::project::{AddressForm, Project};
-use crate::yaml::{OnUnknownKey, Rules, Spanned};
 use configtx::ConfigTx;
 use crypto_config::CryptoConfig;
+use fabkube_diagnostics::Place;
+use fabkube_fs::UserPath;
+use fabkube_yaml::{OnUnknownKey, Rules, Spanned};
 use network_file::{ChaincodeEntry, NetworkFile};
 use sources::{BuildSources, SourceFolder};
 use std::collections::BTreeMap;
@@ -166,17 +176,17 @@ pub fn is_non_empty(value: &Spanned<String>) -> bool {
 
 /// The text of an optional key; `None` if the key is absent or empty.
 #[expect(clippy::ref_option, reason = "callers pass fields")]
-pub(crate) fn non_empty_text(value: &Option<Spanned<String>>) -> Option<&Spanned<String>> {
+pub fn non_empty_text(value: &Option<Spanned<String>>) -> Option<&Spanned<String>> {
     value.as_ref().filter(|value| is_non_empty(value))
 }
 
 /// The text of `value`, or `default` if it is empty.
-pub(crate) fn non_empty_or<'a>(value: &'a Spanned<String>, default: &'a str) -> &'a str {
+pub fn non_empty_or<'a>(value: &'a Spanned<String>, default: &'a str) -> &'a str {
     if is_non_empty(value) { value } else { default }
 }
 
 /// The place of `value`, or `fallback` if the value is empty.
-pub(crate) fn place_or_fallback<'a>(value: &'a Spanned<String>, fallback: &'a Place) -> &'a Place {
+pub fn place_or_fallback<'a>(value: &'a Spanned<String>, fallback: &'a Place) -> &'a Place {
     if is_non_empty(value) {
         &value.place
     } else {

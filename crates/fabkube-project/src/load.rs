@@ -1,18 +1,18 @@
 //! Loads crypto-config.yaml, configtx.yaml, network.yaml and values.yaml, and applies the command
 //! line. Finds the problems of all files in one run.
 
-use super::configtx::ConfigTx;
-use super::crypto_config::CryptoConfig;
-use super::network_file::{ChannelEntry, NetworkFile};
-use super::network_overrides::{NetworkOverrides, NetworkValues};
-use super::values::{self, Values};
-use super::{ConfigTxFile, Inputs, NetworkInput, find, org_names, pivt, unread, yaml_file};
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::fs;
-use crate::project::{Project, SetOption};
-use crate::yaml::{
-    self, Dialect, KeyMatching, OnUnknownKey, Rules, SetKind, Spanned, Typing, YamlContent,
-    YamlNode,
+use crate::configtx::ConfigTx;
+use crate::crypto_config::CryptoConfig;
+use crate::network_file::{ChannelEntry, NetworkFile};
+use crate::network_overrides::{NetworkOverrides, NetworkValues};
+use crate::values::{self, Values};
+use crate::{
+    ConfigTxFile, Inputs, NetworkInput, Project, SetOption, find, org_names, pivt, unread,
+    yaml_file,
+};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_yaml::{
+    Dialect, KeyMatching, OnUnknownKey, Rules, SetKind, Spanned, Typing, YamlContent, YamlNode,
 };
 use std::path::{Path, PathBuf};
 
@@ -135,7 +135,7 @@ fn load_crypto_config(
 ) -> Result<CryptoConfig, Stop> {
     let mut merged_config = CryptoConfig::default();
     for file in files {
-        let Some(bytes) = fs::named::read(&project.user_path(file))? else {
+        let Some(bytes) = fabkube_fs::named::read(&project.user_path(file))? else {
             problems.push(Problem::not_found(file).help(
                 "for a new network, create the files with `fabkube init`; if your files are \
                      in another folder, add `-C DIR`",
@@ -157,7 +157,7 @@ fn load_crypto_config(
             dialect,
             ..LENIENT_RULES
         };
-        if let Some(file_config) = yaml::read::<CryptoConfig>(&tree, rules, problems) {
+        if let Some(file_config) = fabkube_yaml::read::<CryptoConfig>(&tree, rules, problems) {
             append_orgs(&mut merged_config, file_config);
         }
     }
@@ -188,7 +188,7 @@ fn load_configtx_tree(
     problems: &mut Problems,
 ) -> Result<Option<ConfigTxTree>, Stop> {
     for file in project.configtx_candidates() {
-        if let Some(bytes) = fs::named::read(&project.user_path(&file))? {
+        if let Some(bytes) = fabkube_fs::named::read(&project.user_path(&file))? {
             return Ok(parse_with_excerpts(project, &file, bytes, problems)
                 .map(|tree| ConfigTxTree { tree, file }));
         }
@@ -202,7 +202,7 @@ fn load_configtx_tree(
     let Some(file) = find::configtx_in_subfolders(project, problems) else {
         return Ok(None);
     };
-    let tree = fs::named::read(&project.user_path(&file))?
+    let tree = fabkube_fs::named::read(&project.user_path(&file))?
         .and_then(|bytes| parse_with_excerpts(project, &file, bytes, problems));
     Ok(tree.map(|tree| ConfigTxTree { tree, file }))
 }
@@ -218,7 +218,7 @@ fn read_configtx(
         ..CONFIGTXGEN_RULES
     };
     let merged_tree = tree.apply_merges(dialect, problems);
-    let content: ConfigTx = yaml::read(&merged_tree, rules, problems)?;
+    let content: ConfigTx = fabkube_yaml::read(&merged_tree, rules, problems)?;
     Some(ConfigTxFile {
         content,
         dir: project.base_dir_of(&file),
@@ -233,7 +233,7 @@ fn load_network(
     problems: &mut Problems,
 ) -> Result<Option<NetworkInput>, Stop> {
     let file = project.network_file();
-    let bytes = fs::named::read(&project.user_path(&file))?;
+    let bytes = fabkube_fs::named::read(&project.user_path(&file))?;
     let file_exists = bytes.is_some();
     if !file_exists && let Some(requested_file) = &project.explicit_network_file {
         report_missing_file(requested_file, problems);
@@ -256,7 +256,7 @@ fn load_network(
     pivt::remove_unsupported_keys(&mut tree, problems);
 
     let mut content: NetworkFile =
-        yaml::read(&tree, NETWORK_FILE_RULES, problems).unwrap_or_default();
+        fabkube_yaml::read(&tree, NETWORK_FILE_RULES, problems).unwrap_or_default();
     if let Some(channel) = channel_from_options(project) {
         // `--channel` with `--profile` replaces all channels, including the system channel.
         content.network.genesis_profile = None;
@@ -360,7 +360,7 @@ fn merge_values_files(
     for file in optional_files.iter().chain(requested_files) {
         let bytes = match project.piped_values.get(file) {
             Some(bytes) => Some(bytes.clone()),
-            None => fs::named::read(&project.user_path(file))?,
+            None => fabkube_fs::named::read(&project.user_path(file))?,
         };
         let Some(bytes) = bytes else {
             let is_optional = optional_files.contains(file);
@@ -432,16 +432,17 @@ fn assignments_of_option(
     project: &Project,
     SetOption { kind, text }: &SetOption,
     problems: &mut Problems,
-) -> Result<Vec<yaml::Assignment>, Stop> {
-    let mut assignments = yaml::parse_assignments(text, *kind, problems).unwrap_or_default();
+) -> Result<Vec<fabkube_yaml::Assignment>, Stop> {
+    let mut assignments =
+        fabkube_yaml::parse_assignments(text, *kind, problems).unwrap_or_default();
     if *kind != SetKind::File {
         return Ok(assignments);
     }
 
     // Each value of `--set-file` is a path, which stands for the file's content.
-    for yaml::Assignment { value, .. } in &mut assignments {
+    for fabkube_yaml::Assignment { value, .. } in &mut assignments {
         let file = PathBuf::from(value.text().unwrap_or_default());
-        match fs::named::read(&project.user_path(&file))? {
+        match fabkube_fs::named::read(&project.user_path(&file))? {
             Some(bytes) => {
                 *value = YamlNode::string(String::from_utf8_lossy(&bytes), value.place.clone());
             }
@@ -470,11 +471,12 @@ fn parse_with_excerpts(
 /// link to any file. Neither are keys, nor the values files of any environment, which may hold
 /// passwords.
 fn may_quote_lines(project: &Project, file: &Path) -> bool {
-    let Some(real_path) = fs::named::real_path_unless_linked(&project.user_path(file)) else {
+    let Some(real_path) = fabkube_fs::named::real_path_unless_linked(&project.user_path(file))
+    else {
         return false;
     };
 
-    if fs::is_key_file(&real_path) {
+    if fabkube_fs::is_key_file(&real_path) {
         return false;
     }
 
@@ -484,7 +486,9 @@ fn may_quote_lines(project: &Project, file: &Path) -> bool {
             .default_values_files()
             .iter()
             .chain(&project.extra_values_files)
-            .any(|values_file| fs::named::leads_to(&project.user_path(values_file), &real_path));
+            .any(|values_file| {
+                fabkube_fs::named::leads_to(&project.user_path(values_file), &real_path)
+            });
     !is_values_file
 }
 

@@ -1,8 +1,8 @@
 //! network.yaml: PIVT's file with additional optional keys. `network` interprets it.
 
-use super::values::{EnvSettings, ResourceSettings};
-use crate::input::choices::{Language, RuntimeKind};
-use crate::yaml::{Spanned, VariantName};
+use crate::choices::{Language, RuntimeKind};
+use crate::values::{EnvSettings, ResourceSettings};
+use fabkube_yaml::{Spanned, VariantName};
 use serde::Deserialize;
 
 /// The content of network.yaml.

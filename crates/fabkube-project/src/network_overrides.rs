@@ -1,15 +1,15 @@
 //! Applies values files and `--set` to the tree of network.yaml. Both select channels, chaincodes
 //! and collections by name, because an index selects another entry as soon as someone adds one.
 
-use super::{collections, pivt};
-use crate::diag::{Code, Problem, Problems, Stop};
-use crate::fs::UserPath;
-use crate::words::list_names_or_fallback;
-use crate::yaml::{Assignment, PathStep, YamlContent, YamlNode};
+use crate::{collections, pivt};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::UserPath;
+use fabkube_yaml::{Assignment, PathStep, YamlContent, YamlNode};
 
 /// The keys of network.yaml that were given as values.
 #[derive(Default)]
-pub(super) struct NetworkOverrides {
+pub(crate) struct NetworkOverrides {
     /// The keys of each values file. Later files override earlier ones.
     pub files: Vec<NetworkValues>,
     /// The assignments of `--set` and similar options, which override all files.
@@ -17,7 +17,7 @@ pub(super) struct NetworkOverrides {
 }
 
 /// The keys of network.yaml in one values file.
-pub(super) struct NetworkValues {
+pub(crate) struct NetworkValues {
     pub tree: YamlNode,
     /// Whether the file is the project's own values.yaml, which all environments share.
     pub is_shared_by_environments: bool,
@@ -25,13 +25,13 @@ pub(super) struct NetworkValues {
 
 impl NetworkOverrides {
     /// Whether neither a file nor an option sets a key of network.yaml.
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.assignments.is_empty() && !self.files.iter().any(|file| has_value(&file.tree))
     }
 
     /// Overrides the tree of network.yaml, and expands its shorthands. Files of collections are
     /// relative to `base_dir`.
-    pub(super) fn apply(
+    pub(crate) fn apply(
         self,
         tree: &mut YamlNode,
         base_dir: &UserPath,
@@ -76,7 +76,7 @@ impl NetworkOverrides {
 }
 
 /// Whether this key of network.yaml has a list whose entries can be selected by name.
-pub(super) fn is_named_list(key: &str) -> bool {
+pub(crate) fn is_named_list(key: &str) -> bool {
     matches!(key, "channels" | "chaincodes" | "collections")
 }
 

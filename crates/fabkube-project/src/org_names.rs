@@ -1,9 +1,9 @@
 //! Users can name an org in values.yaml by its Name, its Domain or its names in configtx.yaml. This
 //! module replaces them by the Domain.
 
-use super::configtx::ConfigTx;
-use super::crypto_config::CryptoConfig;
-use super::values::Values;
+use crate::configtx::ConfigTx;
+use crate::crypto_config::CryptoConfig;
+use crate::values::Values;
 
 /// An org and all its names.
 struct OrgNames<'a> {
@@ -13,7 +13,7 @@ struct OrgNames<'a> {
 
 /// Replaces names of orgs by Domains, in the maps of values that have orgs as keys. Skips ambiguous
 /// names.
-pub(super) fn replace_aliases_with_domains(
+pub(crate) fn replace_aliases_with_domains(
     values: &mut Values,
     crypto_config: &CryptoConfig,
     configtx: Option<&ConfigTx>,
@@ -25,7 +25,7 @@ pub(super) fn replace_aliases_with_domains(
         .map(|org| {
             let domain = org.domain.as_str();
             let first_domain_label = domain.split('.').next().unwrap_or_default();
-            let name = super::non_empty_or(&org.name, first_domain_label);
+            let name = crate::non_empty_or(&org.name, first_domain_label);
             let mut names = vec![domain, name];
             if let Some(configtx) = configtx {
                 names.extend(names_in_configtx(configtx, domain));

@@ -2,8 +2,8 @@
 //! network.yaml work in all three. Each other key is removed with a warning that names the
 //! replacement.
 
-use crate::diag::{Code, Problems};
-use crate::yaml::{PathStep, YamlContent, YamlNode};
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_yaml::{PathStep, YamlContent, YamlNode};
 
 const FLOW_HELP: &str = "remove it: it configures PIVT's Argo flows";
 
@@ -201,7 +201,7 @@ const NETWORK_FILE_KEYS: &[&str] = &[
 ];
 
 /// Moves the keys of network.yaml from the values into a separate tree.
-pub(super) fn take_network_keys(values: &mut YamlNode) -> YamlNode {
+pub(crate) fn take_network_keys(values: &mut YamlNode) -> YamlNode {
     let mut network = YamlNode::empty_map(values.place.clone());
     for path in NETWORK_FILE_KEYS {
         let steps = path_steps(path);
@@ -211,7 +211,7 @@ pub(super) fn take_network_keys(values: &mut YamlNode) -> YamlNode {
 }
 
 /// Whether a path of `--set` leads to a key of network.yaml, and not of values.yaml.
-pub(super) fn is_network_key(path: &[PathStep]) -> bool {
+pub(crate) fn is_network_key(path: &[PathStep]) -> bool {
     NETWORK_FILE_KEYS
         .iter()
         .any(|key| path.starts_with(&path_steps(key)))
@@ -227,7 +227,7 @@ fn path_steps(dotted_path: &str) -> Vec<PathStep> {
 /// Removes the single values from the project's values.yaml that network.yaml also sets, and warns
 /// of those that differ. PIVT's values.yaml has defaults such as `tlsEnabled: false`, which must
 /// not override network.yaml.
-pub(super) fn remove_overridden_values(
+pub(crate) fn remove_overridden_values(
     values_tree: &mut YamlNode,
     network_tree: &YamlNode,
     problems: &mut Problems,
@@ -256,7 +256,7 @@ pub(super) fn remove_overridden_values(
 }
 
 /// Removes the keys of PIVT's charts that have no effect from a tree, with a warning for each.
-pub(super) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Problems) {
+pub(crate) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Problems) {
     for &(path, help_template) in UNSUPPORTED_KEYS {
         remove_at_path(tree, path, &mut |key, value| {
             let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
@@ -314,7 +314,6 @@ fn remove_at_path(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::yaml;
     use indoc::indoc;
     use std::path::Path;
 
@@ -326,7 +325,8 @@ mod tests {
             network: {name: a, channels: [{name: c}], genesisProfile: }
             peer: {}
         "};
-        let mut values = yaml::parse(Path::new("values.yaml"), text, &mut problems).unwrap();
+        let mut values =
+            fabkube_yaml::parse(Path::new("values.yaml"), text, &mut problems).unwrap();
         let network = take_network_keys(&mut values);
         assert!(values.get("tlsEnabled").is_none() && values.get("peer").is_some());
         let ours = values.get("network").unwrap();

@@ -1,8 +1,8 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
 //! no file.
 
-use crate::fs::{self, Dir, UserPath};
-use crate::yaml::SetKind;
+use fabkube_fs::{Dir, UserPath};
+use fabkube_yaml::SetKind;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ pub(crate) const ENVIRONMENTS: &str = "environments";
 pub struct Project {
     /// The project folder (`-C DIR`). Default paths are below it; paths that the user gave are not.
     pub dir: PathBuf,
-    /// The selected environment (`-e`), one of [`crate::input::environments::names`].
+    /// The selected environment (`-e`), one of [`crate::environments::names`].
     pub environment: Option<String>,
     /// The files named with `--crypto-config`; empty for the project's crypto-config.yaml.
     pub explicit_crypto_config_files: Vec<PathBuf>,
@@ -33,7 +33,7 @@ pub struct Project {
     /// The folder of keys and certificates (`--crypto-dir`); `None` for the project's
     /// `crypto-config`.
     pub crypto_dir_override: Option<PathBuf>,
-    /// Whether `crypto_dir` was found by [`crate::input::find::guess_crypto_dir`], not named by
+    /// Whether `crypto_dir` was found by [`crate::find::guess_crypto_dir`], not named by
     /// the user.
     pub is_crypto_dir_guessed: bool,
     /// The folder of genesis blocks (`--artifacts-dir`); `None` for the project's
@@ -93,7 +93,7 @@ impl Project {
     }
 
     /// Opens the project's top folder, which all its environments share.
-    pub fn open_dir(&self) -> Result<Dir, fs::Error> {
+    pub fn open_dir(&self) -> Result<Dir, fabkube_fs::Error> {
         Dir::from_user_path(&self.user_path(&self.dir))
     }
 

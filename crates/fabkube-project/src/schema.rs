@@ -1,11 +1,11 @@
 //! The JSON Schema of values.yaml: keys and types from the `Settings` struct, defaults and comments
 //! from the embedded file. It uses draft 7, which most editors support.
 
-use super::network_file::NetworkFile;
-use super::network_overrides::is_named_list;
-use super::values::{self, DEFAULT_VALUES_YAML, Settings};
-use crate::diag::Problems;
-use crate::yaml::{self, Dialect, FreeForm, Shape, YamlContent, YamlNode};
+use crate::network_file::NetworkFile;
+use crate::network_overrides::is_named_list;
+use crate::values::{self, DEFAULT_VALUES_YAML, Settings};
+use fabkube_diagnostics::Problems;
+use fabkube_yaml::{Dialect, FreeForm, Shape, YamlContent, YamlNode};
 use serde_json::{Map, Value, json};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ pub fn values_file_schema() -> Result<Value, String> {
     file_schema["patternProperties"] = json!({"^x-": {}});
     add_network_properties(
         &mut file_schema,
-        &schema_of(&yaml::shape_of::<NetworkFile>()?)?,
+        &schema_of(&fabkube_yaml::shape_of::<NetworkFile>()?)?,
     );
     Ok(file_schema)
 }
@@ -57,7 +57,7 @@ fn allow_entries_by_name(list: &mut Value, key: &str) {
 /// Generates the JSON Schema of the settings. An error means a mistake in the embedded defaults,
 /// never in the user's file.
 pub fn schema() -> Result<Value, String> {
-    schema_of(&yaml::shape_of::<Settings>()?)
+    schema_of(&fabkube_yaml::shape_of::<Settings>()?)
 }
 
 fn schema_of(shape: &Shape) -> Result<Value, String> {
@@ -237,7 +237,7 @@ impl SchemaWriter {
             Shape::Text | Shape::Choice(_) => node.text().map(Value::from),
             Shape::Any | Shape::Bool | Shape::Number | Shape::List(_) | Shape::Map(_) => {
                 let problems = &mut self.problems.borrow_mut();
-                let value: FreeForm = yaml::read(node, super::STRICT, problems)?;
+                let value: FreeForm = fabkube_yaml::read(node, crate::STRICT, problems)?;
                 serde_json::to_value(value.to_value()).ok()
             }
         }

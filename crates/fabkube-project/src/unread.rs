@@ -1,14 +1,13 @@
 //! Reports files and folders that seem to be meant for fabkube, but have the wrong name or place.
 
-use super::{environments, find};
-use crate::diag::{Code, Problem, Problems, resembles};
-use crate::fs::Dir;
-use crate::project::{ENVIRONMENTS, Project};
+use crate::{ENVIRONMENTS, Project, environments, find};
+use fabkube_diagnostics::{Code, Problem, Problems, resembles};
+use fabkube_fs::Dir;
 use std::path::{Path, PathBuf};
 
 /// Warns of each file or folder that seems to be meant for fabkube, but is not read because of its
 /// name or place. `crypto_config_files` lists the crypto-config files that are read.
-pub(super) fn warn_about_unread_files(
+pub(crate) fn warn_about_unread_files(
     project: &Project,
     crypto_config_files: &[PathBuf],
     problems: &mut Problems,

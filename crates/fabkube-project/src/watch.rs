@@ -1,10 +1,9 @@
 //! Notices changes to a project's files, for commands that run for a while.
 
-use super::sources::{BuildContext, SourceFolder};
-use super::{find, load};
-use crate::diag::Problems;
-use crate::fs::{Dir, UserPath};
-use crate::project::Project;
+use crate::sources::{BuildContext, SourceFolder};
+use crate::{Project, find, load};
+use fabkube_diagnostics::Problems;
+use fabkube_fs::{Dir, UserPath};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;

@@ -1,9 +1,9 @@
 //! The steps of a plan. Each action can be repeated, or can find its work already done.
 
-use super::hazard::Hazard;
-use super::record::Record;
-use fabkube_generate::channel::{Edit, SettingKey};
-use fabkube_generate::desired::{Digests, Key, ObjectKey, VolumeMark};
+use crate::hazard::Hazard;
+use crate::record::Record;
+use fabkube_channel::{Edit, SettingKey};
+use fabkube_pipeline::desired::{Digests, Key, ObjectKey, VolumeMark};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -188,7 +188,7 @@ impl Action {
 
 impl ActionKind {
     /// The sort key of such steps in a plan. Lower ranks usually run first.
-    pub(super) fn rank(self) -> u8 {
+    pub(crate) fn rank(self) -> u8 {
         match self {
             Self::Object | Self::Volume | Self::Start => 0,
             Self::Restart => 1,
@@ -218,7 +218,7 @@ impl ActionKind {
     }
 
     /// Whether the channel's record must announce such an action before it runs.
-    pub(super) fn must_be_recorded_first(self) -> bool {
+    pub(crate) fn must_be_recorded_first(self) -> bool {
         match self {
             Self::ConfigUpdate | Self::LifecycleCall => true,
             Self::Object
@@ -236,7 +236,7 @@ impl ActionKind {
     }
 
     /// Whether such an action can change which nodes take part in a channel.
-    pub(super) fn changes_membership(self) -> bool {
+    pub(crate) fn changes_membership(self) -> bool {
         match self {
             Self::Join | Self::SnapshotJoin | Self::ConfigUpdate | Self::Leave => true,
             Self::Object
@@ -464,7 +464,7 @@ impl Step {
     }
 
     /// A step that changes nothing, and only waits for what `reason` describes.
-    pub(super) fn wait_only(subject: &impl ToString, reason: impl Into<String>) -> Self {
+    pub(crate) fn wait_only(subject: &impl ToString, reason: impl Into<String>) -> Self {
         let reason = reason.into();
         let wait = Wait::Network(format!("{}: {reason}", subject.to_string()));
         Self::new(Action::Wait, Effect::Wait, "wait", subject)
@@ -473,7 +473,7 @@ impl Step {
     }
 
     /// Sets the step's reason.
-    pub(super) fn with_reason(self, reason: impl Into<String>) -> Self {
+    pub(crate) fn with_reason(self, reason: impl Into<String>) -> Self {
         Self {
             reason: reason.into(),
             ..self
@@ -481,7 +481,7 @@ impl Step {
     }
 
     /// Makes the step wait for `wait`, unless that is `None` or the step already has a wait.
-    pub(super) fn with_wait_if_unset(self, wait: Option<Wait>) -> Self {
+    pub(crate) fn with_wait_if_unset(self, wait: Option<Wait>) -> Self {
         Self {
             wait: self.wait.or(wait),
             ..self
@@ -489,17 +489,17 @@ impl Step {
     }
 
     /// Makes the step wait for other steps, unless it already has a wait.
-    pub(super) fn deferred(self) -> Self {
+    pub(crate) fn deferred(self) -> Self {
         self.with_wait_if_unset(Some(Wait::EarlierSteps))
     }
 
     /// Makes the step wait for other steps if `is_early`, unless it already has a wait.
-    pub(super) fn deferred_if(self, is_early: bool) -> Self {
+    pub(crate) fn deferred_if(self, is_early: bool) -> Self {
         self.with_wait_if_unset(is_early.then_some(Wait::EarlierSteps))
     }
 
     /// Adds a hazard, so that the step needs consent.
-    pub(super) fn with_hazard(mut self, hazard: Hazard) -> Self {
+    pub(crate) fn with_hazard(mut self, hazard: Hazard) -> Self {
         self.hazards.push(hazard);
         self
     }

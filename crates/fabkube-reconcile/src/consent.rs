@@ -1,9 +1,9 @@
 //! What a user has accepted, and whether that covers the later plans of a run.
 
-use super::Plan;
-use super::action::{Action, Step};
-use super::hazard::HazardId;
-use fabkube_generate::channel::SettingKey;
+use crate::Plan;
+use crate::action::{Action, Step};
+use crate::hazard::HazardId;
+use fabkube_channel::SettingKey;
 use std::collections::BTreeSet;
 
 /// What the user has accepted.
@@ -27,7 +27,7 @@ pub enum Consent {
 impl Consent {
     /// Whether the steps of a plan may run. `created_channels` are those that the run has started
     /// itself, so that there was nothing to read.
-    pub(super) fn covers(&self, plan: &Plan, created_channels: &BTreeSet<String>) -> bool {
+    pub(crate) fn covers(&self, plan: &Plan, created_channels: &BTreeSet<String>) -> bool {
         let (shown_plan, allows_destructive) = match self {
             Self::All => return true,
             Self::OnlyHazards(accepted_hazards) => {
@@ -66,7 +66,7 @@ impl Consent {
     }
 
     /// Whether the user has accepted a plan without some ledgers, and `plan` still lacks any.
-    pub(super) fn awaits_unread_ledgers(&self, plan: &Plan) -> bool {
+    pub(crate) fn awaits_unread_ledgers(&self, plan: &Plan) -> bool {
         let lacks_ledgers = |plan: &Plan| plan.has_silent_nodes || !plan.unread_channels.is_empty();
         matches!(self, Self::Shown { plan: shown_plan, .. } if lacks_ledgers(shown_plan))
             && lacks_ledgers(plan)
@@ -74,7 +74,7 @@ impl Consent {
 }
 
 /// The new channels that a plan starts now, at nodes that have shown that they lack them.
-pub(super) fn channels_being_created(plan: &Plan) -> impl Iterator<Item = &String> {
+pub(crate) fn channels_being_created(plan: &Plan) -> impl Iterator<Item = &String> {
     plan.ready_steps().filter_map(|step| match &step.action {
         Action::Join { channel, .. } | Action::CreateChannel { channel } => {
             plan.new_channels.get(channel)

@@ -1,20 +1,19 @@
 //! The rights that other companies have over our organizations in a running channel. They stop no
 //! step, so that revocations, backups and repairs still work.
 
-use super::Observed;
-use super::record::ABSENT_DIGEST;
-use fabkube_generate::channel::ForeignRight;
-use fabkube_generate::desired::Desired;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::names;
-use fabkube_model::{advice, command};
+use crate::Observed;
+use crate::record::ABSENT_DIGEST;
+use fabkube_channel::ForeignRight;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Desired;
 use std::collections::BTreeMap;
 
 /// The most rights that one problem lists. A hostile definition can have any number of them.
 const MAX_LISTED_RIGHTS: usize = 30;
 
 /// The rights over our organizations in a channel, without those that our earlier files explain.
-pub(super) fn foreign_rights<'a>(
+pub(crate) fn foreign_rights<'a>(
     desired: &Desired,
     observed: &'a Observed,
     channel: &str,
@@ -71,7 +70,7 @@ fn may_have_granted(
 }
 
 /// A problem for each of our organizations over which others have rights in a channel.
-pub(super) fn foreign_right_problems(
+pub(crate) fn foreign_right_problems(
     desired: &Desired,
     observed: &Observed,
     channel: &str,

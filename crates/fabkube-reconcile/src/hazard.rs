@@ -1,8 +1,8 @@
 //! The reasons why a step needs consent.
 
-use fabkube_generate::channel::SettingHazard;
-use fabkube_generate::desired::digest;
-use fabkube_model::words::{count, list_at_most};
+use fabkube_channel::SettingHazard;
+use fabkube_diagnostics::words::{count, list_at_most};
+use fabkube_pipeline::desired::digest;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -13,7 +13,7 @@ pub enum Harm {
     /// A change of a channel setting that is dangerous in itself, such as removing a member.
     Setting(SettingHazard),
     /// The update may make the channel unusable. `reason` is one of the
-    /// [`fabkube_generate::channel::Comparison::breakage_risks`].
+    /// [`fabkube_channel::Comparison::breakage_risks`].
     MayBreakChannel { reason: String },
     /// Overwrites the value `setting`, which both the files and somebody else have changed.
     OverwritesChange { setting: String },
@@ -79,7 +79,7 @@ pub struct HazardId(String);
 impl Harm {
     /// The hazard of one change with this harm. `change` goes into the ID, and tells the change
     /// from all others with the same harm: its place, and the values before and after it.
-    pub(super) fn identified_by(self, change: &[&str]) -> Hazard {
+    pub(crate) fn identified_by(self, change: &[&str]) -> Hazard {
         let digest = digest(change.join("\0").as_bytes());
         Hazard {
             id: HazardId(format!("{}-{digest:.12}", self.id_prefix())),

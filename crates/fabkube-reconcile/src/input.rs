@@ -1,12 +1,12 @@
 //! Everything that a plan needs to know about the files and the run.
 
-use super::{RunLimits, RunMode, RunScope};
-use fabkube_generate::desired::{
+use crate::{RunLimits, RunMode, RunScope};
+use fabkube_pipeline::desired::{
     AgentBundle, Bundle, ChannelFacts, Desired, Key, PlanFacts, ProjectFacts, SettingDigests,
 };
 use std::collections::BTreeSet;
 
-/// The input that [`super::plan()`] compares with an observation. `Self::for_cli` and
+/// The input that [`crate::plan()`] compares with an observation. `Self::for_cli` and
 /// `Self::for_agent` build it.
 #[derive(Clone, Debug)]
 pub struct PlanInput {
@@ -26,7 +26,7 @@ pub struct PlanInput {
 }
 
 /// What a run on the user's machine knows in addition to the bundle.
-pub(crate) struct CliRun {
+pub struct CliRun {
     pub limits: RunLimits,
     pub project: ProjectFacts,
     pub settings: SettingDigests,
@@ -35,7 +35,7 @@ pub(crate) struct CliRun {
 }
 
 /// What a run in a pod knows in addition to the bundle.
-pub(crate) struct AgentRun<'a> {
+pub struct AgentRun<'a> {
     /// The namespace and the name of the bundle.
     pub bundle_key: &'a Key,
     /// The checksum of the bundle.
@@ -59,7 +59,7 @@ pub enum AgentTask {
 
 impl PlanInput {
     /// The input of a run on the user's machine. `channels` must be computed from `bundle`.
-    pub(crate) fn for_cli(bundle: &Bundle, channels: ChannelFacts, run: CliRun) -> Self {
+    pub fn for_cli(bundle: &Bundle, channels: ChannelFacts, run: CliRun) -> Self {
         Self {
             desired: bundle.desired.clone(),
             facts: PlanFacts {
@@ -75,7 +75,7 @@ impl PlanInput {
 
     /// The input of a run in a pod, which has no project facts. `channels` must be computed from
     /// `agent_bundle`.
-    pub(crate) fn for_agent(
+    pub fn for_agent(
         agent_bundle: &AgentBundle,
         channels: ChannelFacts,
         run: AgentRun<'_>,

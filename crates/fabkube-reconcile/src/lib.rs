@@ -1,11 +1,13 @@
 //! Compares the network in the files ([`PlanInput`]) with the one that runs ([`Observed`]). Both
 //! are plain data, and nothing here does I/O.
+//!
+//! Start reading at [`plan()`], which makes the decisions of `apply`, or at [`status`].
+//! docs/reconciler.md has the rules that they keep.
 
 pub mod action;
-pub mod backup;
 mod consent;
 mod control;
-pub(crate) mod damage;
+pub mod damage;
 pub(crate) mod hazard;
 pub mod history;
 mod input;
@@ -14,16 +16,14 @@ pub mod older;
 mod owner;
 pub mod plan;
 pub mod progress;
-mod quorum;
-pub(crate) mod record;
-pub(crate) mod retry;
+pub mod quorum;
+pub mod record;
+pub mod retry;
 mod scope;
 pub mod status;
 mod unrecorded;
 
-pub(crate) use input::{AgentRun, CliRun};
-pub use input::{AgentTask, PlanInput};
+pub use input::{AgentRun, AgentTask, CliRun, PlanInput};
 pub use observed::Observed;
-pub use plan::{Plan, plan};
-pub(crate) use plan::{other_ledgers_problem, other_network_problem};
+pub use plan::{Plan, other_ledgers_problem, other_network_problem, plan};
 pub use scope::{RunLimits, RunMode, RunScope};

@@ -1,16 +1,14 @@
 //! Recognizes files, Secrets and pods from before a revocation or a new CA. kubectl applies such
 //! manifests like any others, but it leaves the records alone.
 
-use super::Observed;
-use super::observed::Inventory;
-use super::record::Retirement;
-use crate::reconcile::PlanInput;
-use fabkube_generate::crypto::Revocations;
-use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, Key};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::lock::{CaRotation, RotationStage};
-use fabkube_model::{advice, command};
+use crate::observed::Inventory;
+use crate::record::Retirement;
+use crate::{Observed, PlanInput};
+use fabkube_crypto::Revocations;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_pipeline::desired::{Desired, DesiredNode, DesiredOrg, Key};
+use fabkube_project::lock::{CaRotation, RotationStage};
 use std::collections::BTreeSet;
 
 /// The remedy for older files. Applying them would complete the harm.
@@ -24,7 +22,7 @@ pub fn outdated_files_help() -> Advice {
 /// The problem to report if the files are older than the network's records; otherwise `None`. An
 /// agent refuses any missing CA, stage or revocation. A person's run refuses only a missing CA: it
 /// can get consent to undo a revocation, and takes the stage of a new CA from the cluster.
-pub(super) fn outdated_files_problem(input: &PlanInput, inventory: &Inventory) -> Option<Problem> {
+pub(crate) fn outdated_files_problem(input: &PlanInput, inventory: &Inventory) -> Option<Problem> {
     let scope = input.scope();
     let is_agent = scope.is_agent();
     let outdated_org = scope.managed_orgs().find(|org| {
@@ -59,7 +57,7 @@ impl Inventory {
     }
 
     /// Whether the records know a newer CA or a revocation of an org that the files lack.
-    pub(super) fn has_newer_keys_than(&self, desired: &Desired, org: &DesiredOrg) -> bool {
+    pub(crate) fn has_newer_keys_than(&self, desired: &Desired, org: &DesiredOrg) -> bool {
         self.has_newer_ca(org)
             || self.has_revocations_beyond(desired, org, &org.current_revocations)
     }
@@ -122,7 +120,7 @@ impl Inventory {
 
 impl Observed {
     /// Whether an org's Secrets are from before a revocation or a new CA.
-    pub(super) fn has_outdated_secret(&self, desired: &Desired, org: &DesiredOrg) -> bool {
+    pub fn has_outdated_secret(&self, desired: &Desired, org: &DesiredOrg) -> bool {
         // Check the nodes' Secrets too. The org's Secret can look current after older manifests
         // were applied, because kubectl keeps the CRLs that `fabkube apply` has added.
         let has_revoked_node_secret = desired
@@ -189,7 +187,7 @@ impl Observed {
     }
 
     /// Whether a node has run with the key in the files, and has started with another one since.
-    pub(super) fn has_reverted_key(&self, node: &DesiredNode) -> bool {
+    pub(crate) fn has_reverted_key(&self, node: &DesiredNode) -> bool {
         self.has_outdated_key(node)
             && self
                 .inventory

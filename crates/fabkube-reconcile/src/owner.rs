@@ -2,17 +2,17 @@
 //! that; the Secrets do not, because kubectl overwrites them with those of any project. Where a
 //! mark has our CAs but other genesis blocks, the ledger decides.
 
-use super::observed::ObservedLedger;
-use super::{Observed, PlanInput};
-use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key, VolumeMark};
-use fabkube_model::advice::Advice;
-use fabkube_model::network::{CreatedBy, SYSTEM_BLOCK_FILE};
-use fabkube_model::{advice, command};
+use crate::observed::ObservedLedger;
+use crate::{Observed, PlanInput};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::{CreatedBy, SYSTEM_BLOCK_FILE};
+use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, Key, VolumeMark};
 use fabric_client::Error;
 
 /// The network that the volumes belong to, according to their marks.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum VolumeOwner {
+pub(crate) enum VolumeOwner {
     /// The volumes have the network of the files.
     ThisNetwork,
     /// At least one volume has the ledgers of another network.
@@ -25,7 +25,7 @@ pub(super) enum VolumeOwner {
 }
 
 /// What the ledgers say about marks that have our CAs, but other genesis blocks.
-pub(super) enum LedgerVerdict<'a> {
+pub(crate) enum LedgerVerdict<'a> {
     /// No volume has such a mark, or a ledger starts with one of the project's genesis blocks.
     ThisNetwork,
     /// A volume has only other channels, or none has a ledger that could outweigh its mark.
@@ -36,21 +36,21 @@ pub(super) enum LedgerVerdict<'a> {
 
 /// The first volume with the mark of another network.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct ForeignVolume {
+pub(crate) struct ForeignVolume {
     pub claim: Key,
     /// The node of this volume, if other volumes have the network of the files.
     stray_node: Option<Key>,
 }
 
 impl ForeignVolume {
-    pub(super) fn message(&self) -> String {
+    pub(crate) fn message(&self) -> String {
         format!(
             "the volume `{}` has the ledgers of another network, with other genesis blocks or CAs",
             self.claim.qualified()
         )
     }
 
-    pub(super) fn help(&self) -> Advice {
+    pub(crate) fn help(&self) -> Advice {
         let Some(node) = &self.stray_node else {
             return other_network_help();
         };
@@ -61,7 +61,7 @@ impl ForeignVolume {
     }
 
     /// The help for [`VolumeOwner::OtherGenesisBlocks`], from a command that reads no genesis block.
-    pub(super) fn other_genesis_blocks_help(&self, desired: &Desired) -> Advice {
+    pub(crate) fn other_genesis_blocks_help(&self, desired: &Desired) -> Advice {
         let Some(channel) = desired.channels.first() else {
             return self.help();
         };
@@ -76,7 +76,7 @@ impl ForeignVolume {
 }
 
 /// How to replace a wrong genesis block in the project by that of the running channel.
-pub(super) fn fetch_genesis_help(channel: &DesiredChannel) -> Advice {
+pub(crate) fn fetch_genesis_help(channel: &DesiredChannel) -> Advice {
     let name = &channel.name;
     let file = match channel.created_by {
         CreatedBy::SystemBlock => SYSTEM_BLOCK_FILE.to_owned(),
@@ -91,7 +91,7 @@ pub(super) fn fetch_genesis_help(channel: &DesiredChannel) -> Advice {
 
 /// The command that saves the genesis block of a running channel as `file`. It must run in the
 /// folder of the lock file.
-pub(super) fn fetch_genesis_command(channel: &str, file: &str) -> command::SuggestedCommand {
+pub(crate) fn fetch_genesis_command(channel: &str, file: &str) -> command::SuggestedCommand {
     command::on_cluster(format!(
         "channel fetch 0 --channel {} -o {}",
         command::shell_quoted(channel),
@@ -101,7 +101,7 @@ pub(super) fn fetch_genesis_command(channel: &str, file: &str) -> command::Sugge
 }
 
 /// The help for a cluster that has another network: keep that network, or delete its ledgers.
-pub(super) fn other_network_help() -> Advice {
+pub(crate) fn other_network_help() -> Advice {
     advice!(
         "to keep that network, deploy its own files again, or select another project with `-C` or \
          cluster with `--context`; to delete all its ledgers and start again, run {}",
@@ -111,7 +111,7 @@ pub(super) fn other_network_help() -> Advice {
 
 /// The commands that start a network again whose orderers have already read the genesis block of
 /// their system channel.
-pub(super) fn recreate_network_help() -> Advice {
+pub(crate) fn recreate_network_help() -> Advice {
     advice!(
         "{}, then {}",
         command::on_cluster("destroy --delete-volumes"),
@@ -123,7 +123,7 @@ impl Observed {
     /// A copy of `desired` for the comparisons of `destroy`, in which orgs without a CA get the CAs
     /// from the marks of volumes with the same genesis blocks. After an edit of its `Domain`, an
     /// org has no CA yet, which is no sign of another network.
-    pub(crate) fn desired_with_cas_from_marks(&self, desired: &Desired) -> Desired {
+    pub fn desired_with_cas_from_marks(&self, desired: &Desired) -> Desired {
         let cas_from_marks: Vec<_> = self
             .inventory
             .claims
@@ -144,7 +144,7 @@ impl Observed {
     }
 
     /// Compares the marks of the volume claims with the genesis blocks and CAs in the files.
-    pub(super) fn volume_owner(&self, desired: &Desired) -> VolumeOwner {
+    pub(crate) fn volume_owner(&self, desired: &Desired) -> VolumeOwner {
         if desired.genesis_fingerprints.is_empty() {
             return VolumeOwner::Unknown;
         }
@@ -236,7 +236,7 @@ impl Observed {
     }
 
     /// A node's ledgers that begin with a genesis block of the files.
-    pub(super) fn matching_ledgers<'a>(
+    pub(crate) fn matching_ledgers<'a>(
         &'a self,
         input: &'a PlanInput,
         node: &'a DesiredNode,
@@ -253,7 +253,7 @@ impl Observed {
 
     /// Judges the marks that have other genesis blocks by the ledgers. It assumes that no node has
     /// shown another genesis block for a channel of the files.
-    pub(super) fn ledger_verdict<'a>(&self, input: &'a PlanInput) -> LedgerVerdict<'a> {
+    pub(crate) fn ledger_verdict<'a>(&self, input: &'a PlanInput) -> LedgerVerdict<'a> {
         let desired = &input.desired;
         let mut suspect_nodes: Vec<_> = desired
             .nodes
@@ -297,7 +297,7 @@ impl Observed {
 
     /// Whether a node of this network has started with the Secrets of another one. If its org has
     /// replaced a CA, only the records tell that from a node that has not had its turn yet.
-    pub(super) fn has_foreign_key(&self, desired: &Desired, node: &DesiredNode) -> bool {
+    pub(crate) fn has_foreign_key(&self, desired: &Desired, node: &DesiredNode) -> bool {
         let error = self
             .nodes
             .get(&node.key)

@@ -3,15 +3,14 @@
 //!
 //! Each `now` is the time since the run began.
 
-pub use super::consent::Consent;
+pub use crate::consent::Consent;
 
-use super::action::{Action, ActionKind, Effect, Step, StepId, Wait};
-use super::consent::channels_being_created;
-use super::retry::RETRY_TIME_LIMIT;
-use super::status::{Cause, Finding};
-use super::{Observed, Plan};
-use crate::reconcile::RunScope;
-use fabkube_generate::desired::Key;
+use crate::action::{Action, ActionKind, Effect, Step, StepId, Wait};
+use crate::consent::channels_being_created;
+use crate::retry::RETRY_TIME_LIMIT;
+use crate::status::{Cause, Finding};
+use crate::{Observed, Plan, RunScope};
+use fabkube_pipeline::desired::Key;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -64,7 +63,7 @@ pub enum Ending {
 }
 
 /// How one attempt at a step has ended.
-pub(crate) enum Attempt {
+pub enum Attempt {
     Succeeded,
     /// The attempt has failed with a transient error, so only the run's timeout limits retries.
     FailedTransiently,
@@ -74,7 +73,7 @@ pub(crate) enum Attempt {
 
 /// The failures and timers that a run keeps between plans, to decide when to give up.
 #[derive(Default)]
-pub(crate) struct RunState {
+pub struct RunState {
     /// The newest plan.
     pub plan: Plan,
     /// Whether `plan` needs new consent, and the run only continues to read the other channels.
@@ -138,7 +137,7 @@ fn updated_or_restarted_objects(plan: &Plan) -> BTreeSet<&String> {
 
 impl RunState {
     /// The state of a run that begins with this plan.
-    pub(crate) fn new(plan: Plan) -> Self {
+    pub fn new(plan: Plan) -> Self {
         Self {
             plan,
             ..Self::default()
@@ -146,7 +145,7 @@ impl RunState {
     }
 
     /// Notes a new plan. Returns the end of the run if none of its steps may be taken.
-    pub(crate) fn record_plan_or_end(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
+    pub fn record_plan_or_end(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
         self.plan = plan;
         if !self.plan.refusals.is_empty() {
             return Some(Ending::Refused(self.plan.clone()));
@@ -202,7 +201,7 @@ impl RunState {
 
     /// Stores the status findings that accompany the newest plan. Returns the findings about pods
     /// that cannot run and that have not been returned before, for the caller to report.
-    pub(crate) fn note_pod_findings(
+    pub fn note_pod_findings(
         &mut self,
         scope: RunScope<'_>,
         findings: Vec<Finding>,
@@ -279,7 +278,7 @@ impl RunState {
     }
 
     /// Notes how many blocks each managed node lacks in each channel, to detect that it catches up.
-    pub(crate) fn note_lags(&mut self, scope: RunScope<'_>, observed: &Observed, now: Duration) {
+    pub fn note_lags(&mut self, scope: RunScope<'_>, observed: &Observed, now: Duration) {
         for node in scope.managed_nodes() {
             for (channel_name, channel) in &observed.channels {
                 let Some(ledger) = observed.ledger(node, channel_name) else {
@@ -298,12 +297,12 @@ impl RunState {
 
     /// How much of `timeout` is left. It starts again whenever a node catches up, because a long
     /// ledger can take days.
-    pub(crate) fn time_left(&self, timeout: Duration, now: Duration) -> Duration {
+    pub fn time_left(&self, timeout: Duration, now: Duration) -> Duration {
         timeout.saturating_sub(now.saturating_sub(self.lag_last_shrank_at))
     }
 
     /// Notes how an attempt at a step has ended, to detect repeated refusals and ineffective steps.
-    pub(crate) fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
+    pub fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
         let id = step.id();
         let last_refusal = self.refused_steps.remove(&id);
         // A restart may have happened, even if its answer was lost.
@@ -325,13 +324,13 @@ impl RunState {
     }
 
     /// The time since a step last succeeded, or since the run began.
-    pub(crate) fn idle_time(&self, now: Duration) -> Duration {
+    pub fn idle_time(&self, now: Duration) -> Duration {
         now.saturating_sub(self.last_success)
     }
 
     /// The ending of the run if it should give up, or `None` if it should continue. Call it after a
     /// round in which no step has succeeded, and none still runs.
-    pub(crate) fn ending_if_stuck(&self, now: Duration) -> Option<Ending> {
+    pub fn ending_if_stuck(&self, now: Duration) -> Option<Ending> {
         let plan = &self.plan;
         let idle_time = self.idle_time(now);
         if !self.broken_pod_findings.is_empty() {
@@ -396,7 +395,7 @@ impl RunState {
     }
 
     /// Whether a node that this run has restarted may not work yet. Other runs cannot see that.
-    pub(crate) fn awaits_restart(&self, now: Duration) -> bool {
+    pub fn awaits_restart(&self, now: Duration) -> bool {
         let is_recent = self
             .last_restart
             .is_some_and(|restarted_at| now.saturating_sub(restarted_at) < TIME_TO_REJOIN);
@@ -404,7 +403,7 @@ impl RunState {
     }
 
     /// The ending of a run whose timeout has passed.
-    pub(crate) fn timeout_ending(&self) -> Ending {
+    pub fn timeout_ending(&self) -> Ending {
         if self.needs_new_consent {
             return Ending::Unconfirmed(self.plan.clone());
         }

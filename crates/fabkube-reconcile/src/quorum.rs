@@ -1,16 +1,15 @@
 //! Counts the consenters of a channel, for plans and for the status.
 
-use super::Observed;
-use super::observed::{ObservedLedger, PodState};
-use crate::reconcile::RunScope;
-use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{DesiredChannel, DesiredNode};
-use fabkube_model::network::Role;
+use crate::observed::{ObservedLedger, PodState};
+use crate::{Observed, RunScope};
+use fabkube_channel::Membership;
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{DesiredChannel, DesiredNode};
 use fabric_client::Error;
 
 /// What is known about one consenter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Vote {
+pub enum Vote {
     /// The consenter orders the channel, has all blocks, and others can reach it.
     Reliable,
     /// The consenter orders the channel, but it lags, its pod is not ready, or no administrator
@@ -26,7 +25,7 @@ pub(super) enum Vote {
 }
 
 /// The orderers that decide on a channel's blocks.
-pub(super) struct Quorum<'a> {
+pub struct Quorum<'a> {
     /// The project's consenters. With Solo and Kafka, all of the project's orderers in the channel.
     pub own_consenters: Vec<&'a DesiredNode>,
     /// The number of consenters, including those of other companies.
@@ -44,7 +43,7 @@ pub(super) struct Quorum<'a> {
 
 /// Whether a node is a consenter in the configuration `membership`. If that is `None`, or the node
 /// has no TLS key, the files decide.
-pub(super) fn is_consenter(
+pub(crate) fn is_consenter(
     node: &DesiredNode,
     channel: &DesiredChannel,
     membership: Option<&Membership>,
@@ -58,7 +57,7 @@ pub(super) fn is_consenter(
 impl<'a> Quorum<'a> {
     /// Counts the consenters of a channel. `membership` comes from the running configuration, and
     /// is `None` if that is unknown.
-    pub(super) fn new(
+    pub fn new(
         scope: RunScope<'a>,
         observed: &Observed,
         channel: &'a DesiredChannel,
@@ -123,17 +122,14 @@ impl<'a> Quorum<'a> {
     }
 
     /// How many of the consenters that the files lack are inactive, by the leader's count.
-    pub(super) fn missing_external_votes(&self) -> usize {
+    pub(crate) fn missing_external_votes(&self) -> usize {
         let external_consenters = self.size - self.own_consenters.len();
         let expected_votes = self.consenters_with(Vote::Reliable).count() + external_consenters;
         expected_votes.saturating_sub(self.available_votes)
     }
 
     /// The project's consenters with this vote.
-    pub(super) fn consenters_with(
-        &self,
-        wanted_vote: Vote,
-    ) -> impl Iterator<Item = &'a DesiredNode> {
+    pub fn consenters_with(&self, wanted_vote: Vote) -> impl Iterator<Item = &'a DesiredNode> {
         self.own_consenters
             .iter()
             .zip(&self.votes)
@@ -142,19 +138,19 @@ impl<'a> Quorum<'a> {
     }
 
     /// Whether a node is one of the project's consenters in this channel.
-    pub(super) fn has_own_consenter(&self, node: &DesiredNode) -> bool {
+    pub(crate) fn has_own_consenter(&self, node: &DesiredNode) -> bool {
         self.own_consenters
             .iter()
             .any(|consenter| consenter.key == node.key)
     }
 
     /// Whether a transaction can be expected to get into a block.
-    pub(super) fn can_order(&self) -> bool {
+    pub(crate) fn can_order(&self) -> bool {
         self.available_votes >= self.needed_votes && self.may_have_leader
     }
 
     /// Whether too few consenters are left for a quorum, even if all unchecked ones work.
-    pub(super) fn is_lost(&self) -> bool {
+    pub(crate) fn is_lost(&self) -> bool {
         self.size - self.consenters_with(Vote::Missing).count() < self.needed_votes
     }
 }

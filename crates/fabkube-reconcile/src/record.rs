@@ -1,8 +1,8 @@
 //! What was last applied to a channel. With it, a plan tells changes of the files from changes that
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
-use fabkube_generate::channel::{Edit, RunningConfig, WantedConfig};
-use fabkube_generate::desired::{
+use fabkube_channel::{Edit, RunningConfig, WantedConfig};
+use fabkube_pipeline::desired::{
     DIGEST_FORMAT, Desired, DesiredNode, DesiredOrg, PlanFacts, digest,
 };
 use fabric_proto::configtx::ConfigSignature;
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The digest of a value that does not exist.
-pub(super) const ABSENT_DIGEST: &str = "none";
+pub(crate) const ABSENT_DIGEST: &str = "none";
 
 /// What fabkube has last applied to one channel, as it is stored in a ConfigMap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,7 +106,7 @@ pub struct RecordedApprovals {
 
 impl RecordedApprovals {
     /// The entry of an org that has approved the package in the files, and no other.
-    pub(super) fn with_only_package(package_id: &str) -> Self {
+    pub(crate) fn with_only_package(package_id: &str) -> Self {
         Self {
             packages: [digest(package_id.as_bytes())].into(),
             has_ever_matched_files: true,
@@ -114,11 +114,11 @@ impl RecordedApprovals {
         }
     }
 
-    pub(super) fn add_package(&mut self, package_id: &str) {
+    pub(crate) fn add_package(&mut self, package_id: &str) {
         self.packages.insert(digest(package_id.as_bytes()));
     }
 
-    pub(super) fn has_package(&self, package_id: &str) -> bool {
+    pub(crate) fn has_package(&self, package_id: &str) -> bool {
         self.has_unlisted_packages || self.packages.contains(&digest(package_id.as_bytes()))
     }
 }
@@ -165,7 +165,7 @@ pub struct PublishedSignature {
     pub channel: String,
     /// The sequence of the configuration that the update changes.
     pub sequence: u64,
-    /// The checksum of the signer's bundle ([`super::RunLimits::bundle_checksum`]). Agents with other
+    /// The checksum of the signer's bundle ([`crate::RunLimits::bundle_checksum`]). Agents with other
     /// files ignore the signature.
     #[serde(rename = "checksum")]
     pub bundle_checksum: String,
@@ -224,7 +224,7 @@ fn tls_digest(node: &DesiredNode) -> String {
 
 /// The digests of a node's TLS key and signing key, as stored in [`Record::key_digests`]. Both are needed,
 /// because a signing key in an HSM changes without the TLS key.
-pub(super) fn key_digest(node: &DesiredNode, facts: &PlanFacts) -> String {
+pub(crate) fn key_digest(node: &DesiredNode, facts: &PlanFacts) -> String {
     let signing_digest = digest(facts.signing_key_of(node).as_bytes());
     format!("{} {signing_digest}", tls_digest(node))
 }
@@ -302,7 +302,7 @@ impl Record {
     }
 
     /// The digest of the TLS key with which the node `name` was last seen to run.
-    pub(super) fn tls_key_digest(&self, name: &str) -> Option<&str> {
+    pub fn tls_key_digest(&self, name: &str) -> Option<&str> {
         let tls_and_signing_digests = self.key_digests.get(name)?;
         tls_and_signing_digests.split(' ').next()
     }

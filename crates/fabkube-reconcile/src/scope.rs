@@ -1,9 +1,9 @@
 //! What one run may change, and which part of the network that is.
 
-use fabkube_generate::desired::{
+use fabkube_diagnostics::Problem;
+use fabkube_pipeline::desired::{
     Desired, DesiredNode, DesiredOrg, DesiredWorkload, Key, ObjectKey,
 };
-use fabkube_model::diag::Problem;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What one run may change, and by which means. By default: the whole network, without signatures.
@@ -128,7 +128,7 @@ impl<'a> RunScope<'a> {
     }
 
     /// Whether [`Self::partners`] has any org.
-    pub(crate) fn has_partners(self) -> bool {
+    pub fn has_partners(self) -> bool {
         self.partners().next().is_some()
     }
 

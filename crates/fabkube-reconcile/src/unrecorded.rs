@@ -1,15 +1,14 @@
 //! Channels that only the nodes know. Their ledgers may be the only copy, so they are not deleted.
 
-use super::observed::Inventory;
-use super::owner::fetch_genesis_command;
-use fabkube_generate::desired::Desired;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::names;
-use fabkube_model::{advice, command};
+use crate::observed::Inventory;
+use crate::owner::fetch_genesis_command;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Desired;
 
 /// Whether a channel is missing from the files, the records and the digests of Jobs.
-pub(super) fn is_unrecorded(channel: &str, desired: &Desired, inventory: &Inventory) -> bool {
+pub(crate) fn is_unrecorded(channel: &str, desired: &Desired, inventory: &Inventory) -> bool {
     let digests_name = names::digests_config_map(&desired.name, channel);
     desired.channel(channel).is_none()
         && !inventory.records.contains_key(channel)
@@ -20,7 +19,7 @@ pub(super) fn is_unrecorded(channel: &str, desired: &Desired, inventory: &Invent
 }
 
 /// The obstacle that a plan reports instead of deleting an unrecorded channel.
-pub(super) fn unrecorded_channel_problem(channel: &str) -> Problem {
+pub(crate) fn unrecorded_channel_problem(channel: &str) -> Problem {
     let message = format!(
         "your files lack the channel `{channel}`; fabkube has no record of it, and keeps its ledgers"
     );
@@ -28,7 +27,7 @@ pub(super) fn unrecorded_channel_problem(channel: &str) -> Problem {
 }
 
 /// How to adopt or remove an unrecorded channel.
-pub(super) fn adoption_help(channel: &str) -> Advice {
+pub(crate) fn adoption_help(channel: &str) -> Advice {
     advice!(
         "to adopt it, add it to network.yaml, run {} in the folder of `fabkube.lock` unless you \
          have that block, and run {}; to remove it, adopt it first, then delete it from \

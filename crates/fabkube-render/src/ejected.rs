@@ -1,9 +1,8 @@
 //! Copies of built-in templates. A comment in each names its original, so that `check` notices
 //! when that has changed.
 
-use super::{Template, Templates};
-use fabkube_model::diag::{Code, Problem, Problems};
-use fabkube_model::{advice, command};
+use crate::{Template, Templates};
+use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
 use sha2::{Digest, Sha256};
 
 /// The start of the comment in an ejected template. `NAME@DIGEST` of the original follows.
@@ -26,7 +25,7 @@ impl Template {
     }
 
     /// The text of a script, without the line that [`Self::ejected_text`] has added.
-    pub(crate) fn code(&self) -> &str {
+    pub fn code(&self) -> &str {
         match self.text.split_once('\n') {
             Some((first, rest)) if first.starts_with(EJECTED_PREFIX) => rest,
             _ => &self.text,
@@ -65,7 +64,7 @@ impl Templates {
     /// Whether these templates allow one ConfigMap to serve several peers. They do not if the user
     /// has changed core.yaml, which may then depend on the peer, or has an older StatefulSet that
     /// mounts the ConfigMap by the peer's name.
-    pub(super) fn allows_shared_peer_config(&self) -> bool {
+    pub(crate) fn allows_shared_peer_config(&self) -> bool {
         self.user_templates()
             .all(|template| match template.name.as_str() {
                 "peer/configmap.yaml.j2" | "peer/_core.yaml.j2" => Self::built_in()

@@ -1,17 +1,16 @@
 //! Secrets whose contents are in a store outside of the cluster, from which the External Secrets
 //! Operator takes them.
 
-use super::Manifest;
+use crate::Manifest;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::{ExternalSecrets, names};
-use fabkube_model::yaml;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_network::{ExternalSecrets, names};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
 /// Replaces each redacted Secret in `manifests` by an ExternalSecret. Reports a problem and fails
 /// if `settings` names no store.
-pub(super) fn replace_secrets(
+pub(crate) fn replace_secrets(
     manifests: &mut [Manifest],
     settings: &ExternalSecrets,
     problems: &mut Problems,
@@ -66,7 +65,7 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
             } }],
         },
     });
-    let external_secret = yaml::to_value(&external_secret)?;
+    let external_secret = fabkube_yaml::to_value(&external_secret)?;
     Manifest::new(
         &external_secret,
         secret.template.clone(),

@@ -1,14 +1,13 @@
 //! How templates write values, and their own functions, filters and tests.
 
-use super::Templates;
-use super::overlay::overlay;
-use fabkube_model::yaml;
+use crate::Templates;
+use crate::overlay::overlay;
 use minijinja::value::Value;
 use minijinja::{Error, ErrorKind, Output, State};
 use std::collections::BTreeMap;
 
 /// The template test `is none`. Unlike Jinja's own, it fails for an undefined value.
-pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
+pub(crate) fn is_none(value: &Value) -> Result<bool, Error> {
     if value.is_undefined() {
         Err(Error::from(ErrorKind::UndefinedError))
     } else {
@@ -17,7 +16,7 @@ pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
 }
 
 /// Writes a value as JSON. The output of macros and blocks is written unchanged.
-pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Result<(), Error> {
+pub(crate) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Result<(), Error> {
     if value.is_undefined() {
         return Err(Error::from(ErrorKind::UndefinedError));
     }
@@ -36,7 +35,10 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
 
     // Escape the characters that JSON allows, but that YAML rejects or reads as line breaks.
     let mut written_up_to = 0;
-    for (offset, c) in json.char_indices().filter(|(_, c)| !yaml::is_printable(*c)) {
+    for (offset, c) in json
+        .char_indices()
+        .filter(|(_, c)| !fabkube_yaml::is_printable(*c))
+    {
         out.write_str(&json[written_up_to..offset])?;
         write!(out, "\\u{:04x}", u32::from(c))?;
         written_up_to = offset + c.len_utf8();
@@ -46,7 +48,7 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
 
 /// Creates the template function and filter `script(name)`, which returns the text of a script
 /// without its comment lines, and fails for an unknown name.
-pub(super) fn script_lookup(
+pub(crate) fn script_lookup(
     templates: &Templates,
 ) -> impl Fn(&str) -> Result<Value, Error> + use<> {
     let scripts: BTreeMap<String, Value> = templates
@@ -95,22 +97,22 @@ fn without_comments(script: &str) -> String {
 }
 
 /// `text | canonical`: formats YAML text in its canonical form, without comments.
-pub(super) fn canonical(text: &str) -> Result<String, Error> {
-    parse_single_document(text, "canonical").map(|document| yaml::to_text(&document))
+pub(crate) fn canonical(text: &str) -> Result<String, Error> {
+    parse_single_document(text, "canonical").map(|document| fabkube_yaml::to_text(&document))
 }
 
 /// `text | overlaid(map)`: merges a map into YAML text, and formats the result in its canonical
 /// form.
-pub(super) fn overlaid(text: &str, overrides: &Value) -> Result<String, Error> {
-    let overrides = yaml::to_value(overrides)
+pub(crate) fn overlaid(text: &str, overrides: &Value) -> Result<String, Error> {
+    let overrides = fabkube_yaml::to_value(overrides)
         .map_err(|reason| invalid_operation(format!("`overlaid` needs a map: {reason}")))?;
     let mut document = parse_single_document(text, "overlaid")?;
     overlay(&mut document, overrides);
-    Ok(yaml::to_text(&document))
+    Ok(fabkube_yaml::to_text(&document))
 }
 
 /// `map | properties`: the content of a Java properties file (`java.util.Properties.load`).
-pub(super) fn properties(map: &Value) -> Result<String, Error> {
+pub(crate) fn properties(map: &Value) -> Result<String, Error> {
     let mut file = String::new();
     for key in map.try_iter()? {
         let value = escape_property(&map.get_item(&key)?.to_string(), &[]);
@@ -143,8 +145,8 @@ fn escape_property(text: &str, special_chars: &[char]) -> String {
 }
 
 /// Parses a text with exactly one YAML document.
-fn parse_single_document(text: &str, filter: &str) -> Result<yaml::Value, Error> {
-    let reason = match yaml::parse_documents(text) {
+fn parse_single_document(text: &str, filter: &str) -> Result<fabkube_yaml::Value, Error> {
+    let reason = match fabkube_yaml::parse_documents(text) {
         Ok(mut documents) if documents.len() == 1 => return Ok(documents.remove(0)),
         Ok(_) => "the text must contain exactly one document".to_owned(),
         Err((line, reason)) => format!("line {line}: {reason}"),

@@ -1,14 +1,14 @@
 //! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the
 //! output of all templates, including the user's, before it becomes text.
 
-use super::metadata::annotate;
-use fabkube_model::network::names;
-use fabkube_model::yaml::Value;
+use crate::metadata::annotate;
+use fabkube_network::names;
+use fabkube_yaml::Value;
 
 /// Annotates an object so that Argo CD, Flux and Helm do not delete it, unless it runs only once.
 /// As with kubectl, such objects stay until `fabkube apply` or `destroy` deletes them. The Job is
 /// annotated so that controllers may replace it.
-pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
+pub(crate) fn add_sync_annotations(object: &mut Value, template_name: &str) {
     // Deleting a Namespace deletes its claims, and a Secret is often not in git. The claims that
     // StatefulSets create are never pruned: they have no owner, and only the selector's labels.
     let holds_irreplaceable_data = matches!(
@@ -41,7 +41,7 @@ pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
 
 /// Disables Flux's variable substitution for an object that contains `${` or `$$`. Call it when the
 /// object is complete.
-pub(super) fn disable_flux_substitution(object: &mut Value) {
+pub(crate) fn disable_flux_substitution(object: &mut Value) {
     if has_variables(object) {
         annotate(object, names::FLUX_SUBSTITUTE, "disabled");
     }

@@ -1,5 +1,8 @@
-//! Renders templates into Kubernetes objects. `network` decides names and settings; `output` writes
-//! the objects.
+//! Renders the templates in `templates/` into Kubernetes objects, with the names and settings that
+//! `fabkube-network` has decided.
+//!
+//! Start reading at [`Renderer`]. [`into_manifests`] turns its objects into text, and [`output`]
+//! writes that. [`profile`], [`graph`] and [`cluster_config`] generate the other outputs.
 
 mod context;
 mod ejected;
@@ -21,27 +24,30 @@ mod scope;
 mod secret_data;
 mod supplied;
 mod templates;
+pub mod cluster_config;
+pub mod graph;
+pub mod output;
+pub mod profile;
 
-pub(crate) use context::{
-    ConfigMapData, Descriptions, MAX_CONFIG_MAP_SIZE, Scripts, config_map_parts,
+pub use context::{
+    ConfigMapData, Descriptions, MAX_CONFIG_MAP_SIZE, Masking, ScopeBuilder, Scripts,
+    config_map_parts,
 };
-pub use context::{Masking, ScopeBuilder};
 pub use external_secrets::secret_store_entry;
 pub use manifest::Manifest;
-pub(crate) use object::Object;
-pub use print::SecretsMode;
-pub(crate) use print::into_manifests;
-pub(crate) use scope::{Scope, ScopeKind};
+pub use object::Object;
+pub use print::{SecretsMode, into_manifests};
+pub use scope::{Scope, ScopeKind};
 pub(crate) use templates::SOURCE_HEADER;
 pub use templates::{Template, TemplateOrigin, Templates};
 
-use crate::chaincode::PackageIds;
-use crate::channel::Artifacts;
-use crate::crypto::Material;
 use engine::Engine;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::Network;
+use fabkube_chaincode::PackageIds;
+use fabkube_channel::Artifacts;
+use fabkube_crypto::Material;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::key_detection;
+use fabkube_network::Network;
 use patches::Patches;
 use std::collections::BTreeMap;
 
@@ -49,13 +55,13 @@ use std::collections::BTreeMap;
 pub(crate) const REDACTED_PREFIX: &str = "redacted:";
 
 /// Renders the scopes of one network.
-pub(crate) struct Renderer<'a> {
+pub struct Renderer<'a> {
     pub scope_builder: ScopeBuilder<'a>,
     engine: Engine<'a>,
 }
 
 impl<'a> Renderer<'a> {
-    pub(crate) fn new(
+    pub fn new(
         network: &'a Network,
         material: &'a Material,
         templates: &'a Templates,
@@ -70,7 +76,7 @@ impl<'a> Renderer<'a> {
 
     /// Completes rendering, given all objects of the network: lowers the Pod Security level of
     /// namespaces for patched pods, and reports unused patches and duplicate objects.
-    pub(crate) fn finish(&self, objects: &mut [Object], problems: &mut Problems) {
+    pub fn finish(&self, objects: &mut [Object], problems: &mut Problems) {
         patches::relax_pod_security(self.scope_builder.network, objects);
         self.engine.patches.warn_of_unmatched(problems);
         check_unique(objects, problems);
@@ -78,7 +84,7 @@ impl<'a> Renderer<'a> {
 
     /// Renders the objects of the whole network, in the order of the model, except those of agents,
     /// Jobs and descriptions. Reports each template error once.
-    pub(crate) fn render_network(
+    pub fn render_network(
         &self,
         artifacts: &Artifacts,
         package_ids: &PackageIds,
@@ -111,7 +117,7 @@ impl<'a> Renderer<'a> {
     }
 
     /// Renders the templates of one scope. Reports template errors, and keys outside of Secrets.
-    pub(crate) fn render_scope(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
+    pub fn render_scope(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
         let objects = self.engine.render(scope, problems);
         problems.extend(
             objects
@@ -129,7 +135,7 @@ fn misplaced_key_problem(object: &Object, scope: &Scope) -> Option<Problem> {
     // Do not scan chaincode packages: they were checked when read, and may hold test keys.
     let may_contain_package = !object.supplied_files.is_empty();
     let has_literal_key =
-        !may_contain_package && guard::contains_private_key(manifest.text().as_bytes());
+        !may_contain_package && key_detection::contains_private_key(manifest.text().as_bytes());
     let problem = if has_literal_key {
         Problem::key_in_public_text(&format!("the {} `{}`", manifest.kind, manifest.name))
     } else if scope.supplied_values.has_secret_in(manifest.text()) {
@@ -145,7 +151,7 @@ fn misplaced_key_problem(object: &Object, scope: &Scope) -> Option<Problem> {
 }
 
 /// Reports objects with the same kind, namespace and name, which would replace each other.
-pub(crate) fn check_unique(objects: &[Object], problems: &mut Problems) {
+pub fn check_unique(objects: &[Object], problems: &mut Problems) {
     let mut manifests_by_key = BTreeMap::new();
     for Object { manifest, .. } in objects {
         let key = (&manifest.name, &manifest.namespace, &manifest.kind);

@@ -1,8 +1,8 @@
 //! A Kubernetes object with its name and namespace. Its text is canonical YAML.
 
-use fabkube_model::diag::Place;
-use fabkube_model::network::names;
-use fabkube_model::yaml::{self, Mapping, Value};
+use fabkube_diagnostics::Place;
+use fabkube_network::names;
+use fabkube_yaml::{Mapping, Value};
 use std::ops::Range;
 
 /// A Kubernetes object as text.
@@ -21,7 +21,7 @@ pub struct Manifest {
 
 impl Manifest {
     /// Whether the object comes from a template in `job/`: a Job, or one of its ConfigMaps.
-    pub(super) fn belongs_to_job(&self) -> bool {
+    pub(crate) fn belongs_to_job(&self) -> bool {
         self.template.starts_with("job/")
     }
 
@@ -49,7 +49,7 @@ impl Manifest {
             namespace,
             template,
             place,
-            text: yaml::to_text(value),
+            text: fabkube_yaml::to_text(value),
         })
     }
 
@@ -65,14 +65,14 @@ impl Manifest {
     }
 
     /// Adds the annotation [`names::MANIFEST_CHECKSUM`].
-    pub(super) fn add_checksum(&mut self, checksum: &str) {
+    pub(crate) fn add_checksum(&mut self, checksum: &str) {
         let metadata_range = self.section_range("metadata:\n");
         let metadata_text = &self.text[metadata_range.clone()];
-        let mut documents = yaml::parse_documents(metadata_text).unwrap_or_default();
+        let mut documents = fabkube_yaml::parse_documents(metadata_text).unwrap_or_default();
         let mut metadata_section = documents.pop().unwrap_or_default();
-        super::metadata::annotate(&mut metadata_section, names::MANIFEST_CHECKSUM, checksum);
+        crate::metadata::annotate(&mut metadata_section, names::MANIFEST_CHECKSUM, checksum);
 
-        let annotated_text = yaml::to_text(&metadata_section);
+        let annotated_text = fabkube_yaml::to_text(&metadata_section);
         // Unlike `replace_range`, `concat` leaves no spare capacity in the text.
         self.text = [
             &self.text[..metadata_range.start],
@@ -102,19 +102,19 @@ impl Manifest {
     }
 
     /// Applies `change` to the object's fields. This is slow, because it parses the text again.
-    pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
+    pub(crate) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
         let mut value = self.to_value();
         change(&mut value);
-        self.text = yaml::to_text(&value);
+        self.text = fabkube_yaml::to_text(&value);
     }
 
     /// Appends the top-level map `field`, which the object must not have yet. Does nothing if
     /// `entries` is empty.
-    pub(super) fn append(&mut self, field: &str, entries: Mapping) {
+    pub(crate) fn append(&mut self, field: &str, entries: Mapping) {
         if !entries.is_empty() {
             let fields = [(field.into(), entries.into())].into_iter().collect();
             // Unlike `push_str`, this reserves no spare memory.
-            self.text = [&*self.text, &yaml::to_text(&Value::Mapping(fields))].concat();
+            self.text = [&*self.text, &fabkube_yaml::to_text(&Value::Mapping(fields))].concat();
         }
     }
 
@@ -126,7 +126,7 @@ impl Manifest {
     /// The object as data, parsed on each call. Only the text is stored, because data takes ten
     /// times as much memory.
     pub fn to_value(&self) -> Value {
-        yaml::parse_documents(&self.text)
+        fabkube_yaml::parse_documents(&self.text)
             .unwrap_or_default()
             .pop()
             .unwrap_or_default()
@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     fn object(text: &str) -> Result<Manifest, String> {
-        let document = yaml::parse_documents(text).unwrap().remove(0);
+        let document = fabkube_yaml::parse_documents(text).unwrap().remove(0);
         Manifest::new(&document, "org/own.yaml.j2".to_owned(), Place::default())
     }
 

@@ -2,8 +2,8 @@
 //! Only the object's own `metadata` changes: selectors and claim templates are immutable, and a
 //! change to a pod template would restart the pods.
 
-use super::Scope;
-use fabkube_model::yaml::{Mapping, Value};
+use crate::Scope;
+use fabkube_yaml::{Mapping, Value};
 
 /// Kubernetes' kinds without a namespace, besides those whose names begin with `Cluster`.
 const CLUSTER_WIDE: &[&str] = &[
@@ -33,7 +33,7 @@ const CLUSTER_WIDE: &[&str] = &[
 
 /// Sets the namespace of a namespaced object that has none, because kubectl would use its own
 /// default. An empty string stays, for cluster-wide kinds that are not known here.
-pub(super) fn add_namespace(object: &mut Value, namespace: &str) {
+pub(crate) fn add_namespace(object: &mut Value, namespace: &str) {
     let kind = object["kind"].as_str().unwrap_or_default();
     if (kind.starts_with("Cluster") && kind != "Cluster") || CLUSTER_WIDE.contains(&kind) {
         return;
@@ -46,7 +46,7 @@ pub(super) fn add_namespace(object: &mut Value, namespace: &str) {
 }
 
 /// Adds `commonLabels` and `commonAnnotations` to an object. The object's own entries win.
-pub(super) fn add_common_labels_and_annotations(object: &mut Value, scope: &Scope) {
+pub(crate) fn add_common_labels_and_annotations(object: &mut Value, scope: &Scope) {
     for (field, variable) in [
         ("labels", "common_labels"),
         ("annotations", "common_annotations"),
@@ -60,7 +60,7 @@ pub(super) fn add_common_labels_and_annotations(object: &mut Value, scope: &Scop
 }
 
 /// Adds an annotation, unless the object has it.
-pub(super) fn annotate(object: &mut Value, key: &str, text: &str) {
+pub(crate) fn annotate(object: &mut Value, key: &str, text: &str) {
     insert_if_absent(object, "annotations", key, text);
 }
 

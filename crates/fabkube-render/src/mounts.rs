@@ -1,13 +1,13 @@
 //! Finds mounts without a volume. Only the rendered pod shows its volumes, because they depend on
 //! many settings and on the user's templates.
 
-use super::{Manifest, Object};
-use fabkube_model::diag::{Code, Problem, Problems};
-use fabkube_model::network::Network;
+use crate::{Manifest, Object};
+use fabkube_diagnostics::{Code, Problem, Problems};
+use fabkube_network::Network;
 
 /// Reports each of the user's volume mounts that names no volume of the rendered pod. A mount is
 /// reported once, for the first node that lacks its volume.
-pub(super) fn check_volumes_exist(network: &Network, objects: &[Object], problems: &mut Problems) {
+pub(crate) fn check_volumes_exist(network: &Network, objects: &[Object], problems: &mut Problems) {
     let mut reported_mounts = Vec::new();
     for node in network.nodes() {
         if node.pod.expected_volumes.is_empty() {

@@ -1,16 +1,16 @@
 //! The objects of a build. Every form of output selects from them, and prints them.
 
-use super::repeats::RedundantValues;
-use super::secret_data::SecretData;
-use super::supplied::SuppliedValues;
-use super::{Manifest, Template, TemplateOrigin};
-use fabkube_model::network::PodSecurity;
-use fabkube_model::yaml::Value;
+use crate::repeats::RedundantValues;
+use crate::secret_data::SecretData;
+use crate::supplied::SuppliedValues;
+use crate::{Manifest, Template, TemplateOrigin};
+use fabkube_network::PodSecurity;
+use fabkube_yaml::Value;
 use sha2::{Digest, Sha256};
 
 /// A Kubernetes object before it is printed.
 #[derive(Clone)]
-pub(crate) struct Object {
+pub struct Object {
     /// The object's text, without its checksum annotation, and without the data of a Secret.
     pub manifest: Manifest,
     /// The digest of `manifest`, with which a plan finds changed objects.
@@ -18,22 +18,22 @@ pub(crate) struct Object {
     /// Whether only Jobs and flows need the object. `apply` does their work, and leaves it out.
     pub is_for_jobs: bool,
     /// The data that was taken out of a Secret. Empty for other kinds.
-    pub(super) secret_data: SecretData,
+    pub(crate) secret_data: SecretData,
     /// The keys of a ConfigMap whose values fabkube has supplied, such as the files of a Job.
-    pub(super) supplied_files: Vec<String>,
+    pub(crate) supplied_files: Vec<String>,
     /// The digests and lists in the object that its redacted manifest leaves out.
-    pub(super) omitted_when_redacted: RedundantValues,
+    pub(crate) omitted_when_redacted: RedundantValues,
     /// The Pod Security level that the object's pods need, if a patch has weakened it.
-    pub(super) required_pod_security: Option<PodSecurity>,
+    pub(crate) required_pod_security: Option<PodSecurity>,
 }
 
 /// The fields of a ConfigMap with its files.
-pub(super) const DATA_FIELDS: [&str; 2] = ["data", "binaryData"];
+pub(crate) const DATA_FIELDS: [&str; 2] = ["data", "binaryData"];
 
 impl Object {
     /// The object's manifest with its checksum annotation, as a cluster gets it. Not meant for
     /// Secrets, whose data it lacks.
-    pub(crate) fn with_checksum(&self) -> Manifest {
+    pub fn with_checksum(&self) -> Manifest {
         let mut manifest = self.manifest.clone();
         manifest.add_checksum(&self.checksum);
         manifest
@@ -41,7 +41,7 @@ impl Object {
 
     /// Creates an object from a rendered document, or returns why it is not an object. `salt` goes
     /// into the digests that replace the private values of a Secret.
-    pub(super) fn new(
+    pub(crate) fn new(
         mut fields: Value,
         template: &Template,
         supplied: &SuppliedValues,
@@ -88,7 +88,7 @@ impl Object {
     }
 
     /// Applies `change` to the object's fields, and updates its checksum.
-    pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
+    pub(crate) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
         self.manifest.edit(change);
         self.checksum = checksum(&self.manifest);
     }

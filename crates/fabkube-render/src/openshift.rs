@@ -1,12 +1,12 @@
 //! Adapts pods to OpenShift, which assigns their user and group IDs. It refuses fixed IDs (the SCC
 //! `restricted-v2`).
 
-use fabkube_model::yaml::Value;
+use fabkube_yaml::Value;
 
 const ID_FIELDS: &[&str] = &["runAsUser", "runAsGroup", "fsGroup", "supplementalGroups"];
 
 /// Removes the IDs from every `securityContext`, wherever it is in an object.
-pub(super) fn remove_user_and_group_ids(value: &mut Value) {
+pub(crate) fn remove_user_and_group_ids(value: &mut Value) {
     match value {
         Value::Mapping(entries) => {
             for (key, value) in entries.iter_mut() {

@@ -1,12 +1,12 @@
 //! Merges the user's settings for core.yaml or orderer.yaml into the rendered file. `network` has
 //! checked whether they are allowed.
 
-use fabkube_model::yaml::{Mapping, Value};
+use fabkube_yaml::{Mapping, Value};
 
 /// Merges one map into another, key by key. Other values, including lists, are replaced as a whole.
 /// Keys are compared without case, like in Fabric (viper and mapstructure), which would pick one of
 /// two spellings at random.
-pub(super) fn overlay(base: &mut Value, overrides: Value) {
+pub(crate) fn overlay(base: &mut Value, overrides: Value) {
     match (base, overrides) {
         (Value::Mapping(base), Value::Mapping(overrides)) => {
             for (key, value) in overrides {
@@ -37,14 +37,13 @@ fn eq_ignore_case(a: &Value, b: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::yaml;
     use indoc::indoc;
 
     fn overlaid(base: &str, over: &str) -> String {
-        let value = |text: &str| yaml::parse_documents(text).unwrap().remove(0);
+        let value = |text: &str| fabkube_yaml::parse_documents(text).unwrap().remove(0);
         let mut base = value(base);
         overlay(&mut base, value(over));
-        yaml::to_text(&base)
+        fabkube_yaml::to_text(&base)
     }
 
     #[test]

@@ -1,23 +1,23 @@
 //! Applies the user's patches to rendered objects, before these get their checksums.
 
-use super::Object;
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::network::{Network, Patch, PodSecurity, names};
-use fabkube_model::yaml::Value;
+use crate::Object;
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_network::{Network, Patch, PodSecurity, names};
+use fabkube_yaml::Value;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The patches of a network, each with whether it has matched an object.
 #[derive(Default)]
-pub(super) struct Patches<'a>(Vec<(&'a Patch, AtomicBool)>);
+pub(crate) struct Patches<'a>(Vec<(&'a Patch, AtomicBool)>);
 
 impl<'a> Patches<'a> {
-    pub(super) fn new(patches: &'a [Patch]) -> Self {
+    pub(crate) fn new(patches: &'a [Patch]) -> Self {
         Self(patches.iter().map(|patch| (patch, false.into())).collect())
     }
 
     /// Applies all matching patches to an object. Returns the Pod Security level that its pods
     /// need, if the patches have weakened it.
-    pub(super) fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
+    pub(crate) fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
         let mut level = None;
         for (patch, has_matched) in &self.0 {
             if patch.matches(object) {
@@ -29,7 +29,7 @@ impl<'a> Patches<'a> {
     }
 
     /// Warns of each patch that has matched no object. Call it when all objects are rendered.
-    pub(super) fn warn_of_unmatched(&self, problems: &mut Problems) {
+    pub(crate) fn warn_of_unmatched(&self, problems: &mut Problems) {
         for (patch, has_matched) in &self.0 {
             if !has_matched.load(Ordering::Relaxed) {
                 let message = "this patch matches no object";
@@ -42,7 +42,7 @@ impl<'a> Patches<'a> {
 }
 
 /// Weakens the Pod Security level of namespaces that would refuse their patched pods.
-pub(super) fn relax_pod_security(network: &Network, objects: &mut [Object]) {
+pub(crate) fn relax_pod_security(network: &Network, objects: &mut [Object]) {
     for namespace in &network.namespaces {
         let required_level = objects
             .iter()

@@ -1,11 +1,10 @@
 //! Turns objects into manifests, in the form that `--secrets` selects.
 
-use super::redact::Redactor;
-use super::{Manifest, Object, external_secrets};
-use crate::crypto::KeyRequirement;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::Network;
-use fabkube_model::{advice, command};
+use crate::redact::Redactor;
+use crate::{Manifest, Object, external_secrets};
+use fabkube_crypto::KeyRequirement;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_network::Network;
 use rayon::prelude::*;
 
 /// Kubernetes' limit for all annotations of an object, in bytes. `kubectl apply` stores a JSON copy
@@ -45,7 +44,7 @@ impl SecretsMode {
 
 /// Turns objects into manifests in the same order, with Secrets as `secrets_mode` selects. Fails if
 /// a real Secret lacks a private key, or if an object is too large for Kubernetes.
-pub(crate) fn into_manifests(
+pub fn into_manifests(
     mut objects: Vec<Object>,
     secrets_mode: SecretsMode,
     network: &Network,

@@ -6,16 +6,15 @@
 //! SDKs parse it: fabric-network needs `peers` in every organization, fabric-sdk-java a map of
 //! peers and a list of orderers in every channel.
 
-use crate::channel::ImportedOrderer;
-use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::to_slash_path;
-use fabkube_model::network::addresses::port;
-use fabkube_model::network::{
+use fabkube_channel::ImportedOrderer;
+use fabkube_crypto::PublicMaterial;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::to_slash_path;
+use fabkube_network::addresses::port;
+use fabkube_network::{
     Channel, HostPort, LOCALHOST, Listener, Network, Node, Org, PortForward, Role, Tls,
 };
-use fabkube_model::words::list_at_most;
-use fabkube_model::yaml;
 use serde_json::{Map, Value, json};
 
 /// The connection profile for the applications of one org, which can be written as YAML or JSON.
@@ -150,7 +149,8 @@ impl ConnectionProfile {
 
     /// The profile as YAML text.
     pub fn to_yaml(&self) -> String {
-        yaml::to_value(&self.value).map_or_else(|_| self.to_json(), |value| yaml::to_text(&value))
+        fabkube_yaml::to_value(&self.value)
+            .map_or_else(|_| self.to_json(), |value| fabkube_yaml::to_text(&value))
     }
 
     /// The profile as indented JSON text.

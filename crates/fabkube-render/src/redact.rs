@@ -1,26 +1,25 @@
 //! Manifests for reviewers. Values that Kubernetes expects in base64 become text, so it refuses
 //! these objects.
 
-use super::repeats::OMITTED_AS_DUPLICATE_NOTE;
-use super::{Manifest, Object, REDACTED_PREFIX};
-use crate::crypto;
+use crate::repeats::OMITTED_AS_DUPLICATE_NOTE;
+use crate::{Manifest, Object, REDACTED_PREFIX};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::guard;
-use fabkube_model::memo::Memo;
-use fabkube_model::yaml::{Mapping, Value};
+use fabkube_fs::key_detection;
+use fabkube_project::memo::Memo;
+use fabkube_yaml::{Mapping, Value};
 use sha2::{Digest, Sha256};
 
 /// Redacts the objects of one network. It caches the descriptions of public files, because most
 /// Secrets contain the same CA certificates.
 #[derive(Default)]
-pub(super) struct Redactor(Memo<String, String>);
+pub(crate) struct Redactor(Memo<String, String>);
 
 impl Redactor {
     /// Returns an object's manifest for reviewers, without the private values of a Secret. Among
     /// the values that fabkube has supplied, certificates are shown in words and binary files as
     /// digests, and whatever repeats other manifests is left out. All other output of templates
     /// stays.
-    pub(super) fn redact(&self, object: Object) -> Manifest {
+    pub(crate) fn redact(&self, object: Object) -> Manifest {
         let Self(description_cache) = self;
         let mut manifest = object.manifest;
         object.secret_data.redact(&mut manifest, |encoded| {
@@ -69,7 +68,7 @@ fn redact_supplied_files(config_map: &mut Value, supplied_files: &[String]) {
 /// binary data by its digest.
 fn describe_file(encoded: &str) -> String {
     let bytes = BASE64_STANDARD.decode(encoded).unwrap_or_default();
-    if let Some(description) = crypto::describe(&bytes) {
+    if let Some(description) = fabkube_crypto::describe(&bytes) {
         return description;
     }
 
@@ -81,7 +80,7 @@ fn describe_file(encoded: &str) -> String {
                 .chars()
                 .all(|c| c.is_ascii_alphanumeric() || "+/=\r\n".contains(c));
             let label = if looks_like_base64 { "text: " } else { "" };
-            format!("{label}{}", guard::redact(text))
+            format!("{label}{}", key_detection::redact(text))
         }
         _ => format!(
             "{REDACTED_PREFIX}sha256:{}",

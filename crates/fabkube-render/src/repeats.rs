@@ -1,11 +1,11 @@
 //! Values that only repeat what other manifests show. Almost every edit changes them, so they would
 //! make all pull requests conflict, and the redacted manifests leave them out.
 
-use fabkube_model::yaml::{self, Value};
+use fabkube_yaml::Value;
 use serde::Serialize;
 
 /// The text that replaces a list or a file in a redacted manifest.
-pub(super) const OMITTED_AS_DUPLICATE_NOTE: &str = "(repeats the other manifests)";
+pub(crate) const OMITTED_AS_DUPLICATE_NOTE: &str = "(repeats the other manifests)";
 const DIGEST_PLACEHOLDER: &str = "(digest)";
 /// The annotation of pods with the digest of their ConfigMaps and Secrets.
 const CHECKSUM: &str = "checksum/config";
@@ -14,7 +14,7 @@ const CHECKSUM: &str = "checksum/config";
 /// manifests. Only the exact values that fabkube has computed count, so that a change by a template
 /// or a patch still shows.
 #[derive(Clone, Default)]
-pub(super) struct RedundantValues {
+pub(crate) struct RedundantValues {
     digests: Vec<String>,
     lists: Vec<Value>,
     /// Whether the object's pods have a [`CHECKSUM`] from a built-in template.
@@ -22,15 +22,15 @@ pub(super) struct RedundantValues {
 }
 
 impl RedundantValues {
-    pub(super) fn add_digest(&mut self, digest: &str) {
+    pub(crate) fn add_digest(&mut self, digest: &str) {
         if !digest.is_empty() {
             self.digests.push(digest.to_owned());
         }
     }
 
-    pub(super) fn add_list(&mut self, list: &[impl Serialize]) {
+    pub(crate) fn add_list(&mut self, list: &[impl Serialize]) {
         if !list.is_empty()
-            && let Ok(value) = yaml::to_value(&list)
+            && let Ok(value) = fabkube_yaml::to_value(&list)
         {
             self.lists.push(value);
         }
@@ -38,7 +38,7 @@ impl RedundantValues {
 
     /// The subset that can occur in an object with this kind and text. Lists occur only in Jobs and
     /// Roles.
-    pub(super) fn for_object(&self, kind: &str, text: &str) -> Self {
+    pub(crate) fn for_object(&self, kind: &str, text: &str) -> Self {
         Self {
             digests: self
                 .digests
@@ -59,19 +59,19 @@ impl RedundantValues {
     /// Marks the `checksum/config` annotation of an object's pods to be left out. Templates compute
     /// it, possibly with the user's partials, so it counts only in that annotation, and only if it
     /// looks like a digest.
-    pub(super) fn mark_config_checksum(&mut self, object: &Value) {
+    pub(crate) fn mark_config_checksum(&mut self, object: &Value) {
         let checksum = &object["spec"]["template"]["metadata"]["annotations"][CHECKSUM];
         self.has_config_checksum = checksum.as_str().is_some_and(|text| {
             text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit())
         });
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.digests.is_empty() && self.lists.is_empty() && !self.has_config_checksum
     }
 
     /// Replaces the recorded digests and lists in an object by short notes.
-    pub(super) fn leave_out(&self, object: &mut Value) {
+    pub(crate) fn leave_out(&self, object: &mut Value) {
         if self.has_config_checksum {
             object["spec"]["template"]["metadata"]["annotations"][CHECKSUM] =
                 DIGEST_PLACEHOLDER.into();

@@ -1,19 +1,19 @@
 //! Scopes: templates are rendered once for each of them. `context` creates the scopes and their
 //! variables.
 
-use super::supplied::SuppliedValues;
+use crate::supplied::SuppliedValues;
 use minijinja::value::{Serde, Value};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// A variable of templates. Its clones share their data.
-pub(super) type Variable = Value;
+pub(crate) type Variable = Value;
 
 /// Variables with their names.
-pub(super) type Variables = Vec<(&'static str, Variable)>;
+pub(crate) type Variables = Vec<(&'static str, Variable)>;
 
 /// Turns data into a variable.
-pub(super) fn variable(value: impl Serialize) -> Variable {
+pub(crate) fn variable(value: impl Serialize) -> Variable {
     Value::from(Serde(value))
 }
 
@@ -102,12 +102,12 @@ pub struct Scope {
     /// The variables of the scope's templates, by name.
     pub variables: BTreeMap<&'static str, Variable>,
     /// The public values and secret placeholders in the variables.
-    pub(super) supplied_values: SuppliedValues,
+    pub(crate) supplied_values: SuppliedValues,
 }
 
 impl Scope {
     /// The field `name` of the scope's variable `network`; undefined if there is no such field.
-    pub(super) fn network_setting(&self, name: &str) -> Variable {
+    pub(crate) fn network_setting(&self, name: &str) -> Variable {
         self.variables
             .get("network")
             .and_then(|network| network.get_attr(name).ok())

@@ -1,11 +1,10 @@
 //! The data of a Secret. Its values keep their types until the Secret is printed.
 
-use super::supplied::{SuppliedValues, has_encoded_placeholder, placeholders};
-use super::{Manifest, REDACTED_PREFIX};
+use crate::supplied::{SuppliedValues, has_encoded_placeholder, placeholders};
+use crate::{Manifest, REDACTED_PREFIX};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::yaml::{Mapping, Value};
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_yaml::{Mapping, Value};
 use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
@@ -15,7 +14,7 @@ const STRING_DATA: &str = "stringData";
 /// The entries of a Secret's `data` and then of its `stringData`, each known to be public or
 /// private. The type has no `Debug` or `Display`, so that it cannot be printed by accident.
 #[derive(Clone, Default)]
-pub(super) struct SecretData {
+pub(crate) struct SecretData {
     entries: Vec<Entry>,
     /// The total size of the values in bytes, with placeholders instead of private keys.
     pub size: usize,
@@ -45,7 +44,7 @@ enum SecretValue {
 impl SecretData {
     /// Takes the data out of a rendered Secret, or returns why Kubernetes would refuse it. With
     /// `salt`, the manifests alone are not enough to guess a password from its digest.
-    pub(super) fn take_from(
+    pub(crate) fn take_from(
         secret: &mut Mapping,
         supplied: &SuppliedValues,
         salt: &[u8],
@@ -79,7 +78,7 @@ impl SecretData {
 
     /// Appends the entries with their real values to `secret`. Fails if a private key is
     /// unavailable.
-    pub(super) fn reveal(&self, secret: &mut Manifest) -> Result<(), Problem> {
+    pub(crate) fn reveal(&self, secret: &mut Manifest) -> Result<(), Problem> {
         for field in [DATA, STRING_DATA] {
             let mut map = Mapping::new();
             let field_entries = self.entries.iter().filter(|entry| entry.field == field);
@@ -100,7 +99,7 @@ impl SecretData {
     /// Appends the entries to `secret`, with digests instead of private values. `show` turns the
     /// base64 of a public value into its text. All entries go into `data`, where Kubernetes refuses
     /// a redacted value.
-    pub(super) fn redact(&self, secret: &mut Manifest, show: impl Fn(&str) -> String) {
+    pub(crate) fn redact(&self, secret: &mut Manifest, show: impl Fn(&str) -> String) {
         let mut map = Mapping::new();
         for Entry { key, value, .. } in &self.entries {
             let text = match value {

@@ -1,11 +1,11 @@
 //! Templates write only text. This remembers which values fabkube has supplied to them, to
 //! recognize these in their output: public files, and placeholders for keys and passwords.
 
-use super::REDACTED_PREFIX;
-use super::repeats::RedundantValues;
-use crate::crypto::Secret;
+use crate::REDACTED_PREFIX;
+use crate::repeats::RedundantValues;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::yaml::{self, Value};
+use fabkube_crypto::Secret;
+use fabkube_yaml::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use zeroize::Zeroizing;
@@ -15,7 +15,7 @@ const PLACEHOLDER_LENGTH: usize = REDACTED_PREFIX.len() + 64;
 
 /// The public values and secret placeholders that fabkube has given to the templates of one scope.
 #[derive(Clone, Default)]
-pub(super) struct SuppliedValues {
+pub(crate) struct SuppliedValues {
     /// The contents of public files, in base64.
     public_files: BTreeSet<String>,
     /// Public values by their key in a Secret or ConfigMap. They count only under that key, because
@@ -30,7 +30,7 @@ pub(super) struct SuppliedValues {
 
 impl SuppliedValues {
     /// Records a file as public, and returns its content in base64.
-    pub(super) fn add_file(&mut self, bytes: &[u8]) -> String {
+    pub(crate) fn add_file(&mut self, bytes: &[u8]) -> String {
         let encoded = BASE64_STANDARD.encode(bytes);
         self.public_files.insert(encoded.clone());
         encoded
@@ -38,7 +38,7 @@ impl SuppliedValues {
 
     /// Records `value` as public under `key`. Pass it as it appears in the data of a Secret or a
     /// ConfigMap.
-    pub(super) fn add_public_entry(&mut self, key: &str, value: &str) {
+    pub(crate) fn add_public_entry(&mut self, key: &str, value: &str) {
         self.public_entries
             .entry(key.to_owned())
             .or_default()
@@ -47,7 +47,7 @@ impl SuppliedValues {
 
     /// Records a key or a password, and returns its placeholder. That is not base64, so Kubernetes
     /// refuses it.
-    pub(super) fn add_secret(&mut self, secret: &Secret) -> String {
+    pub(crate) fn add_secret(&mut self, secret: &Secret) -> String {
         let placeholder = format!("{REDACTED_PREFIX}{}", secret.digest());
         let value = secret.expose().map(|value| value.to_owned().into());
         self.secrets.insert(placeholder.clone(), value);
@@ -55,12 +55,12 @@ impl SuppliedValues {
     }
 
     /// Whether an entry in the data of an object is one of the public values, unchanged.
-    pub(super) fn is_public(&self, key: &str, value: &str) -> bool {
+    pub(crate) fn is_public(&self, key: &str, value: &str) -> bool {
         self.public_files.contains(value) || self.has_public_entry(key, value)
     }
 
     /// Whether [`Self::add_public_entry`] has recorded exactly this value under this key.
-    pub(super) fn has_public_entry(&self, key: &str, value: &str) -> bool {
+    pub(crate) fn has_public_entry(&self, key: &str, value: &str) -> bool {
         self.public_entries
             .get(key)
             .is_some_and(|values| values.iter().any(|public_value| public_value == value))
@@ -68,25 +68,25 @@ impl SuppliedValues {
 
     /// Whether a text contains the placeholder of a recorded secret. If any secret is recorded, any
     /// placeholder in base64 counts too.
-    pub(super) fn has_secret_in(&self, text: &str) -> bool {
+    pub(crate) fn has_secret_in(&self, text: &str) -> bool {
         placeholders(text).any(|placeholder| self.secrets.contains_key(placeholder))
             || !self.secrets.is_empty() && has_encoded_placeholder(text)
     }
 
     /// Replaces the placeholders in `text`, the content of the file named `file`, by their values.
     /// `None` if a value is unknown or unavailable.
-    pub(super) fn fill_placeholders(&self, file: &str, text: &str) -> Option<String> {
+    pub(crate) fn fill_placeholders(&self, file: &str, text: &str) -> Option<String> {
         let is_yaml = Path::new(file)
             .extension()
             .is_some_and(|extension| extension == "yaml");
         // Parse YAML before filling it, because a value may need quotes that its placeholder lacks.
         if is_yaml
-            && let Ok(mut documents) = yaml::parse_documents(text)
+            && let Ok(mut documents) = fabkube_yaml::parse_documents(text)
             && let [document] = documents.as_mut_slice()
             && matches!(document, Value::Mapping(_) | Value::Sequence(_))
         {
             self.fill_yaml(document)?;
-            return Some(yaml::to_text(document));
+            return Some(fabkube_yaml::to_text(document));
         }
         self.fill_text(text)
     }
@@ -113,7 +113,7 @@ impl SuppliedValues {
 }
 
 /// The placeholders of keys and passwords in a text.
-pub(super) fn placeholders(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn placeholders(text: &str) -> impl Iterator<Item = &str> {
     memchr::memmem::find_iter(text.as_bytes(), REDACTED_PREFIX)
         .filter_map(|start| text.get(start..start + PLACEHOLDER_LENGTH))
         .filter(|candidate| {
@@ -124,7 +124,7 @@ pub(super) fn placeholders(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Whether a text contains the base64 of a placeholder, at any of the three possible offsets.
-pub(super) fn has_encoded_placeholder(text: &str) -> bool {
+pub(crate) fn has_encoded_placeholder(text: &str) -> bool {
     ["cmVkYWN0ZWQ6", "JlZGFjdGVkO", "yZWRhY3RlZD"]
         .iter()
         .any(|encoded| text.contains(encoded))

@@ -1,11 +1,10 @@
 //! The embedded templates, and the user's templates, which replace them file by file. `engine`
 //! renders them.
 
-use super::ScopeKind;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, resembles};
-use fabkube_model::fs::{self, UserPath};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::ScopeKind;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command, resembles};
+use fabkube_fs::UserPath;
+use fabkube_project::Project;
 use include_dir::{Dir, include_dir};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -52,7 +51,7 @@ pub struct Template {
 
 impl Template {
     /// The template's file, as a place for problems.
-    pub(super) fn place(&self) -> Place {
+    pub(crate) fn place(&self) -> Place {
         Place::cli_option(&self.origin.to_string())
     }
 
@@ -152,8 +151,8 @@ impl Templates {
     /// Loads the embedded templates and those in a user's folder. A file with the same path
     /// replaces a template; other files are added. A missing folder is reported.
     pub fn load(path: &UserPath, problems: &mut Problems) -> Result<Self, Stop> {
-        let dir = fs::Dir::from_user_path(path)?;
-        if !dir.is_dir(fs::Dir::itself())? {
+        let dir = fabkube_fs::Dir::from_user_path(path)?;
+        if !dir.is_dir(fabkube_fs::Dir::itself())? {
             let path = path.display();
             let message = format!("the template folder `{path}` was not found");
             let help = advice!(
@@ -173,8 +172,8 @@ impl Templates {
     /// That folder may be missing, or belong to another tool.
     pub fn for_project(project: &Project, problems: &mut Problems) -> Result<Self, Stop> {
         warn_of_misnamed_folders(project, problems);
-        let dir = fs::Dir::from_user_path(&project.templates_dir())?;
-        let root = fs::Dir::itself();
+        let dir = fabkube_fs::Dir::from_user_path(&project.templates_dir())?;
+        let root = fabkube_fs::Dir::itself();
         if !dir.is_dir(root)? {
             return Ok(Self::built_in());
         }
@@ -192,9 +191,13 @@ impl Templates {
         Self::read(&dir, FolderUse::Shared, problems)
     }
 
-    fn read(dir: &fs::Dir, folder_use: FolderUse, problems: &mut Problems) -> Result<Self, Stop> {
+    fn read(
+        dir: &fabkube_fs::Dir,
+        folder_use: FolderUse,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
         let mut templates = Self::built_in();
-        let files = dir.walk(fs::Dir::itself())?;
+        let files = dir.walk(fabkube_fs::Dir::itself())?;
         let is_in_helm_chart = dir.real_path().with_file_name("Chart.yaml").exists();
         if !is_in_helm_chart {
             templates.warn_of_misnamed(dir, &files, problems);
@@ -248,9 +251,9 @@ impl Templates {
     }
 
     /// Warns of files that are not read, or replace no template, because of their names.
-    fn warn_of_misnamed(&self, dir: &fs::Dir, files: &[PathBuf], problems: &mut Problems) {
+    fn warn_of_misnamed(&self, dir: &fabkube_fs::Dir, files: &[PathBuf], problems: &mut Problems) {
         for file in files {
-            if let Some(intended_name) = self.corrected_name(&fs::to_slash_path(file)) {
+            if let Some(intended_name) = self.corrected_name(&fabkube_fs::to_slash_path(file)) {
                 problems.push(misnamed_problem(
                     &dir.display_path(file),
                     &dir.display_path(intended_name.as_ref()),
@@ -312,14 +315,18 @@ fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
     let Ok(project_dir) = project.open_dir() else {
         return;
     };
-    let is_template = |file: &PathBuf| fs::to_slash_path(file).ends_with(TEMPLATE_EXTENSION);
+    let is_template =
+        |file: &PathBuf| fabkube_fs::to_slash_path(file).ends_with(TEMPLATE_EXTENSION);
     let has_templates = |subdir: &Path| {
         project_dir
             .walk(subdir)
             .is_ok_and(|files| files.iter().any(is_template))
     };
 
-    for name in project_dir.list(fs::Dir::itself()).unwrap_or_default() {
+    for name in project_dir
+        .list(fabkube_fs::Dir::itself())
+        .unwrap_or_default()
+    {
         let is_misspelled = name != "templates" && resembles(&name, "templates");
         if is_misspelled && has_templates(name.as_ref()) {
             problems.push(misnamed_problem(
@@ -332,7 +339,7 @@ fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
 
 /// Reads a user's template. Reports it and returns `None` if its name or encoding is invalid.
 fn read_template_text(
-    dir: &fs::Dir,
+    dir: &fabkube_fs::Dir,
     relative_path: &Path,
     problems: &mut Problems,
 ) -> Result<Option<String>, Stop> {
@@ -362,7 +369,7 @@ fn is_for_other_tool(template: &Template, folder_use: FolderUse) -> bool {
 
 fn misnamed_problem(path: &Path, intended_path: &Path) -> Problem {
     let message = format!("fabkube does not read `{}`", path.display());
-    let intended_path = fs::to_slash_path(intended_path);
+    let intended_path = fabkube_fs::to_slash_path(intended_path);
     Problem::new(Code::UnreadFile, message)
         .help(format!("rename it to `{}`", intended_path.escape_debug()))
 }
@@ -381,7 +388,7 @@ fn never_rendered_problem(name: &str) -> Problem {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::fs::testing::plain_path;
+    use fabkube_fs::testing::plain_path;
 
     #[test]
     fn every_embedded_template_is_a_partial_or_has_a_scope() {
@@ -402,10 +409,10 @@ mod tests {
             ("README.md", "three"),
             ("deploy.sh", "four"),
         ] {
-            fs::named::write(
+            fabkube_fs::named::write(
                 &plain_path(dir.path().join(name)),
                 text.as_bytes(),
-                fs::FileMode::Public,
+                fabkube_fs::FileMode::Public,
             )
             .unwrap();
         }

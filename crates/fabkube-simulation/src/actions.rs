@@ -1,10 +1,10 @@
 //! What actions do to the simulated network. It panics at each one that does harm, judging only by
 //! its own state, and never by what the plan claims.
 
-use super::files::{PARTNER, org};
-use super::world::{Channel, World};
-use crate::reconcile::action::{Action, JoinSource, LifecycleCall};
-use fabkube_generate::channel::{Edit, OrdererType, SettingKey, SettingPart};
+use crate::files::{PARTNER, org};
+use crate::world::{Channel, World};
+use fabkube_channel::{Edit, OrdererType, SettingKey, SettingPart};
+use fabkube_reconcile::action::{Action, JoinSource, LifecycleCall};
 use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition, LocalPackage};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ const FOREIGN_PACKAGE: &str = "foreign";
 
 /// Whether the user allows destructive actions.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Consent {
+pub enum Consent {
     Given,
     Withheld,
 }
@@ -27,7 +27,7 @@ impl Consent {
 
 impl World {
     /// Takes an action of fabkube. Returns false for a transaction that does not get into a block.
-    pub(crate) fn execute(&mut self, action: &Action, consent: Consent) -> bool {
+    pub fn execute(&mut self, action: &Action, consent: Consent) -> bool {
         if let Action::UpdateConfig {
             channel,
             edit: Edit::Settings(keys),
@@ -46,7 +46,7 @@ impl World {
 
     /// Lets the other company sign and submit an update, or approve a definition. Returns false for
     /// an update that does not get into a block.
-    pub(crate) fn agree(&mut self, action: &Action, consent: Consent) -> bool {
+    pub fn agree(&mut self, action: &Action, consent: Consent) -> bool {
         let Action::CallLifecycle {
             channel,
             definition,
@@ -61,7 +61,7 @@ impl World {
     }
 
     /// Lets an administrator of an org approve another package for the definition in `one`.
-    pub(crate) fn approve_foreign_package(&mut self, org: &str) {
+    pub fn approve_foreign_package(&mut self, org: &str) {
         let channel = self.channels.get_mut("one").unwrap();
         let mut approval = channel.committed.clone().unwrap();
         approval.source = Some(ChaincodeSource {
@@ -76,7 +76,7 @@ impl World {
     }
 
     /// Writes the next `sequence` for each channel, as FK0925 says.
-    pub(crate) fn write_sequences(&mut self) {
+    pub fn write_sequences(&mut self) {
         for (name, channel) in &self.channels {
             let committed = channel.committed.clone().unwrap_or_default();
             let is_same = Definition {
@@ -90,7 +90,7 @@ impl World {
     }
 
     /// Applies all objects of the files, as `kubectl apply` does.
-    pub(crate) fn apply_all(&mut self) {
+    pub fn apply_all(&mut self) {
         for object in self.files.objects() {
             self.take(&Action::Apply(object), Consent::Withheld);
         }
@@ -484,7 +484,7 @@ impl World {
     }
 
     /// Adds a block to the channel `name`. The consenters that can vote get it at once.
-    pub(crate) fn add_block(&mut self, name: &str) {
+    pub fn add_block(&mut self, name: &str) {
         let channel = self.channels.get_mut(name).unwrap();
         channel.height += 1;
         let height = channel.height;

@@ -15,11 +15,11 @@ use tokio_tungstenite::tungstenite::handshake::server;
 
 /// The objects in the fake API server, by their path, such as
 /// `/api/v1/namespaces/fabric/pods/a0-0`.
-pub(super) type Objects = BTreeMap<String, Value>;
+pub(crate) type Objects = BTreeMap<String, Value>;
 
 /// What happens to one request.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Fault {
+pub(crate) enum Fault {
     /// The request has no effect, and gets this HTTP status.
     Status(u16),
     /// The request has no effect, and gets no answer.
@@ -31,14 +31,14 @@ pub(super) enum Fault {
 }
 
 /// Stands for the controllers and the kubelet.
-pub(super) trait Controller: Send + 'static {
+pub(crate) trait Controller: Send + 'static {
     /// Reacts to a change of the object at the path `changed`. Also runs, with `None`, before each
     /// list of pods.
     fn sync(&mut self, objects: &mut Objects, changed: Option<&str>);
 }
 
 #[derive(Clone)]
-pub(super) struct Api<C> {
+pub(crate) struct Api<C> {
     pub objects: Objects,
     pub controller: C,
     /// The method and the path of each request so far.
@@ -51,7 +51,7 @@ pub(super) struct Api<C> {
 }
 
 impl<C: Controller> Api<C> {
-    pub(super) fn new(controller: C) -> Self {
+    pub(crate) fn new(controller: C) -> Self {
         Self {
             objects: Objects::new(),
             controller,
@@ -63,7 +63,7 @@ impl<C: Controller> Api<C> {
     }
 
     /// Stores an object, as if it were applied.
-    pub(super) fn put(&mut self, path: &str, mut object: Value) -> Value {
+    pub(crate) fn put(&mut self, path: &str, mut object: Value) -> Value {
         // Null means that a field is not set.
         object = merged(Value::Null, &object);
         self.version += 1;
@@ -145,7 +145,7 @@ impl<C: Controller> Api<C> {
 }
 
 /// A Kubernetes client whose requests go to the fake API server `api`.
-pub(super) fn client<C: Controller>(api: &Arc<Mutex<Api<C>>>) -> kube::Client {
+pub(crate) fn client<C: Controller>(api: &Arc<Mutex<Api<C>>>) -> kube::Client {
     let api = api.clone();
     kube::Client::new(
         tower::service_fn(move |request| serve(api.clone(), request)),

@@ -1,16 +1,16 @@
 //! Makes backups while nodes die, and while the API server is down.
 
-use super::api::Api;
-use super::block_on;
-use super::cluster::Fake;
-use super::faults::{after, apply};
-use super::world::World;
-use crate::deploy::CopyProgress;
-use crate::engine::LoadedAgent;
-use crate::engine::backup::{BackupStore, Error, VolumeRun};
-use crate::reconcile::RunMode;
-use crate::reconcile::backup::{BackupIndex, FlawKind};
-use fabkube_generate::crypto::BackupKey;
+use crate::api::Api;
+use crate::block_on;
+use crate::cluster::Fake;
+use crate::faults::{after, apply};
+use crate::world::World;
+use fabkube_backup::plan::{BackupIndex, FlawKind};
+use fabkube_backup::transfer::{BackupStore, Error, VolumeRun};
+use fabkube_crypto::BackupKey;
+use fabkube_deploy::CopyProgress;
+use fabkube_deploy::controller::LoadedAgent;
+use fabkube_reconcile::RunMode;
 use std::cell::{Cell, RefCell};
 use std::future::pending;
 use std::time::Duration;

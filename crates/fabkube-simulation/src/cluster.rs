@@ -1,20 +1,21 @@
 //! Puts a [`World`] behind the fake API server: its objects become pods, and its nodes answer
 //! through port-forwards.
 
-use super::actions::Consent;
-use super::api::{Api, Controller, Objects, client};
-use super::files::{Files, key, org};
-use super::world::World;
-use crate::cluster::{Cluster, REQUEST_TIMEOUT};
-use crate::engine::{Deployment, Executor, Live, LoadedAgent, Nodes, StepError};
-use crate::ledger::NodeFailure;
-use crate::reconcile::action::{Action, Step};
-use crate::reconcile::observed::PodState;
-use crate::reconcile::{Observed, RunMode};
+use crate::actions::Consent;
+use crate::api::{Api, Controller, Objects, client};
+use crate::files::{Files, key, org};
+use crate::world::World;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::channel::WantedConfig;
-use fabkube_generate::desired::{Key, ObjectKey, Payload};
-use fabkube_model::network::names;
+use fabkube_channel::WantedConfig;
+use fabkube_deploy::controller::{
+    Deployment, Executor, Live, LoadedAgent, NodeFailure, Nodes, StepError,
+};
+use fabkube_kubernetes::{Cluster, REQUEST_TIMEOUT};
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Key, ObjectKey, Payload};
+use fabkube_reconcile::action::{Action, Step};
+use fabkube_reconcile::observed::PodState;
+use fabkube_reconcile::{Observed, RunMode};
 use fabric_client::Error;
 use futures_util::future::{LocalBoxFuture, join_all};
 use serde_json::{Value, json};
@@ -23,7 +24,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::io::AsyncReadExt;
 
 /// The path of an object in the only namespace.
-pub(super) fn path(kind: &str, name: &str) -> String {
+pub(crate) fn path(kind: &str, name: &str) -> String {
     let root = match kind {
         "StatefulSet" | "Deployment" => "apis/apps/v1",
         _ => "api/v1",
@@ -31,7 +32,7 @@ pub(super) fn path(kind: &str, name: &str) -> String {
     format!("/{root}/namespaces/fabric/{}s/{name}", kind.to_lowercase())
 }
 
-pub(super) fn manifests(files: &Files) -> BTreeMap<ObjectKey, Value> {
+pub(crate) fn manifests(files: &Files) -> BTreeMap<ObjectKey, Value> {
     files
         .objects()
         .into_iter()
@@ -132,7 +133,7 @@ impl World {
             let pod_name = format!("{name}-0");
             let state = self.pod_state(name);
             let owner = objects
-                .get_mut(&path(&super::files::object(name).kind, name))
+                .get_mut(&path(&crate::files::object(name).kind, name))
                 .unwrap();
             let generation = owner["metadata"]["generation"].clone();
             owner["status"] = json!({"observedGeneration": generation, "updateRevision": workload.template.to_string()});
@@ -167,20 +168,20 @@ impl World {
 
 /// A cluster with a simulated network. Clones share it.
 #[derive(Clone)]
-pub(super) struct Fake(Arc<Mutex<Api<World>>>);
+pub(crate) struct Fake(Arc<Mutex<Api<World>>>);
 
 impl Fake {
-    pub(super) fn new(api: Api<World>) -> Self {
+    pub(crate) fn new(api: Api<World>) -> Self {
         Self(Arc::new(Mutex::new(api)))
     }
 
-    pub(super) fn api(&self) -> MutexGuard<'_, Api<World>> {
+    pub(crate) fn api(&self) -> MutexGuard<'_, Api<World>> {
         self.0.lock().unwrap()
     }
 
     /// The state with which a new fabkube process starts in this cluster. Without a `mode`, the
     /// process applies the manifests.
-    pub(super) fn process(&self, mode: Option<RunMode>) -> LoadedAgent {
+    pub(crate) fn process(&self, mode: Option<RunMode>) -> LoadedAgent {
         let mut input = self.api().controller.input();
         input.limits.mode = mode.unwrap_or(input.limits.mode);
         let input = std::rc::Rc::new(input);

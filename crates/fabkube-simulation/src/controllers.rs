@@ -1,15 +1,15 @@
 //! Commands in a cluster in which another controller owns the Secrets.
 
-use super::api::Api;
-use super::block_on;
-use super::cluster::{Fake, manifests, path};
-use super::faults::{after, apply};
-use super::files::{key, object};
-use super::world::World;
-use crate::cluster::Manifests;
-use crate::engine::LoadedAgent;
-use crate::reconcile::{RunMode, plan};
-use fabkube_model::diag::Code;
+use crate::api::Api;
+use crate::block_on;
+use crate::cluster::{Fake, manifests, path};
+use crate::faults::{after, apply};
+use crate::files::{key, object};
+use crate::world::World;
+use fabkube_deploy::controller::LoadedAgent;
+use fabkube_diagnostics::Code;
+use fabkube_kubernetes::Manifests;
+use fabkube_reconcile::{RunMode, plan};
 use serde_json::json;
 
 /// A running network with three orderers, whose Secrets a controller has written.

@@ -1,21 +1,21 @@
 //! Runs each command once for every request that it sends, and every way in which that can fail.
 
-use super::api::{Api, Fault};
-use super::block_on;
-use super::cluster::{Fake, manifests, path};
-use super::files::key;
-use super::world::World;
-use crate::engine::backup::{self, BackupStore};
-use crate::engine::{
+use crate::api::{Api, Fault};
+use crate::block_on;
+use crate::cluster::{Fake, manifests, path};
+use crate::files::key;
+use crate::world::World;
+use fabkube_backup::plan::SavedVolume;
+use fabkube_backup::transfer::{self, BackupStore};
+use fabkube_deploy::controller::{
     AgentLoop, ClusterDriver, Journal, LoadedAgent, Run, VolumeFate, outcome_and_reason,
 };
-use crate::reconcile::RunMode;
-use crate::reconcile::backup::SavedVolume;
-use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
-use crate::reconcile::progress::{Consent, Ending, RunState};
-use crate::reconcile::status::{Cause, Health, Status};
-use fabkube_model::network::names;
-use fabkube_model::sweep;
+use fabkube_network::names;
+use fabkube_project::test_sampling;
+use fabkube_reconcile::RunMode;
+use fabkube_reconcile::history::{HistoryEntry, RunKind, RunOutcome};
+use fabkube_reconcile::progress::{Consent, Ending, RunState};
+use fabkube_reconcile::status::{Cause, Health, Status};
 use rayon::prelude::*;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -29,7 +29,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 const FORBIDDEN: Fault = Fault::Status(403);
 
 /// The result of a command. The error is the message of a command that does not exit with 0.
-pub(super) type Exit = Result<(), String>;
+pub(crate) type Exit = Result<(), String>;
 
 /// `command` must check that its success is true. It has to survive all faults but [`FORBIDDEN`],
 /// and a run after that one has to succeed.
@@ -48,7 +48,7 @@ fn survives_each_fault(
     let mut seen = BTreeSet::new();
     let mut faults = Vec::new();
     for (index, request) in requests.iter().enumerate() {
-        if seen.insert(request) || sweep::is_full() {
+        if seen.insert(request) || test_sampling::is_full() {
             let is_stream = request.ends_with("/exec") || request.ends_with("/portforward");
             let common_faults = [
                 FORBIDDEN,
@@ -66,7 +66,7 @@ fn survives_each_fault(
         }
     }
     // The stride has no factor in common with the number of kinds, so that the sample has each kind.
-    let faults = sweep::cases(faults, 7);
+    let faults = test_sampling::cases(faults, 7);
     eprintln!(
         "{name}: {} faults in {} requests",
         faults.len(),
@@ -101,7 +101,7 @@ fn empty() -> Api<World> {
 }
 
 /// The cluster after a command.
-pub(super) fn after(api: Api<World>, command: impl AsyncFnOnce(&Fake) -> Exit) -> Api<World> {
+pub(crate) fn after(api: Api<World>, command: impl AsyncFnOnce(&Fake) -> Exit) -> Api<World> {
     let fake = Fake::new(api);
     block_on(command(&fake)).unwrap();
     fake.api().requests.clear();
@@ -129,7 +129,7 @@ fn history(fake: &Fake) -> Vec<HistoryEntry> {
         .collect()
 }
 
-pub(super) async fn apply(fake: &Fake) -> Exit {
+pub(crate) async fn apply(fake: &Fake) -> Exit {
     let LoadedAgent {
         input,
         live,
@@ -180,8 +180,8 @@ async fn status(fake: &Fake) -> Result<Status, String> {
 async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
     let LoadedAgent { input, live, .. } = fake.process(Some(RunMode::WithoutManifests));
     let mut store = BackupStore::empty();
-    store.key = Some(fabkube_generate::crypto::BackupKey::random());
-    let run = backup::VolumeRun::new(&live, &store, TIMEOUT, &());
+    store.key = Some(fabkube_crypto::BackupKey::random());
+    let run = transfer::VolumeRun::new(&live, &store, TIMEOUT, &());
     let saved = Box::pin(run.create(&input, "one", stop)).await;
     assert!(
         fake.api().controller.down.is_empty(),

@@ -1,18 +1,18 @@
 //! The files of a simulated network.
 
-use crate::reconcile::{PlanInput, RunLimits, RunMode};
-use fabkube_generate::channel::{
+use fabkube_channel::{
     ChannelSettings, Comparison, ConsensusState, ConsenterEntry, Membership, MspContent,
     OrdererType, Setting, SettingContent, SettingKey, SettingPart,
 };
-use fabkube_generate::desired::{
+use fabkube_diagnostics::Place;
+use fabkube_network::{
+    CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule, Storage,
+};
+use fabkube_pipeline::desired::{
     self, ChannelFacts, Desired, GenesisFacts, Key, ObjectKey, PlanFacts, ProjectFacts,
     SettingDigests, digest,
 };
-use fabkube_model::diag::Place;
-use fabkube_model::network::{
-    CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule, Storage,
-};
+use fabkube_reconcile::{PlanInput, RunLimits, RunMode};
 use fabric_proto::msp::MspPrincipal;
 use fabric_proto::policies::SignaturePolicyEnvelope;
 use fabric_proto::rpc::lifecycle::{
@@ -22,12 +22,12 @@ use fabric_proto::rpc::lifecycle::{
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The MSP ID of another company. Its nodes are not simulated, and all decisions need its consent.
-pub(crate) const PARTNER: &str = "x";
+pub const PARTNER: &str = "x";
 
 /// The project files of a simulated network. Orderers are called `o0`, `o1` and so on. The peers of
 /// the org `a` are `a0` and `a1`, and its server for version 1 of the chaincode is `a-1`.
 #[derive(Clone, Debug)]
-pub(crate) struct Files {
+pub struct Files {
     pub orderers: usize,
     /// The number of peers, by org.
     pub peers: BTreeMap<&'static str, usize>,
@@ -52,7 +52,7 @@ pub(crate) struct Files {
 
 /// A channel's configuration.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Config {
+pub struct Config {
     pub consensus: OrdererType,
     pub batch_size: usize,
     pub members: BTreeSet<String>,
@@ -62,11 +62,11 @@ pub(crate) struct Config {
     pub endpoints: BTreeSet<String>,
 }
 
-pub(crate) fn key(name: &str) -> Key {
+pub fn key(name: &str) -> Key {
     Key::new("fabric", name)
 }
 
-pub(crate) fn object(name: &str) -> ObjectKey {
+pub fn object(name: &str) -> ObjectKey {
     let kind = if name.ends_with("-tls") {
         "Secret"
     } else if name.contains('-') {
@@ -144,7 +144,7 @@ impl Files {
     }
 
     /// Gives a node a new key, and revokes its old one.
-    pub(crate) fn renew(&mut self, node: &str) {
+    pub fn renew(&mut self, node: &str) {
         *self.keys.entry(node.to_owned()).or_default() += 1;
     }
 
@@ -155,7 +155,7 @@ impl Files {
             .collect()
     }
 
-    pub(crate) fn config(&self) -> Config {
+    pub fn config(&self) -> Config {
         let partner = self.has_partner.then_some(&PARTNER);
         let orderers = self.nodes().into_iter().take(self.orderers);
         Config {
@@ -206,7 +206,7 @@ impl Files {
         }
     }
 
-    pub(crate) fn node(&self, name: &str) -> desired::DesiredNode {
+    pub fn node(&self, name: &str) -> desired::DesiredNode {
         desired::DesiredNode {
             key: key(name),
             role: if org(name) == "o" {

@@ -1,15 +1,15 @@
 //! Networks that fabkube has no record of: others have run them, or the records were deleted.
 
-use super::actions::Consent;
-use super::files::PARTNER;
-use super::runs::Runner;
-use super::world::World;
-use crate::reconcile::progress::Ending;
-use fabkube_model::diag::Code;
+use crate::actions::Consent;
+use crate::files::PARTNER;
+use crate::runs::Runner;
+use crate::world::World;
+use fabkube_diagnostics::Code;
+use fabkube_reconcile::progress::Ending;
 
 /// When a member that was later expelled had joined its channel.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Joined {
+pub(crate) enum Joined {
     AtGenesis,
     Later,
 }
@@ -17,7 +17,7 @@ pub(super) enum Joined {
 impl World {
     /// The volumes of a network with a past that its files do not show: another batch size, a newer
     /// chaincode, and the expulsion of [`PARTNER`].
-    pub(super) fn aged(partner: Joined) -> Self {
+    pub(crate) fn aged(partner: Joined) -> Self {
         let mut world = Self::default();
         world.files.version = 2;
         world.converge();
@@ -40,14 +40,14 @@ impl World {
         world
     }
 
-    pub(super) fn lose_records(&mut self) {
+    pub(crate) fn lose_records(&mut self) {
         self.records.clear();
         self.has_lost_records = true;
     }
 
     /// Writes the batch size, the partner and the version of the channel `one` into the files, as
     /// FK0926 says. Returns whether that has changed the files.
-    pub(super) fn accept_channel(&mut self) -> bool {
+    pub(crate) fn accept_channel(&mut self) -> bool {
         let Some(channel) = self.channels.get_mut("one") else {
             return false;
         };
@@ -62,7 +62,7 @@ impl World {
     }
 
     /// Whether a channel has a difference from the files that may date from before its record.
-    pub(super) fn has_unrecorded_difference(&self) -> bool {
+    pub(crate) fn has_unrecorded_difference(&self) -> bool {
         let wanted_definition = self.files.definition();
         let has_difference = self
             .files

@@ -1,16 +1,16 @@
 //! Random histories of edits, faults and interrupted runs. `actions` checks every step.
 
-use super::actions::Consent;
-use super::files::{Files, org};
-use super::foreign::Joined;
-use super::runs::{Runner, Trouble};
-use super::world::{Volume, World};
-use crate::reconcile::Plan;
-use crate::reconcile::action::Wait;
-use crate::reconcile::progress::Ending;
-use fabkube_generate::channel::OrdererType;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::sweep;
+use crate::actions::Consent;
+use crate::files::{Files, org};
+use crate::foreign::Joined;
+use crate::runs::{Runner, Trouble};
+use crate::world::{Volume, World};
+use fabkube_channel::OrdererType;
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_project::test_sampling;
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::Wait;
+use fabkube_reconcile::progress::Ending;
 use fastrand::Rng;
 use rayon::prelude::*;
 use std::collections::BTreeMap;
@@ -395,7 +395,7 @@ fn random_histories_converge_without_harm() {
         let events: Vec<_> = (0..rng.usize(..12)).map(|_| rng.u64(..)).collect();
         (rng.choice(&starts).unwrap(), events)
     };
-    let results: Vec<_> = sweep::seeds(sweep::size(200, 10_000))
+    let results: Vec<_> = test_sampling::seeds(test_sampling::size(200, 10_000))
         .into_par_iter()
         .map(|seed| {
             let (start, events) = history(seed);

@@ -1,25 +1,41 @@
 //! Runs the code that ships against a simulated network.
 //!
-//! [`World`] is the network. It judges every action by its own state, and panics at harm.
+//! Start reading at [`World`], the network. It judges every action, and panics at harm.
 //! `histories` drives the loop directly with it, for speed. `faults` runs whole commands through
 //! the fake API server in `api`, and fails each of their requests in turn.
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    reason = "only tests use this crate"
+)]
 
 mod actions;
-mod api;
-mod backups;
-mod cluster;
-mod controllers;
-mod faults;
-pub(crate) mod files;
-mod foreign;
-mod histories;
-mod obedient;
-mod old_pipeline;
+pub mod files;
 mod runs;
 mod world;
 
-pub(crate) use actions::Consent;
-pub(crate) use world::World;
+#[cfg(test)]
+mod api;
+#[cfg(test)]
+mod backups;
+#[cfg(test)]
+mod cluster;
+#[cfg(test)]
+mod controllers;
+#[cfg(test)]
+mod faults;
+#[cfg(test)]
+mod foreign;
+#[cfg(test)]
+mod histories;
+#[cfg(test)]
+mod obedient;
+#[cfg(test)]
+mod old_pipeline;
+
+pub use actions::Consent;
+pub use world::World;
 
 /// Runs a future with paused time, so that its waits cost nothing.
 fn block_on<T>(work: impl Future<Output = T>) -> T {

@@ -1,14 +1,14 @@
 //! A user who runs whatever the first `help:` prints, in a broken network. `tests/e2e/obedient.rs`
 //! has the states that only a cluster can show.
 
-use super::actions::Consent;
-use super::runs::Runner;
-use super::world::{Volume, World};
-use crate::reconcile::damage::{Cure, next_cures};
-use crate::reconcile::progress::Ending;
-use crate::reconcile::status::{Health, Status};
-use fabkube_generate::channel::OrdererType;
-use fabkube_model::diag::Problem;
+use crate::actions::Consent;
+use crate::runs::Runner;
+use crate::world::{Volume, World};
+use fabkube_channel::OrdererType;
+use fabkube_diagnostics::Problem;
+use fabkube_reconcile::damage::{Cure, next_cures};
+use fabkube_reconcile::progress::Ending;
+use fabkube_reconcile::status::{Health, Status};
 use time::OffsetDateTime;
 
 /// How the advice ends.

@@ -1,12 +1,12 @@
 //! kubectl applies the manifests from before new keys, and nodes restart with them.
 
-use super::actions::Consent;
-use super::runs::Runner;
-use super::world::World;
-use crate::reconcile::action::Step;
-use crate::reconcile::progress::Ending;
-use fabkube_generate::channel::OrdererType;
-use fabkube_model::diag::Code;
+use crate::actions::Consent;
+use crate::runs::Runner;
+use crate::world::World;
+use fabkube_channel::OrdererType;
+use fabkube_diagnostics::Code;
+use fabkube_reconcile::action::Step;
+use fabkube_reconcile::progress::Ending;
 
 impl World {
     /// Applies the manifests with the first keys. Their Job must fail before it does anything.
@@ -21,13 +21,6 @@ impl World {
         );
         assert!(self.log.last().unwrap().starts_with("Object"));
         self.files.keys = keys;
-    }
-
-    /// Restarts a node's container: it reads its Secret again, but its pod keeps its revision.
-    pub(crate) fn restart_container(&mut self, name: &str) {
-        let workload = self.workloads.get_mut(name).unwrap();
-        let key = self.secrets.get(name).unwrap_or(&workload.template_key);
-        workload.key = key.clone();
     }
 }
 

@@ -1,14 +1,13 @@
 //! The loop, with a [`World`] as all that is outside of it.
 
-use super::actions::Consent;
-use super::block_on;
-use super::files::{PARTNER, key};
-use super::world::World;
-use crate::cluster;
-use crate::engine::{Driver, ObjectStates, Run, RunEvent, StepError};
-use crate::reconcile::action::{ActionKind, Effect, Step};
-use crate::reconcile::progress::{self, Ending, RunState};
-use crate::reconcile::{Observed, Plan, PlanInput, RunMode, plan};
+use crate::actions::Consent;
+use crate::block_on;
+use crate::files::key;
+use crate::world::World;
+use fabkube_deploy::controller::{Driver, ObjectStates, Run, RunEvent, StepError};
+use fabkube_reconcile::action::{ActionKind, Effect, Step};
+use fabkube_reconcile::progress::{self, Ending, RunState};
+use fabkube_reconcile::{Observed, Plan, PlanInput, RunMode, plan};
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -58,11 +57,14 @@ impl Driver for Simulation<'_> {
         &self.input
     }
 
-    async fn observe(&self, objects: Option<ObjectStates>) -> Result<Observed, cluster::Error> {
+    async fn observe(
+        &self,
+        objects: Option<ObjectStates>,
+    ) -> Result<Observed, fabkube_kubernetes::Error> {
         sleep(OBSERVATION_TIME).await;
         let mut world = self.world.borrow_mut();
         if !self.trouble.borrow_mut().pass_time(&mut world) {
-            return Err(cluster::Error::Lease("killed".to_owned()));
+            return Err(fabkube_kubernetes::Error::Lease("killed".to_owned()));
         }
         let mut observed = world.observe(&self.input);
         if let Some(objects) = objects {
@@ -99,8 +101,8 @@ impl Driver for Simulation<'_> {
         &self,
         _: Duration,
         _: impl Fn(&str),
-        work: impl Future<Output = Result<T, cluster::Error>>,
-    ) -> Result<T, cluster::Error> {
+        work: impl Future<Output = Result<T, fabkube_kubernetes::Error>>,
+    ) -> Result<T, fabkube_kubernetes::Error> {
         self.has_lease.set(true);
         let result = work.await;
         self.has_lease.set(false);
@@ -160,7 +162,7 @@ impl World {
 
     /// Runs the loop with consent and without trouble. Panics unless the run succeeds.
     #[track_caller]
-    pub(crate) fn converge(&mut self) {
+    pub fn converge(&mut self) {
         let ending = self.run(Runner::Person, Consent::Given, &mut ());
         assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
     }
@@ -232,7 +234,7 @@ fn an_approval_is_withdrawn_although_a_later_upgrade_has_failed() {
     world.converge();
     world.files.has_partner = true;
     let channel = world.channels.get_mut("one").unwrap();
-    channel.config.members.insert(PARTNER.into());
+    channel.config.members.insert(crate::files::PARTNER.into());
     let edit = |world: &mut World, version| {
         world.files.version = version;
         world.write_sequences();

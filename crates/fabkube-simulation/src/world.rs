@@ -1,14 +1,14 @@
 //! A simulated cluster with a network, and what can be observed of it.
 
-use super::files::{Config, Files, key, object, org};
-use crate::reconcile::observed::{
+use crate::files::{Config, Files, key, object, org};
+use fabkube_channel::{OrdererType, RunningConfig};
+use fabkube_pipeline::desired::{Desired, Key};
+use fabkube_reconcile::observed::{
     self, ComparedConfig, ObjectChange, ObjectState, OrgApprovals, PackageUse, PodState,
     QueryResult, Runnable,
 };
-use crate::reconcile::record::Record;
-use crate::reconcile::{Observed, Plan, PlanInput, plan};
-use fabkube_generate::channel::{OrdererType, RunningConfig};
-use fabkube_generate::desired::{Desired, Key};
+use fabkube_reconcile::record::Record;
+use fabkube_reconcile::{Observed, Plan, PlanInput, plan};
 use fabric_client::Error;
 use fabric_proto::configtx;
 use fabric_proto::rpc::lifecycle::Definition;
@@ -17,7 +17,7 @@ use std::time::Duration;
 
 /// A simulated cluster with a Fabric network, and the project files that describe it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct World {
+pub struct World {
     pub files: Files,
     /// The configurations in the project's genesis blocks.
     pub blocks: BTreeMap<&'static str, Config>,
@@ -44,7 +44,7 @@ pub(crate) struct World {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Workload {
+pub struct Workload {
     /// The [`Files::setting`] in the workload's pod template.
     pub template: usize,
     /// The [`Files::setting`] that the workload's pod runs with.
@@ -60,14 +60,14 @@ pub(crate) struct Workload {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Volume {
+pub struct Volume {
     /// The height of each ledger on the volume, by channel name.
     pub heights: BTreeMap<String, u64>,
     pub packages: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Channel {
+pub struct Channel {
     pub config: Config,
     pub sequence: u64,
     pub height: u64,
@@ -119,6 +119,13 @@ impl Channel {
 }
 
 impl World {
+    /// Restarts a node's container: it reads its Secret again, but its pod keeps its revision.
+    pub(crate) fn restart_container(&mut self, name: &str) {
+        let workload = self.workloads.get_mut(name).unwrap();
+        let key = self.secrets.get(name).unwrap_or(&workload.template_key);
+        workload.key = key.clone();
+    }
+
     pub(crate) fn runs(&self, name: &str) -> bool {
         self.workloads
             .get(name)
@@ -126,7 +133,7 @@ impl World {
             && !self.down.contains(name)
     }
 
-    pub(crate) fn volume(&mut self, node: &str) -> &mut Volume {
+    pub fn volume(&mut self, node: &str) -> &mut Volume {
         self.volumes.get_mut(node).unwrap()
     }
 
@@ -151,7 +158,7 @@ impl World {
     }
 
     /// Replaces a workload's pod. The new pod has the newest template, and reads its Secret.
-    pub(crate) fn replace_pod(&mut self, name: &str) {
+    pub fn replace_pod(&mut self, name: &str) {
         if let Some(workload) = self.workloads.get_mut(name) {
             workload.setting = workload.template;
             workload.has_started = false;
@@ -168,7 +175,7 @@ impl World {
     }
 
     /// Pods start and nodes fetch blocks, each if `happens` says so.
-    pub(crate) fn tick(&mut self, mut happens: impl FnMut() -> bool) {
+    pub fn tick(&mut self, mut happens: impl FnMut() -> bool) {
         for workload in self.workloads.values_mut() {
             workload.has_started |= happens();
         }
@@ -196,7 +203,7 @@ impl World {
         }
     }
 
-    pub(crate) fn assert_equals_files(&self) {
+    pub fn assert_equals_files(&self) {
         let mut wanted = self.files.workloads();
         wanted.sort();
         assert!(self.workloads.keys().eq(&wanted));
@@ -218,7 +225,7 @@ impl World {
         }
     }
 
-    pub(crate) fn input(&mut self) -> PlanInput {
+    pub fn input(&mut self) -> PlanInput {
         for channel in &self.files.channels {
             self.blocks
                 .entry(channel)
@@ -227,12 +234,12 @@ impl World {
         self.files.input(&self.blocks)
     }
 
-    pub(crate) fn plan(&mut self) -> Plan {
+    pub fn plan(&mut self) -> Plan {
         let input = self.input();
         plan(&input, &self.observe(&input))
     }
 
-    pub(crate) fn observe(&self, input: &PlanInput) -> Observed {
+    pub fn observe(&self, input: &PlanInput) -> Observed {
         let mut observed = Observed::default();
         for (name, workload) in &self.workloads {
             observed

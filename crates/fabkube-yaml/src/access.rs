@@ -1,16 +1,16 @@
 //! serde's access to the items of lists, the entries of maps, and the places of `Spanned`. `de`
 //! reads the values.
 
-use super::de::NodeDeserializer;
-use super::node::YamlNode;
-use super::read::{Failure, Path};
+use crate::de::NodeDeserializer;
+use crate::node::YamlNode;
+use crate::read::{Failure, Path};
 use serde::de::value::{StrDeserializer, U32Deserializer, UnitDeserializer, UsizeDeserializer};
 use serde::de::{DeserializeSeed, MapAccess, SeqAccess};
 
 type Result<T> = std::result::Result<T, Failure>;
 
 /// Gives serde the items of a YAML list.
-pub(super) struct ItemsAccess<'i, I> {
+pub(crate) struct ItemsAccess<'i, I> {
     /// The remaining items, each with its index.
     pub items: I,
     /// The deserializer of the list itself.
@@ -37,7 +37,7 @@ impl<'de, 'i, I: Iterator<Item = (usize, &'i YamlNode)>> SeqAccess<'de> for Item
 }
 
 /// An entry of a mapping, with the name of its field if it is read into a struct.
-pub(super) struct Field<'f> {
+pub(crate) struct Field<'f> {
     pub key: &'f YamlNode,
     /// The name of the struct field that the key matches; `None` for an entry of a map.
     pub struct_field_name: Option<&'static str>,
@@ -45,7 +45,7 @@ pub(super) struct Field<'f> {
 }
 
 /// Gives serde the entries of a YAML mapping.
-pub(super) struct FieldsAccess<'f> {
+pub(crate) struct FieldsAccess<'f> {
     /// The entries whose keys have not been read yet. The iterator is not generic, because serde's
     /// code for each struct would be compiled again for each type of iterator.
     pub remaining: std::vec::IntoIter<Field<'f>>,
@@ -97,7 +97,7 @@ impl<'de> MapAccess<'de> for FieldsAccess<'_> {
 }
 
 /// Gives a `Spanned` its parts as a sequence: file, line, start and end of the columns, value.
-pub(super) struct SpannedAccess<'n> {
+pub(crate) struct SpannedAccess<'n> {
     /// How many parts have been read so far.
     pub parts_read: u8,
     /// The deserializer of the value whose place is read.

@@ -1,8 +1,8 @@
 //! Parses `--set`, `--set-string` and `--set-file` in Helm's syntax (helm/pkg/strvals/parser.go).
 
-use super::edit::PathStep;
-use super::node::{YamlContent, YamlNode};
-use crate::diag::{Code, Place, Problems};
+use crate::edit::PathStep;
+use crate::node::{YamlContent, YamlNode};
+use fabkube_diagnostics::{Code, Place, Problems};
 use std::iter::Peekable;
 use std::str::Chars;
 
@@ -236,7 +236,7 @@ mod tests {
 
     fn value(node: &YamlNode) -> String {
         match &node.content {
-            YamlContent::Scalar(s) if s.style == super::super::Style::Plain => s.text.clone(),
+            YamlContent::Scalar(s) if s.style == crate::Style::Plain => s.text.clone(),
             YamlContent::Scalar(s) => format!("'{}'", s.text),
             YamlContent::Sequence(items) => format!(
                 "[{}]",

@@ -4,7 +4,7 @@ use serde::de::{Deserialize, Deserializer, EnumAccess, Visitor};
 use std::fmt;
 
 /// The enum name by which a [`VariantName`] tells the deserializer to accept any text.
-pub(super) const VARIANT_NAME_MARKER: &str = "$fabkube::yaml::Choice";
+pub(crate) const VARIANT_NAME_MARKER: &str = "$fabkube::yaml::Choice";
 
 /// An enum whose variants have names in files.
 pub trait Variants: Copy + PartialEq + 'static {

@@ -1,14 +1,14 @@
 //! Converts scalars to the type of a field, as Go's YAML libraries and mapstructure (with weak
 //! typing) do. `scalar` resolves scalars without a known type.
 
-use super::merge::Dialect;
-use super::node::Scalar;
-use super::read::{Rules, Typing};
-use super::scalar::{Resolved, parse_go_int, parse_legacy_bool};
+use crate::merge::Dialect;
+use crate::node::Scalar;
+use crate::read::{Rules, Typing};
+use crate::scalar::{Resolved, parse_go_int, parse_legacy_bool};
 
 /// The signedness and the number of bits of an integer field.
 #[derive(Clone, Copy)]
-pub(super) enum IntType {
+pub(crate) enum IntType {
     Signed(u32),
     Unsigned(u32),
 }
@@ -33,7 +33,7 @@ impl IntType {
     }
 
     /// Describes the numbers that fit, for a message: "a whole number from 0 to 255".
-    pub(super) fn description(self) -> String {
+    pub(crate) fn description(self) -> String {
         match self {
             IntType::Signed(64) => "a whole number".into(),
             IntType::Unsigned(64) => "a whole number that is not negative".into(),
@@ -44,7 +44,7 @@ impl IntType {
 
 /// Converts a scalar for a field of type bool; `None` if it is not a boolean. yaml v4 also accepts
 /// the words of YAML 1.1 here (`yes`, `off`), quoted or not.
-pub(super) fn to_bool(scalar: &Scalar, rules: Rules) -> Option<bool> {
+pub(crate) fn to_bool(scalar: &Scalar, rules: Rules) -> Option<bool> {
     match (rules.typing, scalar.resolve(rules.dialect).ok()?) {
         (_, Resolved::Bool(value)) => Some(value),
         // yaml.v4 accepts words such as `yes` and `off` only for boolean fields.
@@ -66,7 +66,7 @@ pub(super) fn to_bool(scalar: &Scalar, rules: Rules) -> Option<bool> {
 /// Converts a scalar for an integer field; `None` if it is not a number, or does not fit
 /// `int_type`. yaml.v2 truncates floats, v4 accepts only whole ones. mapstructure also parses
 /// strings.
-pub(super) fn to_integer(scalar: &Scalar, int_type: IntType, rules: Rules) -> Option<i128> {
+pub(crate) fn to_integer(scalar: &Scalar, int_type: IntType, rules: Rules) -> Option<i128> {
     let truncates_floats = matches!(rules.dialect, Dialect::GoYamlV2 | Dialect::GoYamlV2Structs);
     let value = match scalar.resolve(rules.dialect).ok()? {
         Resolved::Int(int) => int,
@@ -89,7 +89,7 @@ pub(super) fn to_integer(scalar: &Scalar, int_type: IntType, rules: Rules) -> Op
 /// Converts a scalar for a string field; `None` if it does not match its tag. Go's YAML libraries
 /// keep the text (`1.10` stays `1.10`). mapstructure gets a resolved value and converts it back to
 /// text: `010` becomes `8`, `1.10` becomes `1.1`, `yes` becomes `1`.
-pub(super) fn to_text(scalar: &Scalar, rules: Rules) -> Option<String> {
+pub(crate) fn to_text(scalar: &Scalar, rules: Rules) -> Option<String> {
     // Resolve first, so that `Typing::Go` also rejects a value that does not match its YAML tag.
     let resolved = scalar.resolve(rules.dialect).ok()?;
     if rules.typing == Typing::Go {
@@ -112,7 +112,7 @@ pub(super) fn to_text(scalar: &Scalar, rules: Rules) -> Option<String> {
 
 /// Reads the string `[a, b]` as a list, like `customDecodeHook` in Fabric's viperutil. `None` if
 /// the text is not in brackets.
-pub(super) fn parse_bracketed_list(text: &str) -> Option<Vec<String>> {
+pub(crate) fn parse_bracketed_list(text: &str) -> Option<Vec<String>> {
     let inner = text.strip_prefix('[')?.strip_suffix(']')?;
     Some(
         inner
@@ -124,8 +124,8 @@ pub(super) fn parse_bracketed_list(text: &str) -> Option<Vec<String>> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::node::Style;
     use super::*;
+    use crate::node::Style;
 
     fn rules(dialect: Dialect, typing: Typing) -> Rules {
         Rules {

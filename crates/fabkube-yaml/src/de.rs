@@ -1,15 +1,15 @@
 //! The serde deserializer: reads each value as the type of its field, and reports problems through
 //! `report`.
 
-use super::access::{Field, FieldsAccess, ItemsAccess, SpannedAccess};
-use super::choice::VARIANT_NAME_MARKER;
-use super::convert::{IntType, parse_bracketed_list, to_bool, to_integer, to_text};
-use super::merge::Dialect;
-use super::node::{YamlContent, YamlNode};
-use super::read::{Failure, KeyMatching, OnUnknownKey, Path, Typing};
-use super::report::{Context, EXPECTED_BOOLEAN};
-use super::scalar::{MismatchedTag, Resolved};
-use super::spanned::SPANNED_TYPE_NAME;
+use crate::access::{Field, FieldsAccess, ItemsAccess, SpannedAccess};
+use crate::choice::VARIANT_NAME_MARKER;
+use crate::convert::{IntType, parse_bracketed_list, to_bool, to_integer, to_text};
+use crate::merge::Dialect;
+use crate::node::{YamlContent, YamlNode};
+use crate::read::{Failure, KeyMatching, OnUnknownKey, Path, Typing};
+use crate::report::{Context, EXPECTED_BOOLEAN};
+use crate::scalar::{MismatchedTag, Resolved};
+use crate::spanned::SPANNED_TYPE_NAME;
 use serde::de::value::StrDeserializer;
 use serde::de::{Deserializer, IntoDeserializer, Visitor};
 use serde::forward_to_deserialize_any;
@@ -18,7 +18,7 @@ type Result<T> = std::result::Result<T, Failure>;
 
 /// The serde deserializer for one node of a YAML tree.
 #[derive(Clone, Copy)]
-pub(super) struct NodeDeserializer<'n> {
+pub(crate) struct NodeDeserializer<'n> {
     pub node: &'n YamlNode,
     /// The path from the top of the file to `node`, for messages.
     pub path: Path<'n>,
@@ -40,7 +40,7 @@ impl NodeDeserializer<'_> {
     fn read_scalar<T: Default>(
         &self,
         expected: &str,
-        convert: impl Fn(&super::Scalar) -> Option<T>,
+        convert: impl Fn(&crate::Scalar) -> Option<T>,
     ) -> T {
         let converted = match &self.node.content {
             YamlContent::Scalar(_) if self.node.is_null() => return T::default(),

@@ -1,8 +1,8 @@
 //! Parses rendered templates. Users' files are read by `parse` and `read`, which follow Go's YAML
 //! libraries.
 
-use super::{Dialect, FreeForm, Rules};
-use crate::diag::{Place, Problems};
+use crate::{Dialect, FreeForm, Rules};
+use fabkube_diagnostics::{Place, Problems};
 use serde::Deserialize;
 use serde_yaml::{Deserializer, Mapping, Value};
 use std::path::Path;
@@ -54,12 +54,12 @@ pub fn parse_handwritten_documents(text: &str) -> Result<Vec<Value>, LineAndMess
 
 /// Parses one handwritten YAML document, as values.yaml is read, and keeps its nulls. Fails with
 /// the line (0 if it is unknown) and the message of the first problem.
-pub(crate) fn parse_handwritten_document(text: &str) -> Result<Value, LineAndMessage> {
+pub fn parse_handwritten_document(text: &str) -> Result<Value, LineAndMessage> {
     let mut problems = Problems::new();
     let unnamed_file = Path::new("");
-    let document = super::parse(unnamed_file, text, &mut problems)
+    let document = crate::parse(unnamed_file, text, &mut problems)
         .map(|tree| tree.apply_merges(Dialect::Strict, &mut problems))
-        .and_then(|tree| super::read::<FreeForm>(&tree, Rules::STRICT, &mut problems));
+        .and_then(|tree| crate::read::<FreeForm>(&tree, Rules::STRICT, &mut problems));
     match problems.iter().next() {
         Some(problem) => {
             let line = problem.places.first().and_then(Place::line);

@@ -1,6 +1,6 @@
 //! Merges values files and sets single values by their path.
 
-use super::node::{Scalar, Style, YamlContent, YamlNode};
+use crate::node::{Scalar, Style, YamlContent, YamlNode};
 
 /// One step in the path of a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -130,9 +130,9 @@ impl YamlNode {
 
 #[cfg(test)]
 mod tests {
-    use super::super::parse::parse;
     use super::*;
-    use crate::diag::{Place, Problems};
+    use crate::parse::parse;
+    use fabkube_diagnostics::{Place, Problems};
     use std::path::Path;
 
     fn tree(file: &str, text: &str) -> YamlNode {

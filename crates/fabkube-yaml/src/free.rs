@@ -1,8 +1,8 @@
 //! Values that fabkube passes on unchanged, such as Kubernetes structures and Fabric's settings,
 //! with their places.
 
-use super::{Mapping, OrderedMap, Spanned, Value};
-use crate::diag::Place;
+use crate::{Mapping, OrderedMap, Spanned, Value};
+use fabkube_diagnostics::Place;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use std::fmt;
@@ -28,7 +28,7 @@ pub enum FreeForm {
 
 impl FreeForm {
     /// Converts plain data, and gives all its keys and values the same `place`.
-    pub(crate) fn from_value(value: &Value, place: &Place) -> Self {
+    pub fn from_value(value: &Value, place: &Place) -> Self {
         let to_spanned = |value| Spanned::new(Self::from_value(value, place), place.clone());
         match value {
             Value::Null | Value::Tagged(_) => FreeForm::Null,
@@ -51,7 +51,7 @@ impl FreeForm {
 
     /// The value as plain data without places. Keys whose value is null stay, because they remove
     /// fields in a patch.
-    pub(crate) fn to_value_with_nulls(&self) -> Value {
+    pub fn to_value_with_nulls(&self) -> Value {
         match self {
             FreeForm::List(items) => items
                 .iter()
@@ -68,7 +68,7 @@ impl FreeForm {
     }
 
     /// The entries, if this is a map.
-    pub(crate) fn entries(&self) -> Option<&FreeMap> {
+    pub fn entries(&self) -> Option<&FreeMap> {
         if let FreeForm::Map(map) = self {
             Some(map)
         } else {
@@ -201,9 +201,9 @@ impl<'de> Deserialize<'de> for FreeForm {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Dialect, Rules, parse, read, to_text};
     use super::*;
-    use crate::diag::Problems;
+    use crate::{Dialect, Rules, parse, read, to_text};
+    use fabkube_diagnostics::Problems;
     use indoc::indoc;
     use std::path::Path;
 

@@ -8,6 +8,8 @@
 //! [`read()`] then fills a serde struct (a mirror of the file), with [`Rules`] for keys and
 //! scalars. Values files are merged between the last two steps ([`YamlNode::overlay`],
 //! [`YamlNode::set`]).
+//!
+//! Start reading at [`YamlNode`], the tree that all these steps share.
 
 mod access;
 mod assign;
@@ -30,8 +32,7 @@ mod text;
 
 pub use assign::{Assignment, SetKind, parse_assignments};
 pub use choice::{VariantName, Variants};
-pub(crate) use documents::parse_handwritten_document;
-pub use documents::{parse_documents, parse_handwritten_documents};
+pub use documents::{parse_documents, parse_handwritten_document, parse_handwritten_documents};
 pub use edit::PathStep;
 pub use free::{FreeForm, FreeMap};
 pub use literal::is_printable;

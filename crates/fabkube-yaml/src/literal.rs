@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 /// Writes a string as a YAML scalar on one line: plain if no reader could misread it, otherwise in
 /// quotes.
-pub(super) fn single_line_scalar(text: &str) -> Cow<'_, str> {
+pub(crate) fn single_line_scalar(text: &str) -> Cow<'_, str> {
     if can_be_unquoted(text) {
         return text.into();
     }
@@ -33,7 +33,7 @@ pub(super) fn single_line_scalar(text: &str) -> Cow<'_, str> {
 }
 
 /// The header of a literal block (`|` with its indicators), if the text can be written as one.
-pub(super) fn block_header(text: &str) -> Option<&'static str> {
+pub(crate) fn block_header(text: &str) -> Option<&'static str> {
     if !text.contains('\n') {
         return None;
     }
@@ -68,7 +68,7 @@ fn is_whitespace_only(line: &str) -> bool {
 }
 
 /// Splits a text at `\n`, several times faster than `split` for short lines.
-pub(super) fn split_lines(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn split_lines(text: &str) -> impl Iterator<Item = &str> {
     let mut start = 0;
     memchr::memchr_iter(b'\n', text.as_bytes())
         .chain([text.len()])

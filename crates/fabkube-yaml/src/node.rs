@@ -1,7 +1,7 @@
 //! The tree of a YAML file as written, with text, order and places. `scalar` and `merge` interpret
 //! it.
 
-use crate::diag::Place;
+use fabkube_diagnostics::Place;
 use std::iter::zip;
 
 /// A YAML value as written, with its place in the file. An alias is a copy of what its anchor
@@ -33,7 +33,7 @@ pub struct Scalar {
 }
 
 impl Scalar {
-    pub(super) fn untagged(text: impl Into<String>, style: Style) -> Self {
+    pub(crate) fn untagged(text: impl Into<String>, style: Style) -> Self {
         Self {
             text: text.into(),
             style,

@@ -1,15 +1,15 @@
 //! Messages about wrong values and unknown keys, which `de` finds.
 
-use super::node::{Scalar, Style, YamlContent, YamlNode};
-use super::read::{KeyMatching, OnUnknownKey, Path, Rules};
-use super::scalar::Resolved;
-use crate::advice::Advice;
-use crate::diag::{Code, Place, Problem, Problems, closest_match};
+use crate::node::{Scalar, Style, YamlContent, YamlNode};
+use crate::read::{KeyMatching, OnUnknownKey, Path, Rules};
+use crate::scalar::Resolved;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, closest_match};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 /// The rules for reading one YAML tree, and the problems found so far.
-pub(super) struct Context {
+pub(crate) struct Context {
     pub rules: Rules,
     pub problems: RefCell<Problems>,
     /// Problems that were already reported, with the last key instead of the whole path: a value
@@ -18,7 +18,7 @@ pub(super) struct Context {
 }
 
 impl Context {
-    pub(super) fn new(rules: Rules) -> Self {
+    pub(crate) fn new(rules: Rules) -> Self {
         Self {
             rules,
             problems: RefCell::default(),
@@ -41,7 +41,7 @@ impl Context {
     }
 
     /// Reports a value of the wrong type. `expected` describes the right type, such as "a list".
-    pub(super) fn report_wrong_type(&self, node: &YamlNode, path: Path<'_>, expected: &str) {
+    pub(crate) fn report_wrong_type(&self, node: &YamlNode, path: Path<'_>, expected: &str) {
         // The examples are YAML, so someone who used `--set` is told where to write them.
         let is_from_set_option = node.place.line().is_none();
         let location_hint = match path {
@@ -108,7 +108,7 @@ impl Context {
     }
 
     /// Reports a key that the struct does not have.
-    pub(super) fn report_unknown_key(
+    pub(crate) fn report_unknown_key(
         &self,
         key: &YamlNode,
         path: Path<'_>,
@@ -176,7 +176,7 @@ impl Context {
     }
 
     /// Reports a key that Go's YAML library does not read as a string.
-    pub(super) fn report_non_string_key(&self, key: &YamlNode, path: Path<'_>) {
+    pub(crate) fn report_non_string_key(&self, key: &YamlNode, path: Path<'_>) {
         let text = key.text().unwrap_or_default();
         self.report_once(path, |path| {
             let message = format!(
@@ -190,7 +190,7 @@ impl Context {
 }
 
 /// How messages describe the expected value of a boolean field.
-pub(super) const EXPECTED_BOOLEAN: &str = "true or false";
+pub(crate) const EXPECTED_BOOLEAN: &str = "true or false";
 
 /// The help that shows how to write a value as the `expected` type, if the mistake is a common one.
 fn common_mistake_help(

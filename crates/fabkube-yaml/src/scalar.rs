@@ -1,12 +1,12 @@
 //! Resolves scalars as Go's YAML libraries do: to null, booleans, numbers or text. `convert` then
 //! applies the type of a field.
 
-use super::merge::Dialect;
-use super::node::{Scalar, Style};
+use crate::merge::Dialect;
+use crate::node::{Scalar, Style};
 
 /// A scalar, resolved without knowing the type of its field.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Resolved {
+pub(crate) enum Resolved {
     Null,
     Bool(bool),
     /// A whole number from `i64::MIN` to `u64::MAX`.
@@ -19,7 +19,7 @@ pub(super) enum Resolved {
 
 /// The tag of a scalar whose text does not match it, as in `!!int x`.
 #[derive(Debug, PartialEq)]
-pub(super) struct MismatchedTag(pub String);
+pub(crate) struct MismatchedTag(pub String);
 
 impl Scalar {
     /// Whether this is null (`prepare` and `resolve` in go-yaml).
@@ -34,7 +34,7 @@ impl Scalar {
 
     /// Resolves the scalar (`resolve` in go-yaml's resolve.go). Returns the tag as an error if the
     /// text does not match it.
-    pub(super) fn resolve(&self, dialect: Dialect) -> Result<Resolved, MismatchedTag> {
+    pub(crate) fn resolve(&self, dialect: Dialect) -> Result<Resolved, MismatchedTag> {
         const NON_SPECIFIC_TAG: &str = "!";
         if self.is_null() {
             return Ok(Resolved::Null);
@@ -88,7 +88,7 @@ fn resolve_plain(text: &str, dialect: Dialect) -> Resolved {
 
 /// Parses YAML 1.1's additional words for true and false, such as `yes` and `off`. yaml.v2 accepts
 /// them everywhere, v4 only for boolean fields.
-pub(super) fn parse_legacy_bool(text: &str) -> Option<bool> {
+pub(crate) fn parse_legacy_bool(text: &str) -> Option<bool> {
     match text {
         "y" | "Y" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" => Some(true),
         "n" | "N" | "no" | "No" | "NO" | "off" | "Off" | "OFF" => Some(false),
@@ -120,7 +120,7 @@ fn resolve_number(text: &str) -> Resolved {
 
 /// Parses an integer like Go's `strconv.ParseInt(text, 0, 64)` and `ParseUint`, without
 /// underscores: `0x`, `0b`, `0o`, and a leading 0 for octal. `None` if it is invalid or too large.
-pub(super) fn parse_go_int(text: &str) -> Option<i128> {
+pub(crate) fn parse_go_int(text: &str) -> Option<i128> {
     let (sign, unsigned) = match text.as_bytes().first()? {
         b'-' => (-1, &text[1..]),
         b'+' => (1, &text[1..]),

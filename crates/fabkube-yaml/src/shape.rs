@@ -208,8 +208,8 @@ impl<'de> MapAccess<'de> for Fields<'_> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{FreeMap, OrderedMap, Spanned};
     use super::*;
+    use crate::{FreeMap, OrderedMap, Spanned};
     use serde::Deserialize;
 
     #[derive(Default, Deserialize)]

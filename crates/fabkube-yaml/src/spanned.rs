@@ -1,6 +1,6 @@
 //! Values with their place in a file, and maps in the user's order.
 
-use crate::diag::Place;
+use fabkube_diagnostics::Place;
 use serde::de::value::SeqAccessDeserializer;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde::ser::{Serialize, Serializer};
@@ -9,9 +9,9 @@ use std::marker::PhantomData;
 use std::ops::Deref;
 
 /// The newtype name by which a [`Spanned`] asks the deserializer for its place.
-pub(super) const SPANNED_TYPE_NAME: &str = "$fabkube::yaml::Spanned";
+pub(crate) const SPANNED_TYPE_NAME: &str = "$fabkube::yaml::Spanned";
 
-/// A value and its place, for example a field `name: Spanned<String>`. Only [`super::read()`] sets
+/// A value and its place, for example a field `name: Spanned<String>`. Only [`crate::read()`] sets
 /// the place; other readers and `Default` leave it empty. Places do not matter for equality.
 #[derive(Clone, Debug, Default)]
 pub struct Spanned<T> {
@@ -77,7 +77,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
                 T::deserialize(deserializer).map(Spanned::without_place)
             }
 
-            /// [`super::read`] provides the parts of the place, and then the value.
+            /// [`crate::read`] provides the parts of the place, and then the value.
             fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Spanned<T>, A::Error> {
                 let (source_name, line, start_column, end_column, value) =
                     <(String, u32, usize, usize, T)>::deserialize(SeqAccessDeserializer::new(seq))?;

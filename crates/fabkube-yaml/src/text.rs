@@ -5,11 +5,11 @@
 //! (`yes`, `1_000`, `12:30:45`). kubectl is such a reader, because sigs.k8s.io/yaml is based on
 //! Go's yaml.v2.
 
-use super::literal::{block_header, single_line_scalar, split_lines};
+use crate::literal::{block_header, single_line_scalar, split_lines};
 use serde_yaml::Value;
 
 /// A value as a YAML document with a final line end. Every reader of YAML 1.1 or 1.2 reads the same
-/// data from it. Tags are not written, and keys must be scalars, as [`super::parse_documents()`]
+/// data from it. Tags are not written, and keys must be scalars, as [`crate::parse_documents()`]
 /// ensures.
 pub fn to_text(value: &Value) -> String {
     let mut out = String::new();
@@ -170,10 +170,9 @@ fn indent(out: &mut String, level: usize) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Rules, Typing, YamlContent, parse, parse_documents, read};
     use super::*;
-    use crate::diag::Problems;
-    use crate::yaml::{Dialect, Mapping};
+    use crate::{Dialect, Mapping, Rules, Typing, YamlContent, parse, parse_documents, read};
+    use fabkube_diagnostics::Problems;
     use indoc::indoc;
 
     /// Strings that some reader might misread, cut, fold or trim.

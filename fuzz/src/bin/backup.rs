@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::crypto::BackupKey;
-use fabkube_live::reconcile::backup::{BackupIndex, Entry, IndexFile, restore_targets};
+use fabkube_crypto::{BackupKey};
+use fabkube_backup::plan::{BackupIndex, Entry, IndexFile, restore_targets};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let key = BackupKey::random();

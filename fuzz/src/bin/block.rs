@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::channel::{Inspection, RunningConfig};
-use fabkube_model::diag::{Place, Problems};
+use fabkube_channel::{Inspection, RunningConfig};
+use fabkube_diagnostics::{Place, Problems};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
@@ -12,7 +12,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     if let Ok(inspection) = Inspection::from_bytes(bytes, &place, None, None, problems) {
         let _ = (inspection.json(), inspection.summary());
     }
-    if let Ok(block) = fabkube_generate::channel::read_genesis_block(bytes) {
+    if let Ok(block) = fabkube_channel::read_genesis_block(bytes) {
         let own = SAMPLE.with(|sample| sample.deployment.payload.configs["mychannel"].own_orgs());
         let _ = (block.msps(), block.foreign_rights(&own, None));
         drop(block.describe());

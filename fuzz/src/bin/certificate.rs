@@ -3,8 +3,8 @@
 #![no_main]
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use fabkube_generate::crypto::{Certificate, MspFolder, Revocations};
-use fabkube_model::network::FabricVersion;
+use fabkube_crypto::{Certificate, MspFolder, Revocations};
+use fabkube_network::{FabricVersion};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -18,7 +18,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
             folders.map(|folder| (format!("msp/{folder}/a.pem"), certificate.clone())),
         );
         files.insert("msp/crls/a.pem".to_owned(), list);
-        let _ = fabkube_generate::crypto::check_external_msp(&files, FabricVersion::new(2, 5, 16));
+        let _ = fabkube_crypto::check_external_msp(&files, FabricVersion::new(2, 5, 16));
 
         let msp = MspFolder::from_files(
             files

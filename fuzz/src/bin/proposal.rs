@@ -3,8 +3,8 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::channel::{ProposalState, RunningConfig, SignableUpdate};
-use fabkube_model::diag::{Place, Problems};
+use fabkube_channel::{ProposalState, RunningConfig, SignableUpdate};
+use fabkube_diagnostics::{Place, Problems};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();

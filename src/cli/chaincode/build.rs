@@ -3,11 +3,10 @@
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, progress, report, terminal};
-use fabkube_generate::chaincode::image::{BuildFailure, ImageBuilder};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::Stop;
-use fabkube_model::input::kubeconfig;
-use fabkube_model::network::ChaincodeServer;
+use fabkube_chaincode::image::{BuildFailure, ImageBuilder};
+use fabkube_diagnostics::Stop;
+use fabkube_network::ChaincodeServer;
+use fabkube_project::kubeconfig;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -20,7 +19,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let network = project_args.run_without_warnings(|problems| {
-            pipeline::load_network(&project_args.project(), problems)
+            fabkube_pipeline::load_network(&project_args.project(), problems)
         })?;
         let selected_context = self.cluster_args.kube_context(&network);
         project_args

@@ -3,10 +3,10 @@
 use crate::cli::output::check_output_is_new;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::commands::{self, PackageSelector};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::project::Project;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::FileMode;
+use fabkube_pipeline::commands::{self, PackageSelector};
+use fabkube_project::Project;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
@@ -47,7 +47,7 @@ impl PackageArgs {
         if orgs_share_package && let Some(org_package) = org_packages.first() {
             let package = &org_package.package;
             // Skip the check for private keys, because a chaincode's sources may contain test keys.
-            fs::named::write_new(&output, &package.bytes, FileMode::PublicWithoutKeyCheck)?;
+            fabkube_fs::named::write_new(&output, &package.bytes, FileMode::PublicWithoutKeyCheck)?;
             return Ok(package.id.clone());
         }
 

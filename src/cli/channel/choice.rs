@@ -1,6 +1,6 @@
 //! The options that select a channel.
 
-use fabkube_model::project::ChannelChoice;
+use fabkube_project::ChannelChoice;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct ChannelArgs {

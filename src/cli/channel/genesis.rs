@@ -5,11 +5,9 @@ use crate::cli::output::check_output_is_new;
 use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::commands;
-use fabkube_generate::pipeline::{BuildOptions, Saved};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::{Problems, Stop, advice, command};
+use fabkube_pipeline::{BuildOptions, Saved, commands};
+use fabkube_project::Project;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]

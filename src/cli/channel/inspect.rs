@@ -2,11 +2,11 @@
 
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use fabkube_generate::channel::Inspection;
-use fabkube_model::diag::{Place, Problems, Stop};
-use fabkube_model::fs::UserPath;
-use fabkube_model::network::FabricVersion;
-use fabkube_model::yaml::Spanned;
+use fabkube_channel::Inspection;
+use fabkube_diagnostics::{Place, Problems, Stop};
+use fabkube_fs::UserPath;
+use fabkube_network::FabricVersion;
+use fabkube_yaml::Spanned;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
@@ -54,7 +54,7 @@ fn requested_version(
         text.clone(),
         Place::cli_option(&format!("--fabric-version {text}")),
     );
-    fabkube_model::network::parse_fabric_version(&version_text, problems)
+    fabkube_network::parse_fabric_version(&version_text, problems)
         .map(Some)
         .ok_or(Stop::Reported)
 }

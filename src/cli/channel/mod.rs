@@ -12,9 +12,9 @@ mod update;
 use super::live;
 use super::project_args::ProjectArgs;
 use clap::Subcommand;
-use fabkube_generate::channel::AddressForm;
-use fabkube_model::diag::Stop;
-use fabkube_model::fs::{self, FileMode, UserPath};
+use fabkube_channel::AddressForm;
+use fabkube_diagnostics::Stop;
+use fabkube_fs::{FileMode, UserPath};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
@@ -87,6 +87,6 @@ fn address_form(as_written: bool) -> AddressForm {
 
 /// Writes a file, and returns a list with its path for the report. Fails if the file exists.
 fn write_new_file(file: &UserPath, bytes: &[u8]) -> Result<Vec<String>, Stop> {
-    fs::named::write_new(file, bytes, FileMode::Public)?;
+    fabkube_fs::named::write_new(file, bytes, FileMode::Public)?;
     Ok(vec![file.display().to_string()])
 }

@@ -2,7 +2,7 @@
 
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use fabkube_generate::commands;
+use fabkube_pipeline::commands;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct OrgArgs {

@@ -1,13 +1,13 @@
 //! `fabkube channel sign`: signatures of administrators for a config update.
 
 use crate::cli::project_args::ProjectArgs;
-use fabkube_generate::channel::{SignableUpdate, Wrapping};
-use fabkube_generate::commands::{self, Signers};
-use fabkube_generate::crypto::SigningIdentity;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::project::ChannelChoice;
-use fabkube_model::store::Store;
+use fabkube_channel::{SignableUpdate, Wrapping};
+use fabkube_crypto::SigningIdentity;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_fs::FileMode;
+use fabkube_pipeline::commands::{self, Signers};
+use fabkube_project::ChannelChoice;
+use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -92,9 +92,13 @@ impl Sign {
         let bytes = update.into_bytes(wrapping, envelope_sender)?;
         match &self.output {
             Some(output) => {
-                fs::named::write_new(&project_args.user_path(output), &bytes, FileMode::Public)?;
+                fabkube_fs::named::write_new(
+                    &project_args.user_path(output),
+                    &bytes,
+                    FileMode::Public,
+                )?;
             }
-            None => fs::named::write(
+            None => fabkube_fs::named::write(
                 &project_args.user_path(&self.file),
                 &bytes,
                 FileMode::Public,
@@ -105,7 +109,8 @@ impl Sign {
 
     fn check_output(&self, project_args: &ProjectArgs) -> Result<(), Stop> {
         if let Some(output) = &self.output
-            && (output == Path::new("-") || fs::named::exists(&project_args.user_path(output))?)
+            && (output == Path::new("-")
+                || fabkube_fs::named::exists(&project_args.user_path(output))?)
         {
             let message = format!("`{}` already exists or is not a file", output.display());
             let help = "use another name, or omit `-o` to add the signature to the original file";
@@ -124,7 +129,7 @@ impl Sign {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(msp_id)) => {
                 let store = Store::open_for_private_keys(&project_args.user_path(dir))?;
-                fabkube_generate::crypto::warn_of_committable_keys(&store, problems);
+                fabkube_crypto::warn_of_committable_keys(&store, problems);
                 Ok(Signers {
                     identities: SigningIdentity::read(&store, msp_id, problems)?,
                     msp_ids: vec![msp_id.clone()],

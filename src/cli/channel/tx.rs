@@ -4,9 +4,9 @@ use super::choice::ChannelArgs;
 use crate::cli::output::{Output, check_output_is_new};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::commands;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::project::Project;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_pipeline::commands;
+use fabkube_project::Project;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Tx {

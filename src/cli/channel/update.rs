@@ -5,14 +5,12 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::channel::{
-    ChannelUpdate, ConsensusState, RunningConfig, TargetConfig, UpdateFormat,
-};
-use fabkube_generate::commands::{self, ChannelUpdates};
-use fabkube_generate::pipeline::BuildOptions;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::{self, FileMode, UserPath};
-use fabkube_model::project::ChannelChoice;
+use fabkube_channel::{ChannelUpdate, ConsensusState, RunningConfig, TargetConfig, UpdateFormat};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_fs::{FileMode, UserPath};
+use fabkube_pipeline::BuildOptions;
+use fabkube_pipeline::commands::{self, ChannelUpdates};
+use fabkube_project::ChannelChoice;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -216,7 +214,7 @@ impl Update {
 fn write_updates(output: &UserPath, updates: &[ChannelUpdate]) -> anyhow::Result<()> {
     let mut new_files = Vec::new();
     for (file, update) in update_file_names(output, updates.len()).iter().zip(updates) {
-        fs::named::write_new(file, &update.bytes, FileMode::Public)?;
+        fabkube_fs::named::write_new(file, &update.bytes, FileMode::Public)?;
         new_files.push(file.display().to_string());
     }
 

@@ -2,10 +2,9 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::cluster_config::{DnsNames, ExposedHostDns};
-use fabkube_generate::pipeline;
-use fabkube_model::advice;
-use fabkube_model::words::list_at_most;
+use fabkube_diagnostics::advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_render::cluster_config::{DnsNames, ExposedHostDns};
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
@@ -17,8 +16,9 @@ pub(crate) struct Coredns {
 
 impl Coredns {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let network = project_args
-            .run_and_report(|problems| pipeline::load_network(&project_args.project(), problems))?;
+        let network = project_args.run_and_report(|problems| {
+            fabkube_pipeline::load_network(&project_args.project(), problems)
+        })?;
         let resolves_exposed_hosts = self.outside;
         let exposed_host_dns = if resolves_exposed_hosts {
             ExposedHostDns::Cluster
@@ -26,8 +26,7 @@ impl Coredns {
             ExposedHostDns::External
         };
         let dns_names = DnsNames::new(&network, exposed_host_dns);
-        let rewrite_rules =
-            fabkube_generate::cluster_config::coredns_rewrites(&network, &dns_names);
+        let rewrite_rules = fabkube_render::cluster_config::coredns_rewrites(&network, &dns_names);
 
         if !rewrite_rules.is_empty() {
             print(format!("{}\n", rewrite_rules.join("\n")))?;

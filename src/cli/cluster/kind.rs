@@ -4,9 +4,8 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use clap::builder::PossibleValue;
-use fabkube_generate::cluster_config::Proxy;
-use fabkube_model::advice;
-use fabkube_model::diag::{Code, Place, Problems, Stop};
+use fabkube_diagnostics::{Code, Place, Problems, Stop, advice};
+use fabkube_render::cluster_config::Proxy;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Kind {
@@ -82,8 +81,8 @@ impl Kind {
         problems: &mut Problems,
     ) -> Result<String, Stop> {
         const ROUND_ROBIN: &str = "rr";
-        let values = fabkube_model::input::load_values(&project_args.project(), problems)?;
-        let domain = fabkube_model::network::cluster_domain(&values, problems);
+        let values = fabkube_project::load_values(&project_args.project(), problems)?;
+        let domain = fabkube_network::cluster_domain(&values, problems);
 
         let scheduler_value = self
             .scheduler
@@ -108,7 +107,7 @@ impl Kind {
             );
         }
 
-        let cluster = fabkube_generate::cluster_config::KindCluster {
+        let cluster = fabkube_render::cluster_config::KindCluster {
             workers: usize::from(self.workers),
             proxy,
             domain: &domain,

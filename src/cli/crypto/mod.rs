@@ -13,10 +13,9 @@ use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
-use fabkube_generate::commands;
-use fabkube_generate::pipeline::{BuildMode, BuildOptions};
-use fabkube_model::lock::LockPolicy;
-use fabkube_model::words::count;
+use fabkube_diagnostics::words::count;
+use fabkube_pipeline::{BuildMode, BuildOptions, commands};
+use fabkube_project::lock::LockPolicy;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {

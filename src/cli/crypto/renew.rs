@@ -4,16 +4,15 @@ use super::revoke;
 use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::commands;
-use fabkube_generate::crypto::{
+use fabkube_crypto::{
     CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalSelection, Renewed,
     ReplacedCa, SanRetention,
 };
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Period;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::Period;
+use fabkube_pipeline::commands;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

@@ -3,11 +3,10 @@
 use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::commands;
-use fabkube_generate::pipeline::Saved;
-use fabkube_model::project::Project;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::{Saved, commands};
+use fabkube_project::Project;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]

@@ -4,10 +4,10 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
-use fabkube_generate::commands;
-use fabkube_generate::crypto::Revoked;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command};
+use fabkube_crypto::Revoked;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::commands;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

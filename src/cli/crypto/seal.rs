@@ -3,12 +3,11 @@
 use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
-use fabkube_generate::commands;
-use fabkube_generate::crypto::{Audience, Identities, Recipient, SealCounts, UnsealCounts};
-use fabkube_model::advice;
-use fabkube_model::diag::{Code, Place, Problem, Stop};
-use fabkube_model::fs::{self, SecretBytes};
-use fabkube_model::words::count;
+use fabkube_crypto::{Audience, Identities, Recipient, SealCounts, UnsealCounts};
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem, Stop, advice};
+use fabkube_fs::SecretBytes;
+use fabkube_pipeline::commands;
 use std::path::PathBuf;
 
 /// The environment variable that holds the content of an identity file, for `unseal` without `-i`.
@@ -100,7 +99,7 @@ fn parse_recipients(
             // A value that is not a public key may name a file of public keys.
             Err(parse_error) => {
                 let path = project_args.user_path(value);
-                let Ok(Some(bytes)) = fs::named::read(&path) else {
+                let Ok(Some(bytes)) = fabkube_fs::named::read(&path) else {
                     return Err(invalid_recipient(option, parse_error));
                 };
                 // Treat the content as secret, in case the user has named a private key by mistake.
@@ -114,10 +113,10 @@ fn parse_recipients(
 
 fn parse_recipients_file(
     option: &str,
-    path: &fs::UserPath,
+    path: &fabkube_fs::UserPath,
     content: &SecretBytes,
 ) -> Result<Vec<Recipient>, Stop> {
-    if fs::named::is_reached_through_repository(path)? {
+    if fabkube_fs::named::is_reached_through_repository(path)? {
         return Err(option_error(
             option,
             "a pull request could add recipients to a file in your repository",
@@ -176,7 +175,8 @@ impl UnsealArgs {
     fn load_identities(&self, project_args: &ProjectArgs) -> Result<Identities, Stop> {
         let mut sources = Vec::new();
         for key_file in &self.identity {
-            let content = fs::named::read(&project_args.user_path(key_file))?.map(SecretBytes::new);
+            let content =
+                fabkube_fs::named::read(&project_args.user_path(key_file))?.map(SecretBytes::new);
             sources.push((key_file.display().to_string(), content));
         }
         if sources.is_empty() {

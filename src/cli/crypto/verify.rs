@@ -2,9 +2,9 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
-use fabkube_generate::commands;
-use fabkube_generate::crypto::KeyRequirement;
-use fabkube_model::words::count;
+use fabkube_crypto::KeyRequirement;
+use fabkube_diagnostics::words::count;
+use fabkube_pipeline::commands;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

@@ -4,22 +4,18 @@ use super::live_args::ClusterAccess;
 use super::signals::interrupted;
 use super::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report;
 use crate::cli::terminal::one_line;
-use crate::cli::{Exit, duration};
-use fabkube_generate::desired::Key;
-use fabkube_live::cluster::{self, Backoff, Cluster, EventKind, JobStanding};
-use fabkube_live::deploy;
-use fabkube_live::engine::{AgentLoop, LoadedAgent, load_agent};
-use fabkube_live::reconcile::older;
-use fabkube_live::reconcile::progress::Ending;
-use fabkube_live::reconcile::{AgentTask, history};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::agent::OPERATOR_PORT;
-use fabkube_model::network::backup::BackupLocation;
-use fabkube_model::network::names;
-use fabkube_model::{advice, command};
+use crate::cli::{Exit, duration, report};
+use fabkube_deploy::controller::{AgentLoop, LoadedAgent, load_agent};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_kubernetes::{Backoff, Cluster, EventKind, JobStanding};
+use fabkube_network::agent::OPERATOR_PORT;
+use fabkube_network::backup::BackupLocation;
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::progress::Ending;
+use fabkube_reconcile::{AgentTask, history, older};
 use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -96,7 +92,7 @@ impl Args {
                 Task::Flow { timeout, .. } => Box::pin(run_flow(loaded_agent, *timeout)).await,
                 Task::Backup { keep, store } => {
                     let terminal = Terminal::new(project_args);
-                    let backup = deploy::run_scheduled_backup(
+                    let backup = fabkube_backup::run_scheduled_backup(
                         &loaded_agent,
                         &self.bundle,
                         store,
@@ -196,7 +192,7 @@ async fn become_only_agent(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()
             Ok(JobStanding::Current) => return Ok(()),
             // An outdated Job has deleted itself.
             Ok(JobStanding::Outdated) => return Err(Exit(RETRY_EXIT_CODE).into()),
-            Err(error @ cluster::Error::Forbidden(_)) => {
+            Err(error @ fabkube_kubernetes::Error::Forbidden(_)) => {
                 // kubectl may not have applied the Role yet.
                 let should_retry = backoff.wait_for_retry().await;
                 if !should_retry {
@@ -234,7 +230,7 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
         return Ok(());
     }
 
-    let (_, reason) = fabkube_live::engine::outcome_and_reason(&ending);
+    let (_, reason) = fabkube_deploy::controller::outcome_and_reason(&ending);
     let reason = one_line(&reason.unwrap_or_default());
     let remedy = match &ending {
         Ending::Refused(plan) => format!(
@@ -248,7 +244,7 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
         ),
     };
 
-    let error = deploy::Error::NotConverged(ending.into(), timeout);
+    let error = fabkube_deploy::Error::NotConverged(ending.into(), timeout);
     // Only the printed details are needed, because the Job has its own remedy and exit code.
     super::ending::explain_deploy_error(error, project_args);
     report::print_error_or_warning(format!("stopped: {reason}{remedy}"));
@@ -259,7 +255,7 @@ async fn run_flow(loaded_agent: LoadedAgent, timeout: Duration) -> anyhow::Resul
     let agent_loop = AgentLoop::new(loaded_agent, history::RunKind::Flow);
     match Box::pin(agent_loop.run_once(timeout, interrupted())).await {
         Some(Ending::Done) => Ok(()),
-        Some(ending) => Err(deploy::Error::NotConverged(ending.into(), timeout).into()),
+        Some(ending) => Err(fabkube_deploy::Error::NotConverged(ending.into(), timeout).into()),
         // After an interruption, Argo starts another pod.
         None => Err(Exit(RETRY_EXIT_CODE).into()),
     }

@@ -7,13 +7,12 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
-use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Message, UserInterface};
-use fabkube_live::engine::backup;
-use fabkube_live::reconcile::PlanInput;
-use fabkube_live::reconcile::backup::{BackupIndex, SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
-use fabkube_model::diag::Problem;
-use fabkube_model::words::timestamp;
-use fabkube_model::{advice, command};
+use fabkube_backup::plan::{BackupIndex, SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
+use fabkube_backup::{BackupAccess, BackupSession, transfer};
+use fabkube_deploy::{AppliedBy, Message, UserInterface};
+use fabkube_diagnostics::words::timestamp;
+use fabkube_diagnostics::{Problem, advice, command};
+use fabkube_reconcile::PlanInput;
 use std::time::Duration;
 
 #[derive(Debug, clap::Subcommand)]
@@ -192,9 +191,9 @@ impl Command {
                     AppliedBy::Fabkube
                 };
                 let unusable_copies = if restore.allow_destructive {
-                    backup::UnusableCopies::Accept
+                    transfer::UnusableCopies::Accept
                 } else {
-                    backup::UnusableCopies::Refuse
+                    transfer::UnusableCopies::Refuse
                 };
                 Box::pin(session.restore(&restore.name, applied_by, unusable_copies, terminal))
                     .await?;
@@ -262,7 +261,7 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
     for name in session.store.backup_names().await? {
         rows.push(match session.store.open_index(&name).await {
             Ok(index) => Row::new(index, &session.input),
-            Err(backup::Error::Refused(problem)) => Row {
+            Err(transfer::Error::Refused(problem)) => Row {
                 content: describe_problem(&name, &problem),
                 name,
                 ..Row::default()

@@ -7,11 +7,9 @@ use crate::cli::report::ErrorWithAdvice;
 use crate::cli::terminal::{self, one_line};
 use crate::cli::{duration, report};
 use anyhow::bail;
-use fabkube_live::engine::{Caller, Reply, TransactionOutcome};
-use fabkube_live::ledger::NodeFailure;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::words::{count, list_names_or_fallback};
-use fabkube_model::{advice, command};
+use fabkube_deploy::controller::{Caller, NodeFailure, Reply, TransactionOutcome};
+use fabkube_diagnostics::words::{count, list_names_or_fallback};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabric_client::Error;
 use fabric_client::deliver::Commit;
 use fabric_client::proposal::Invocation;
@@ -76,7 +74,7 @@ impl Transient {
             return Ok((key.to_owned(), value.into()));
         };
 
-        match fabkube_model::fs::named::read(&project_args.user_path(file)) {
+        match fabkube_fs::named::read(&project_args.user_path(file)) {
             Ok(Some(content)) => Ok((key.to_owned(), content)),
             // Drop the error, which quotes the file name: it may be a secret that begins with `@`.
             Ok(None) | Err(_) => Err(report_invalid(&format!(

@@ -7,15 +7,14 @@ use crate::cli::report::ErrorWithAdvice;
 use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
-use fabkube_live::deploy::{Error, WaitingProposal};
-use fabkube_live::engine::backup;
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::{Action, Step, Wait};
-use fabkube_live::reconcile::progress::Ending;
-use fabkube_live::reconcile::status::Finding;
-use fabkube_model::diag::{Problem, Stop};
-use fabkube_model::words::{count, list_at_most};
-use fabkube_model::{advice, command};
+use fabkube_backup::transfer;
+use fabkube_deploy::{Error, WaitingProposal};
+use fabkube_diagnostics::words::{count, list_at_most};
+use fabkube_diagnostics::{Problem, Stop, advice, command};
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::{Action, Step, Wait};
+use fabkube_reconcile::progress::Ending;
+use fabkube_reconcile::status::Finding;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -40,27 +39,27 @@ pub(super) fn explain_deploy_error(error: Error, project_args: &ProjectArgs) -> 
 
 /// Turns an error of `backup` or `repair` into the error that sets the exit code, with its remedy.
 pub(super) fn explain_backup_error(
-    error: backup::Error,
+    error: transfer::Error,
     project_args: &ProjectArgs,
 ) -> anyhow::Error {
     let message = one_line(&error.to_string());
     match error {
-        backup::Error::Cluster(error) => error.into(),
-        backup::Error::Deploy(error) => explain_deploy_error(error, project_args),
-        backup::Error::Refused(problem) => fail_with_problems(project_args, &[*problem]),
-        backup::Error::Store(_) => anyhow!(
+        transfer::Error::Cluster(error) => error.into(),
+        transfer::Error::Deploy(error) => explain_deploy_error(error, project_args),
+        transfer::Error::Refused(problem) => fail_with_problems(project_args, &[*problem]),
+        transfer::Error::Store(_) => anyhow!(
             "{message}\n  \
              help: check `backup` in values.yaml, the store's free space, and that its credentials \
              may list, read, write and delete files (`fabkube explain backup`)"
         ),
-        backup::Error::Interrupted => signals::report_interruption("interrupted"),
-        backup::Error::TimedOut(_) => ErrorWithAdvice(advice!(
+        transfer::Error::Interrupted => signals::report_interruption("interrupted"),
+        transfer::Error::TimedOut(_) => ErrorWithAdvice(advice!(
             "{message}\n  \
              help: {} shows why; correct that, and run the command again",
             command::status()
         ))
         .into(),
-        backup::Error::Failed(_) => {
+        transfer::Error::Failed(_) => {
             anyhow!("{message}\n  help: run the command again")
         }
     }
@@ -144,7 +143,7 @@ fn report_waiting_for_others(
 
 /// Prints why the network does not equal the files, and returns the error for the exit code.
 fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration) -> anyhow::Error {
-    let (_, reason) = fabkube_live::engine::outcome_and_reason(&ending);
+    let (_, reason) = fabkube_deploy::controller::outcome_and_reason(&ending);
     let reason = one_line(&reason.unwrap_or_default());
     match ending {
         // These are not failures, so they should not arrive here.

@@ -5,10 +5,9 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
-use fabkube_live::engine::Caller;
-use fabkube_model::diag::{Code, Problem, Stop, closest_match};
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use fabkube_deploy::controller::Caller;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, Stop, advice, closest_match, command};
 use fabric_client::proposal::Invocation;
 use std::time::Duration;
 

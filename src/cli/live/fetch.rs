@@ -4,10 +4,9 @@ use crate::cli::live::live_args::CallerArgs;
 use crate::cli::output::check_output_is_new;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::channel::Inspection;
-use fabkube_model::diag::Place;
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::guard;
+use fabkube_channel::Inspection;
+use fabkube_diagnostics::Place;
+use fabkube_fs::{FileMode, key_detection};
 use fabric_client::deliver::BlockPosition;
 use std::path::PathBuf;
 
@@ -49,7 +48,7 @@ impl Fetch {
                 if let Some(file) = &self.output {
                     let bytes = block.to_bytes();
                     let mode = choose_file_mode(&bytes, &block_label);
-                    fs::named::write_new(&project_args.user_path(file), &bytes, mode)?;
+                    fabkube_fs::named::write_new(&project_args.user_path(file), &bytes, mode)?;
                     report::line(format!("wrote {block_label} to {}", file.display()));
                     return Ok(());
                 }
@@ -72,7 +71,7 @@ impl Fetch {
 fn choose_file_mode(bytes: &[u8], block_label: &str) -> FileMode {
     // `FileMode::Public` refuses private keys. Without this fallback, any member could
     // prevent config updates by putting a key into the ledger.
-    if guard::contains_private_key(bytes) {
+    if key_detection::contains_private_key(bytes) {
         report::print_error_or_warning(format!(
             "warning: {block_label} contains a private key, which all members can read"
         ));

@@ -7,10 +7,10 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
-use fabkube_generate::desired::Desired;
-use fabkube_live::cluster::{self, Cluster};
-use fabkube_live::reconcile::history::HistoryEntry;
-use fabkube_model::words::format_minute;
+use fabkube_diagnostics::words::format_minute;
+use fabkube_kubernetes::Cluster;
+use fabkube_pipeline::desired::Desired;
+use fabkube_reconcile::history::HistoryEntry;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -54,7 +54,7 @@ impl Args {
 pub(super) async fn fetch_runs(
     desired: &Desired,
     cluster: &Cluster,
-) -> Result<Vec<HistoryEntry>, cluster::Error> {
+) -> Result<Vec<HistoryEntry>, fabkube_kubernetes::Error> {
     let mut entries = Vec::new();
     for namespace in desired.namespaces() {
         entries.extend(cluster.history(&desired.name, namespace).await?);

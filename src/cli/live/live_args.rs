@@ -4,17 +4,13 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{self, ErrorWithAdvice, Reporter};
 use crate::cli::terminal::one_line;
-use fabkube_generate::commands::{self, CallerOptions};
-use fabkube_generate::crypto::Wallet;
-use fabkube_generate::desired::{Desired, ProjectFacts};
-use fabkube_generate::pipeline;
-use fabkube_live::cluster::{self, Cluster};
-use fabkube_live::deploy;
-use fabkube_live::engine::{Caller, Live};
-use fabkube_live::ledger::NodeFailure;
-use fabkube_model::diag::{Severity, Stop};
-use fabkube_model::network::Network;
-use fabkube_model::{advice, command};
+use fabkube_crypto::Wallet;
+use fabkube_deploy::controller::{Caller, Live, NodeFailure};
+use fabkube_diagnostics::{Severity, Stop, advice, command};
+use fabkube_kubernetes::Cluster;
+use fabkube_network::Network;
+use fabkube_pipeline::commands::{self, CallerOptions};
+use fabkube_pipeline::desired::{Desired, ProjectFacts};
 use fabric_client::Error;
 use std::rc::Rc;
 
@@ -47,7 +43,7 @@ pub(super) fn desired_network(
 ) -> anyhow::Result<Desired> {
     let project = project_args.project();
     let genesis_blocks = project_args.run_without_warnings(|problems| {
-        pipeline::locked_genesis_fingerprints(&project, problems)
+        fabkube_pipeline::locked_genesis_fingerprints(&project, problems)
     })?;
     Ok(Desired::new(network, wallets, genesis_blocks))
 }
@@ -94,7 +90,7 @@ impl ClusterAccess {
     pub(crate) fn run_with_optional_cluster(
         &self,
         project_args: &ProjectArgs,
-        command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
+        command: impl AsyncFnOnce(Result<Cluster, fabkube_kubernetes::Error>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         block_on(self.with_cluster(project_args, command))
     }
@@ -106,14 +102,15 @@ impl ClusterAccess {
         project_args: &ProjectArgs,
         command: impl AsyncFnOnce(Cluster) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let command_with_clock_check = async |cluster: Result<Cluster, cluster::Error>| {
-            let mut cluster = cluster?;
-            cluster.measure_clock_skew().await;
-            match cluster.clock_skew_problem() {
-                Some(problem) => Err(Stop::from(problem).into()),
-                None => command(cluster).await,
-            }
-        };
+        let command_with_clock_check =
+            async |cluster: Result<Cluster, fabkube_kubernetes::Error>| {
+                let mut cluster = cluster?;
+                cluster.measure_clock_skew().await;
+                match cluster.clock_skew_problem() {
+                    Some(problem) => Err(Stop::from(problem).into()),
+                    None => command(cluster).await,
+                }
+            };
         self.with_cluster(project_args, command_with_clock_check)
             .await
     }
@@ -121,7 +118,7 @@ impl ClusterAccess {
     async fn with_cluster(
         &self,
         project_args: &ProjectArgs,
-        command: impl AsyncFnOnce(Result<Cluster, cluster::Error>) -> anyhow::Result<()>,
+        command: impl AsyncFnOnce(Result<Cluster, fabkube_kubernetes::Error>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let context = self.context.as_deref();
         project_args.reporter.set_kube_context(context);
@@ -132,16 +129,16 @@ impl ClusterAccess {
 
     fn explain_error(error: anyhow::Error, project_args: &ProjectArgs) -> anyhow::Error {
         // Unwrap these errors first, because they can contain a cluster error or a node failure.
-        let error = match error.downcast::<fabkube_live::engine::backup::Error>() {
+        let error = match error.downcast::<fabkube_backup::transfer::Error>() {
             Ok(backup_error) => super::ending::explain_backup_error(backup_error, project_args),
             Err(error) => error,
         };
-        let error = match error.downcast::<deploy::Error>() {
+        let error = match error.downcast::<fabkube_deploy::Error>() {
             Ok(deploy_error) => super::ending::explain_deploy_error(deploy_error, project_args),
             Err(error) => error,
         };
 
-        if let Some(cluster_error) = error.downcast_ref::<cluster::Error>() {
+        if let Some(cluster_error) = error.downcast_ref::<fabkube_kubernetes::Error>() {
             let text = one_line(&cluster_error.to_string());
             ErrorWithAdvice(advice!("{text}\n  help: {}", cluster_error.help())).into()
         } else if let Some(failure) = error.downcast_ref::<NodeFailure>() {

@@ -5,11 +5,10 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal;
 use anyhow::bail;
-use fabkube_live::cluster::{LogRequest, PodSelector};
-use fabkube_model::diag::{Code, Place, Problem, Stop};
-use fabkube_model::network::{Network, Org, PackageContent, Workload, names};
-use fabkube_model::words::list_names_or_fallback;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem, Stop, advice, command};
+use fabkube_kubernetes::{LogRequest, PodSelector};
+use fabkube_network::{Network, Org, PackageContent, Workload, names};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

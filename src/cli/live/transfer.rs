@@ -2,8 +2,8 @@
 
 use crate::cli::progress::TerminalProgress;
 use crate::cli::report::Reporter;
-use fabkube_live::deploy::CopyProgress;
-use fabkube_model::advice::Advice;
+use fabkube_deploy::CopyProgress;
+use fabkube_diagnostics::advice::Advice;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 
 /// A progress bar for the bytes of copied volumes. It also prints a line for each copy, which is

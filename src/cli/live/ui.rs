@@ -1,4 +1,4 @@
-//! `fabkube ui`: connects the pages of `fabkube_live::ui` to the project and its cluster.
+//! `fabkube ui`: connects the pages of `fabkube_explorer::ui` to the project and its cluster.
 
 use super::apply::{self, PlanArgs};
 use super::connect::ANY_FREE_PORT;
@@ -7,20 +7,21 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use anyhow::Context;
-use fabkube_generate::commands::CallerOptions;
-use fabkube_generate::crypto::Wallet;
-use fabkube_generate::desired::ProjectFacts;
-use fabkube_generate::graph::Graph;
-use fabkube_live::cluster::{self, Cluster};
-use fabkube_live::deploy::{self, DeployTarget};
-use fabkube_live::engine::{Caller, Live, Peers};
-use fabkube_live::reconcile::history::HistoryEntry;
-use fabkube_live::reconcile::status::Status;
-use fabkube_live::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
-use fabkube_model::fs::{self, FileMode, UserPath};
-use fabkube_model::input::watch::InputWatcher;
-use fabkube_model::network::Network;
-use fabkube_model::{advice, command};
+use fabkube_crypto::Wallet;
+use fabkube_deploy::DeployTarget;
+use fabkube_deploy::controller::{Caller, Live};
+use fabkube_diagnostics::{advice, command};
+use fabkube_explorer::ledger::Peers;
+use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
+use fabkube_fs::{FileMode, UserPath};
+use fabkube_kubernetes::Cluster;
+use fabkube_network::Network;
+use fabkube_pipeline::commands::CallerOptions;
+use fabkube_pipeline::desired::ProjectFacts;
+use fabkube_project::watch::InputWatcher;
+use fabkube_reconcile::history::HistoryEntry;
+use fabkube_reconcile::status::Status;
+use fabkube_render::graph::Graph;
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 use std::time::Duration;
@@ -208,12 +209,12 @@ impl Session<'_> {
         let mut target = DeployTarget::new(prepared_project, self.live.cluster.clone());
         match target.adopt_cluster_ca_stages().await {
             Ok(()) => Ok(CachedTarget::Deployable(Box::new(target))),
-            Err(deploy::Error::Cluster(error)) => Err(self.message_with_help(&error)),
+            Err(fabkube_deploy::Error::Cluster(error)) => Err(self.message_with_help(&error)),
             Err(_) => Ok(CachedTarget::InvalidFiles),
         }
     }
 
-    fn message_with_help(&self, error: &cluster::Error) -> String {
+    fn message_with_help(&self, error: &fabkube_kubernetes::Error) -> String {
         format!(
             "{error}: {}",
             self.project_args.reporter.format_advice(&error.help())
@@ -226,7 +227,8 @@ impl Session<'_> {
 fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
     let dir = tempfile::tempdir().ok()?;
     let file = UserPath::without_project(dir.path()).join("fabkube.html");
-    fs::named::write_new(&file, server.launcher_html().as_bytes(), FileMode::Secret).ok()?;
+    fabkube_fs::named::write_new(&file, server.launcher_html().as_bytes(), FileMode::Secret)
+        .ok()?;
 
     let program = match std::env::consts::OS {
         "macos" => "open",

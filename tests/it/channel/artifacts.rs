@@ -1,9 +1,9 @@
 //! `channel genesis`, `tx` and `anchors` on the command line: what they generate, where, and for
-//! which Fabric version. The tests in `crates/fabkube-generate/src/channel` cover block contents.
+//! which Fabric version. The tests in `crates/fabkube-channel` cover block contents.
 
 use crate::support::{Project, block};
-use fabkube_generate::{desired, pipeline};
-use fabkube_model::diag::Problems;
+use fabkube_diagnostics::Problems;
+use fabkube_pipeline::desired;
 use indoc::indoc;
 
 const SYSTEM_CHANNEL: &str = indoc! {"
@@ -213,8 +213,8 @@ fn peers_do_not_join_a_channel_because_their_org_is_listed_under_orderer() {
         "- *OrdererOrg\n        - *Org1\n        - *Org2",
     );
     folder.append("network.yaml", "      orgs: [Org1]\n");
-    let project = fabkube_model::project::Project::in_dir(folder.path());
-    let network = pipeline::load_network(&project, &mut Problems::new()).unwrap();
+    let project = fabkube_project::Project::in_dir(folder.path());
+    let network = fabkube_pipeline::load_network(&project, &mut Problems::new()).unwrap();
     let members = |name: &str| -> Vec<&str> {
         let channel = network.channels.iter().find(|channel| channel.name == name);
         network

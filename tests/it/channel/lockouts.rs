@@ -2,7 +2,7 @@
 
 use crate::render::jobs::endorsers;
 use crate::support::{Project, Ran, indented};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use indoc::indoc;
 
 const WRITERS: &str = r#"Writers: {Type: Signature, Rule: "OR('OrdererMSP.member')"}"#;
@@ -159,7 +159,7 @@ fn a_chaincode_that_cannot_be_deployed_is_an_error_unless_it_is_allowed() {
             "the ACL of `_lifecycle/Commit",
         ),
     ];
-    for (file, old, new, reason) in sweep::cases(cases, 4) {
+    for (file, old, new, reason) in test_sampling::cases(cases, 4) {
         let sound = project.read(file);
         project.replace(file, old, new);
         let report = project.fabkube("check").wrong().stdout;

@@ -2,7 +2,7 @@
 
 use crate::apply::{command_in, run_in, server_with_headers};
 use crate::support::{Project, copy_tree, root};
-use fabkube_model::clock;
+use fabkube_project::clock;
 use time::Duration;
 use time::format_description::well_known::Rfc2822;
 

@@ -2,7 +2,7 @@
 //! covers invalid input.
 
 use crate::support::{Project, Ran, read, root};
-use fabkube_model::diag::Code;
+use fabkube_diagnostics::Code;
 use indoc::indoc;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

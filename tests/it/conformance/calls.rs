@@ -11,7 +11,7 @@ use crate::client::{Nodes, Scenario, USERS, VERSIONS};
 use crate::crypto::authorities::{ED25519, Key, P384, openssl};
 use crate::support::objects::IntOrString;
 use crate::support::{Project, blessing, indented, root};
-use fabkube_generate::crypto::{Credentials, Wallet};
+use fabkube_crypto::{Credentials, Wallet};
 use fabric_client::Error;
 use fabric_client::endpoint::{ClientTls, Endpoint};
 use fabric_client::peer::PeerClient;
@@ -172,10 +172,10 @@ impl Network {
 
         replace_keys(&project, USERS[1], P384);
         replace_keys(&project, USERS[2], ED25519);
-        let files = fabkube_model::project::Project::in_dir(project.path());
-        let (_, wallets) = fabkube_generate::commands::load_wallets(
+        let files = fabkube_project::Project::in_dir(project.path());
+        let (_, wallets) = fabkube_pipeline::commands::load_wallets(
             &files,
-            &mut fabkube_model::diag::Problems::new(),
+            &mut fabkube_diagnostics::Problems::new(),
         )
         .unwrap();
 

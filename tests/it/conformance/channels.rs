@@ -4,7 +4,7 @@
 use super::by_hand::{ByHand, Orderer, Org, Start, fabric};
 use super::programs::{passed, programs_from, programs_of, programs_with_system_channel};
 use crate::support::{Project, indented};
-use fabkube_model::network::FabricVersion;
+use fabkube_network::FabricVersion;
 use indoc::indoc;
 use std::time::Instant;
 

@@ -8,7 +8,7 @@ use super::pod::Pod;
 use super::process::{Access, PATIENCE, PAUSE, Process};
 use super::programs::tools_of_jobs;
 use crate::support::{Project, read, write_program};
-use fabkube_model::network::agent::KEYS_MOUNT_PATH;
+use fabkube_network::agent::KEYS_MOUNT_PATH;
 use std::path::PathBuf;
 use std::time::Instant;
 

@@ -4,7 +4,6 @@ use crate::support::Project;
 use crate::support::objects::{
     ByteString, ConfigMap, EndpointSlice, Object, Secret, Service, StatefulSet,
 };
-use fabkube_model::yaml;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -36,7 +35,7 @@ impl Manifests {
     /// Parses the output of `fabkube render`.
     pub fn read(stream: &str) -> Self {
         let mut manifests = Self::default();
-        for document in yaml::parse_documents(stream)
+        for document in fabkube_yaml::parse_documents(stream)
             .unwrap_or_else(|(line, e)| panic!("line {line} of the stream: {e}"))
         {
             match document.get("kind").and_then(|kind| kind.as_str()) {
@@ -165,19 +164,19 @@ pub fn namespace_of(object: &impl Object) -> &str {
         .expect("an object has a namespace")
 }
 
-fn json(document: &yaml::Value) -> serde_json::Value {
+fn json(document: &fabkube_yaml::Value) -> serde_json::Value {
     serde_json::to_value(document).expect("an object is JSON")
 }
 
-fn is_dashboard(document: &yaml::Value) -> bool {
+fn is_dashboard(document: &fabkube_yaml::Value) -> bool {
     document["metadata"]["labels"]
         .get("grafana_dashboard")
         .is_some()
 }
 
-fn typed<T: DeserializeOwned>(document: &yaml::Value) -> T {
+fn typed<T: DeserializeOwned>(document: &fabkube_yaml::Value) -> T {
     serde_json::from_value(json(document))
-        .unwrap_or_else(|e| panic!("{e} in {}", yaml::to_text(document)))
+        .unwrap_or_else(|e| panic!("{e} in {}", fabkube_yaml::to_text(document)))
 }
 
 fn named<'a, T: Object>(objects: &'a [T], name: &str) -> &'a T {

@@ -7,9 +7,9 @@ use super::programs::{programs_from, say, version};
 use crate::client::{Nodes, Scenario};
 use crate::ledger::{Recorded, ledger_of, state};
 use crate::support::forgery::{self, Forgery, Impostor, field, pair, put};
-use fabkube_live::ledger::{LedgerBrowser, LedgerIndex};
-use fabkube_model::diag::NoProgress;
-use fabkube_model::sweep;
+use fabkube_diagnostics::NoProgress;
+use fabkube_explorer::ledger::{LedgerBrowser, LedgerIndex};
+use fabkube_project::test_sampling;
 use fabric_client::orderer::OrdererClient;
 use fabric_client::peer::PeerClient;
 use fabric_client::proposal::Invocation;
@@ -46,7 +46,7 @@ async fn the_state_equals_that_of_the_peer() {
     let source = peer.blocks(CHANNEL);
     let mut stream = source.follow(0).map(Result::unwrap);
     let mut blocks: Vec<_> = stream.by_ref().take(honest).collect().await;
-    let seed = sweep::seed();
+    let seed = test_sampling::seed();
     let rng = &mut Rng::with_seed(seed);
     let mut valid = 0;
     for _ in 0..ROUNDS {

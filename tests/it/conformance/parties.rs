@@ -3,11 +3,10 @@
 
 use super::cluster::{Cluster, Peers, World};
 use super::jobs::{CHAINCODES, CHANNELS, Jobs, ORDERERS, PEERS};
-use super::lifecycle;
 use super::manifests::Manifests;
-use super::net;
 use super::network::{leave_couchdb_out, no_secret_is_logged};
 use super::programs::{ccaas_builder, passed, programs_from};
+use super::{lifecycle, net};
 use crate::import::parties::by_common_names;
 use crate::support::{Project, indented, root, unlines};
 use indoc::formatdoc;

@@ -2,7 +2,7 @@
 //! version.
 
 use crate::support::path_from;
-use fabkube_model::network::FabricVersion;
+use fabkube_network::FabricVersion;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -10,7 +10,7 @@ use super::pod::Pod;
 use super::process::FABRIC_PATIENCE;
 use super::programs::{passed, programs, programs_with_system_channel, say, version};
 use crate::support::{Project, indented, words};
-use fabkube_model::network::FabricVersion;
+use fabkube_network::FabricVersion;
 use indoc::indoc;
 use std::path::Path;
 use std::time::Instant;

@@ -3,8 +3,8 @@
 use crate::support::Project;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::crypto::{Certificate, MspFolder, Revocations, rotation_in_cluster};
-use fabkube_model::lock::RotationStage;
+use fabkube_crypto::{Certificate, MspFolder, Revocations, rotation_in_cluster};
+use fabkube_project::lock::RotationStage;
 use std::collections::{BTreeMap, BTreeSet};
 
 const ORG: &str = "crypto-config/peerOrganizations/org1.example.com";

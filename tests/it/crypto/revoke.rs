@@ -1,7 +1,7 @@
 //! Named users, revocations and new keys, without a cluster.
 
 use crate::support::Project;
-use fabkube_generate::crypto::{Certificate, MspFolder, Revocations};
+use fabkube_crypto::{Certificate, MspFolder, Revocations};
 use indoc::indoc;
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_ASN1_SIGNING, EcdsaKeyPair};

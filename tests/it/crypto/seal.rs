@@ -2,9 +2,9 @@
 
 use super::certificates::run_unprivileged;
 use crate::support::{Project, Ran, read, root};
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::fs::UserPath;
-use fabkube_model::store::Store;
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_fs::UserPath;
+use fabkube_project::store::Store;
 use indoc::indoc;
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -41,7 +41,7 @@ fn sealed() -> Project {
 /// The files that git would have.
 fn committed(project: &Project) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = project.tree("");
-    files.retain(|_, bytes| !fabkube_model::guard::contains_private_key(bytes));
+    files.retain(|_, bytes| !fabkube_fs::key_detection::contains_private_key(bytes));
     files
 }
 
@@ -264,7 +264,7 @@ fn scheduled_backups_get_no_identity() {
     let secret = project.run(&render).ok().stdout;
     assert!(
         secret.contains("hmacKey")
-            && !fabkube_model::guard::contains_private_key(secret.as_bytes())
+            && !fabkube_fs::key_detection::contains_private_key(secret.as_bytes())
     );
 
     let redacted = [&render[..], &["--secrets", "redact"]].concat();
@@ -339,7 +339,7 @@ fn checks_of_plain_and_of_sealed_keys_warn_if_the_repository_is_unreadable() {
     seal(&project).ok();
     let store = Store::open(&UserPath::without_project(project.join("crypto-config"))).unwrap();
     let mut problems = Problems::new();
-    fabkube_generate::crypto::warn_of_unsealed_keys(&store, &mut problems).unwrap();
+    fabkube_crypto::warn_of_unsealed_keys(&store, &mut problems).unwrap();
     let codes: Vec<_> = problems.iter().map(|problem| problem.code).collect();
     assert_eq!(codes, [Code::UnreadableRepository]);
 }

@@ -1,7 +1,7 @@
 //! The generated pages in docs/ match the program.
 
 use crate::support::{compare_with_file, root};
-use fabkube_model::diag::Code;
+use fabkube_diagnostics::Code;
 
 #[test]
 fn cli_reference_matches_help() {

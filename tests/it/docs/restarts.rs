@@ -3,7 +3,7 @@
 
 use crate::render::values::{Objects, render, sample};
 use crate::support::{Project, read, root};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use indoc::indoc;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -98,7 +98,7 @@ fn settings_restart_the_documented_nodes() {
         settings,
         "SETTINGS must match the table's rows"
     );
-    for (setting, values) in sweep::cases(SETTINGS, 8) {
+    for (setting, values) in test_sampling::cases(SETTINGS, 8) {
         let said = rows[setting];
         let values = match said {
             OF_NODES => {

@@ -9,7 +9,7 @@ mod rules;
 use crate::properties;
 use crate::support::{Project, copy_tree, program, root};
 use choices::Choices;
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use rayon::prelude::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -44,7 +44,7 @@ fn shrink(seed: u64, fails: impl Fn(Project) -> bool) -> ! {
 #[test]
 fn render_agrees_with_check() {
     let fails = |project| catch_unwind(AssertUnwindSafe(|| assert_one_verdict(project))).is_err();
-    let failure = sweep::seeds(sweep::size(2, 8))
+    let failure = test_sampling::seeds(test_sampling::size(2, 8))
         .into_par_iter()
         .find_first(|seed| fails(rules::network(&mut Choices::random(*seed))));
     if let Some(seed) = failure {
@@ -75,11 +75,11 @@ fn verdict(report: &str) -> Vec<&str> {
 #[test]
 #[ignore = "needs KUBECONFIG, and the image `store:1.0` of tests/chaincode"]
 fn accepted_networks_work_on_a_cluster() {
-    let mut networks: Vec<_> = (sweep::seed()..)
+    let mut networks: Vec<_> = (test_sampling::seed()..)
         .map(|seed| (seed, rules::network(&mut Choices::random(seed))))
         .filter(|(_, project)| is_accepted(project))
         .map(|(seed, project)| (seed, keep(&project, &seed.to_string())))
-        .take(sweep::seeds(50).count())
+        .take(test_sampling::seeds(50).count())
         .collect();
     networks.retain(|(seed, folder)| !works(folder, *seed));
     if let Some(&(seed, _)) = networks.first() {

@@ -1,7 +1,6 @@
 //! Committed manifests and the workflow of docs/ci.md, with real git.
 
 use crate::support::{Project, Ran, program, read, root, write_program};
-use fabkube_model::yaml;
 use std::process::Command;
 
 const REDACT: &str = "render --output-dir manifests --secrets redact";
@@ -131,7 +130,8 @@ fn age_key(name: &str) -> String {
 fn run_job(clone: &Project, job: &str) -> Ran {
     let page = read(&root().join("docs/ci.md"));
     let (_, rest) = page.split_once("workflows/fabric.yml\n").unwrap();
-    let workflow: yaml::Value = serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap();
+    let workflow: fabkube_yaml::Value =
+        serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap();
     assert_eq!(workflow["defaults"]["run"]["shell"], "bash");
     let commit = run(clone, "git rev-parse HEAD").ok().stdout;
     write_program(

@@ -4,12 +4,11 @@
 use super::refused;
 use crate::support::forgery::{field, pair};
 use crate::support::{Project, root};
-use fabkube_generate::channel::read_genesis_block;
-use fabkube_generate::pipeline::{self, BuildOptions};
-use fabkube_generate::render::{Manifest, SecretsMode, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::sweep;
-use fabkube_model::yaml;
+use fabkube_channel::read_genesis_block;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_pipeline::BuildOptions;
+use fabkube_project::test_sampling;
+use fabkube_render::{Manifest, SecretsMode, Templates};
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, value_schema};
 use fabric_proto::schema::{
@@ -98,12 +97,16 @@ fn without_digests(text: &str) -> String {
 
 /// The words in the redacted manifests.
 fn review(project: &Project) -> Result<String, Stop> {
-    let project = fabkube_model::project::Project::in_dir(project.path());
+    let project = fabkube_project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
-    let network = pipeline::load_network(&project, problems)?;
+    let network = fabkube_pipeline::load_network(&project, problems)?;
     let options = BuildOptions::for_review(&project);
-    let build =
-        pipeline::build_without_deploy_checks(options, network, &Templates::built_in(), problems)?;
+    let build = fabkube_pipeline::build_without_deploy_checks(
+        options,
+        network,
+        &Templates::built_in(),
+        problems,
+    )?;
     let (_, manifests) = build.into_manifests(SecretsMode::Redact, problems)?;
     let text: String = manifests.iter().map(Manifest::text).collect();
     Ok(without_digests(&text))
@@ -112,7 +115,7 @@ fn review(project: &Project) -> Result<String, Stop> {
 /// The part of [`review`] that describes a block, which is much faster to get.
 fn description(block: &[u8]) -> Result<String, String> {
     let words = read_genesis_block(block)?.describe();
-    Ok(without_digests(&yaml::to_text(&words.into())))
+    Ok(without_digests(&fabkube_yaml::to_text(&words.into())))
 }
 
 #[test]
@@ -168,7 +171,11 @@ fn metadata_cannot_set_the_state_of_orderers() {
 fn each_change_of_a_field_is_refused_or_shown() {
     let project = clone_without_keys();
     let changed = accepted_changes(&project.bytes(BLOCK), &mut |_| true);
-    assert!(changed.len() > sweep::size(30, 300), "{}", changed.len());
+    assert!(
+        changed.len() > test_sampling::size(30, 300),
+        "{}",
+        changed.len()
+    );
 
     let before = review(&project).unwrap();
     edit_envelope(&project, |envelope| envelope.signature = vec![1]);
@@ -183,7 +190,7 @@ fn each_change_of_a_field_is_refused_or_shown() {
         .iter()
         .map(|(label, block)| (label.rsplit_once(' ').unwrap().0, block))
         .collect();
-    sweep::cases(by_field, 6)
+    test_sampling::cases(by_field, 6)
         .into_par_iter()
         .for_each(|(name, block)| {
             let copy = Project::copy_of(project.path());
@@ -221,7 +228,7 @@ fn accepted_changes(block: &[u8], is_wanted: &mut dyn FnMut(&str) -> bool) -> Va
     let before = description(block).unwrap();
     let mutations = Walk { is_wanted }.message(block, Block::schema(), &[]);
     let stride = mutations.len() / 100 + 1;
-    sweep::cases(mutations, stride)
+    test_sampling::cases(mutations, stride)
         .into_par_iter()
         // Fabric's default is the same. The entries of the metadata have their own test.
         .filter(|(label, _)| {

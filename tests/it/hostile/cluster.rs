@@ -3,7 +3,7 @@
 use crate::apply::{routed_server, run_in};
 use crate::support::{Project, has_extension};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::network::names;
+use fabkube_network::names;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 

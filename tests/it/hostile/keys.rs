@@ -3,8 +3,8 @@
 use super::{CA_KEY, link, refused};
 use crate::support::{Project, Ran, files, program, read, root, unlines, words};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::crypto::{Certificate, key_fingerprint};
-use fabkube_model::guard::{contains_key_for_certificate, contains_private_key};
+use fabkube_crypto::{Certificate, key_fingerprint};
+use fabkube_fs::key_detection::{contains_key_for_certificate, contains_private_key};
 use indoc::indoc;
 use std::process::Command;
 

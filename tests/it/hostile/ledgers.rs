@@ -3,9 +3,9 @@
 use crate::ledger::{Recorded, history, ledger_of, state};
 use crate::support::Project;
 use crate::support::forgery::{Forgery, Impostor, field, pair, peer, put};
-use fabkube_generate::crypto::SigningIdentity;
-use fabkube_live::ledger::{LedgerBrowser, LedgerIdentity, LedgerIndex, TransactionDetails};
-use fabkube_model::diag::NoProgress;
+use fabkube_crypto::SigningIdentity;
+use fabkube_diagnostics::NoProgress;
+use fabkube_explorer::ledger::{LedgerBrowser, LedgerIdentity, LedgerIndex, TransactionDetails};
 use fabric_proto::common::{Block, Envelope};
 use fabric_proto::configtx::ConfigSignature;
 use fabric_proto::signer::{Signer, channel_header};

@@ -7,7 +7,7 @@
 use super::link;
 use crate::support::{Project, copy_tree, files, indented, read, root, words};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use indoc::{formatdoc, indoc};
 use rayon::prelude::*;
 use std::collections::BTreeSet;
@@ -311,16 +311,18 @@ fn damage(original: &Project, attack: &Attack, command: &str) -> Option<String> 
 #[test]
 fn links_and_paths_reveal_nothing_and_change_nothing_outside() {
     let world = project();
-    sweep::cases(COMMANDS, 4).par_iter().for_each(|command| {
-        let ran = Project::copy_of(world.path()).run_in(PROJECT, &words(command));
-        assert!(
-            ran.code == 0 || ran.stdout.starts_with("--- "),
-            "{command}: {ran:?}"
-        );
-    });
+    test_sampling::cases(COMMANDS, 4)
+        .par_iter()
+        .for_each(|command| {
+            let ran = Project::copy_of(world.path()).run_in(PROJECT, &words(command));
+            assert!(
+                ran.code == 0 || ran.stdout.starts_with("--- "),
+                "{command}: {ran:?}"
+            );
+        });
 
     let every_command = std::env::var_os("FABKUBE_EVERY_COMMAND").is_some();
-    let attacks = sweep::cases(attacks(&world), 12);
+    let attacks = test_sampling::cases(attacks(&world), 12);
     let trials = attacks.iter().enumerate().flat_map(|(index, attack)| {
         let commands = COMMANDS.iter().cycle().skip(index);
         let number = if every_command { COMMANDS.len() } else { 1 };

@@ -2,9 +2,9 @@
 
 use super::follow::{edited, genesis, mill, refused, send};
 use crate::support::Project;
-use fabkube_generate::channel::{ProposalState, RunningConfig, SignableUpdate};
-use fabkube_live::deploy::{self, DeployOptions};
-use fabkube_model::diag::{Place, Problems};
+use fabkube_channel::{ProposalState, RunningConfig, SignableUpdate};
+use fabkube_deploy::DeployOptions;
+use fabkube_diagnostics::{Place, Problems};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdate};
 use fabric_proto::msp::{FabricMspConfig, MspConfig, MspPrincipal, MspRole};
@@ -280,8 +280,8 @@ fn running(block: &[u8]) -> RunningConfig {
 fn every_way_in_names_each_right_over_our_organization() {
     let admission = Admission::new();
     let follower = admission.follower();
-    let options = DeployOptions::new(fabkube_model::project::Project::in_dir(follower.path()));
-    let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
+    let options = DeployOptions::new(fabkube_project::Project::in_dir(follower.path()));
+    let prepared = fabkube_deploy::prepare(options, &mut Problems::new()).unwrap();
     let files = &prepared.deployment.payload.configs["trade"];
     let in_channel = |block: &[u8]| {
         // The first is for `plan`, `apply` and `status`, and the second for Jobs and the operator.

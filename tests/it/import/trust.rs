@@ -2,9 +2,9 @@
 
 use crate::support::{Project, Ran, copy_tree, root};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use fabkube_generate::channel::{ProposalState, Review, RunningConfig, SignableUpdate};
-use fabkube_live::deploy::{self, DeployOptions};
-use fabkube_model::diag::{Place, Problems};
+use fabkube_channel::{ProposalState, Review, RunningConfig, SignableUpdate};
+use fabkube_deploy::DeployOptions;
+use fabkube_diagnostics::{Place, Problems};
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::ConfigEnvelope;
 use fabric_proto::msp::MspConfig;
@@ -373,8 +373,8 @@ fn a_signer_who_only_names_the_ca_does_not_count() {
 
 /// Whether a proposal differs from a company's files in a consenter.
 fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
-    let options = DeployOptions::new(fabkube_model::project::Project::in_dir(project.path()));
-    let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
+    let options = DeployOptions::new(fabkube_project::Project::in_dir(project.path()));
+    let prepared = fabkube_deploy::prepare(options, &mut Problems::new()).unwrap();
     let current = RunningConfig::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
     let files = prepared.deployment.payload.configs.get("trade");
     let ProposalState::Open(review) = current.review(&proposal(update), files) else {

@@ -3,11 +3,11 @@
 use crate::generated;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
-use fabkube_generate::cluster_config::{DnsNames, ExposedHostDns, coredns_rewrites};
-use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
-use fabkube_generate::render::{Manifest, SecretsMode, Templates};
-use fabkube_model::diag::Problems;
-use fabkube_model::sweep;
+use fabkube_diagnostics::Problems;
+use fabkube_pipeline::{Build, BuildMode, BuildOptions};
+use fabkube_project::test_sampling;
+use fabkube_render::cluster_config::{DnsNames, ExposedHostDns, coredns_rewrites};
+use fabkube_render::{Manifest, SecretsMode, Templates};
 use rayon::prelude::*;
 
 /// Each sample's folder under `samples/`, and the Secrets that its user provides.
@@ -39,10 +39,10 @@ pub struct Case {
 
 /// Runs a check on every sample and random network.
 pub fn for_all(check: impl Fn(&Case) + Sync) {
-    sweep::cases(SAMPLES, 6)
+    test_sampling::cases(SAMPLES, 6)
         .par_iter()
         .for_each(|(name, brought)| check(&sample(name, brought)));
-    sweep::seeds(sweep::size(1, 5))
+    test_sampling::seeds(test_sampling::size(1, 5))
         .into_par_iter()
         .for_each(|seed| check(&made_up(seed)));
 }
@@ -121,9 +121,9 @@ pub fn case(
 pub fn make(folder: &Project, mode: BuildMode, context: &dyn Fn() -> String) -> Build {
     let mut problems = Problems::new();
     let project = in_folder(folder);
-    pipeline::load_network(&project, &mut problems)
+    fabkube_pipeline::load_network(&project, &mut problems)
         .and_then(|network| {
-            pipeline::build_without_deploy_checks(
+            fabkube_pipeline::build_without_deploy_checks(
                 BuildOptions::new(&project, mode),
                 network,
                 &Templates::built_in(),
@@ -144,6 +144,6 @@ pub fn objects(build: &Build, secrets: SecretsMode) -> Vec<Manifest> {
 }
 
 /// The folder as the library's `Project`.
-pub fn in_folder(folder: &Project) -> fabkube_model::project::Project {
-    fabkube_model::project::Project::in_dir(folder.path())
+pub fn in_folder(folder: &Project) -> fabkube_project::Project {
+    fabkube_project::Project::in_dir(folder.path())
 }

@@ -2,7 +2,7 @@
 
 use super::case::Case;
 use crate::support::cluster::{container_port, environment, services_of_monitor};
-use fabkube_model::network::EnvVar;
+use fabkube_network::EnvVar;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -12,10 +12,9 @@ mod selectors;
 
 use crate::support::Project;
 use case::{for_all, in_folder};
-use fabkube_generate::pipeline;
-use fabkube_generate::render::Templates;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::sweep;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_project::test_sampling;
+use fabkube_render::Templates;
 use fastrand::Rng;
 use rayon::prelude::*;
 
@@ -62,7 +61,7 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
         "network.yaml",
         "values.yaml",
     ];
-    sweep::seeds(sweep::size(20, 100))
+    test_sampling::seeds(test_sampling::size(20, 100))
         .into_par_iter()
         .for_each(|seed| {
             let rng = &mut Rng::with_seed(seed);
@@ -109,12 +108,12 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
             std::fs::write(folder.path().join(name), &bytes).unwrap();
             let mut problems = Problems::new();
             let project = in_folder(&folder);
-            let stopped = match pipeline::load_network(&project, &mut problems) {
+            let stopped = match fabkube_pipeline::load_network(&project, &mut problems) {
                 // Occasionally run the whole pipeline.
                 Ok(network) if seed % 20 == 0 => {
                     let templates = Templates::built_in();
-                    pipeline::build(
-                        pipeline::BuildOptions::for_review(&project),
+                    fabkube_pipeline::build(
+                        fabkube_pipeline::BuildOptions::for_review(&project),
                         network,
                         &templates,
                         &mut problems,

@@ -2,7 +2,7 @@
 
 use super::case::Case;
 use crate::support::cluster::entries;
-use fabkube_model::network::Role;
+use fabkube_network::Role;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
 //! Private keys and passwords appear only in Secrets, are not duplicated, and are never printed.
 
 use super::case::{Case, make, objects};
-use fabkube_generate::pipeline::{Build, BuildMode};
-use fabkube_generate::render::{Manifest, SecretsMode};
+use fabkube_pipeline::{Build, BuildMode};
+use fabkube_render::{Manifest, SecretsMode};
 use std::collections::BTreeSet;
 
 /// Text that every PEM private key contains.

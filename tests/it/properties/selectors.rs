@@ -2,7 +2,7 @@
 
 use super::case::Case;
 use crate::support::cluster::{Cluster, entries, selects, services_of_monitor};
-use fabkube_model::network::{Network, Node, Role};
+use fabkube_network::{Network, Node, Role};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -7,7 +7,7 @@
 use crate::support::cluster::{Cluster, entries, services_of_monitor};
 use crate::support::{Project, path_from, read, root};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::crypto::Certificate;
+use fabkube_crypto::Certificate;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;

@@ -1,7 +1,7 @@
 //! The key store under concurrent and killed runs.
 
 use crate::support::{Project, program, stdout_of, unlines, words};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use indoc::{formatdoc, indoc};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Read};
@@ -51,7 +51,7 @@ fn generate(project: &Project) -> Command {
 /// The number of runs to kill, at points spread over a run. Set `FABKUBE_KILLS=200` for a thorough
 /// test.
 fn kills() -> u32 {
-    std::env::var("FABKUBE_KILLS").map_or(sweep::size(2, 9), |kills| kills.parse().unwrap())
+    std::env::var("FABKUBE_KILLS").map_or(test_sampling::size(2, 9), |kills| kills.parse().unwrap())
 }
 
 /// Starts a run, waits until `begun` is true, and kills it after the delay, unless it has ended.
@@ -203,8 +203,7 @@ fn assert_nothing_lost(
             let now = *new
                 .get(path.as_path())
                 .unwrap_or_else(|| panic!("{name} is missing"));
-            let [old_key, new_key] =
-                [bytes.as_slice(), now].map(fabkube_generate::crypto::key_fingerprint);
+            let [old_key, new_key] = [bytes.as_slice(), now].map(fabkube_crypto::key_fingerprint);
             assert_eq!(old_key.unwrap(), new_key.unwrap(), "{name}");
             // A copy may come from a killed run that never replaced the holder's own certificate.
             let has_backup = contents.contains(bytes.as_slice());

@@ -3,8 +3,7 @@
 
 use crate::render::values::{Objects, changes, find, objects_without, parsed, sample};
 use crate::schemas;
-use crate::support::block;
-use crate::support::{Project, indented, unlines};
+use crate::support::{Project, block, indented, unlines};
 use indoc::{formatdoc, indoc};
 use insta::assert_snapshot;
 use std::collections::BTreeSet;

@@ -95,7 +95,7 @@ fn image_tag_follows_the_fabric_version() {
         ("2.5", "1.5.21"),
         ("3.1", "1.5.21"),
     ] {
-        let network: fabkube_model::network::FabricVersion = version.parse().unwrap();
+        let network: fabkube_network::FabricVersion = version.parse().unwrap();
         assert_eq!(network.fabric_ca_tag(), tag, "{version}");
     }
 }

@@ -1,9 +1,9 @@
 //! Every form of output selects from the same objects.
 
 use crate::support::Project;
-use fabkube_generate::pipeline::{self, BuildMode, BuildOptions};
-use fabkube_generate::render::{SecretsMode, Templates};
-use fabkube_model::diag::Problems;
+use fabkube_diagnostics::Problems;
+use fabkube_pipeline::{BuildMode, BuildOptions};
+use fabkube_render::{SecretsMode, Templates};
 
 const REDACT: &str = "render --secrets redact";
 
@@ -61,12 +61,12 @@ fn apply_creates_only_objects_that_reviewers_see() {
     );
     let reviewed = project.stdout(REDACT);
 
-    let files = fabkube_model::project::Project::in_dir(project.path());
+    let files = fabkube_project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
     let templates = Templates::for_project(&files, problems).unwrap();
-    let network = pipeline::load_network(&files, problems).unwrap();
+    let network = fabkube_pipeline::load_network(&files, problems).unwrap();
     let options = BuildOptions::new(&files, BuildMode::Plan);
-    let build = pipeline::build(options, network, &templates, problems).unwrap();
+    let build = fabkube_pipeline::build(options, network, &templates, problems).unwrap();
     for applied in build
         .manifests_without_jobs(SecretsMode::Redact, problems)
         .unwrap()

@@ -1,8 +1,7 @@
 //! What users of Helm charts expect: a folder `templates/`, and labels for all objects.
 
 use crate::support::{Project, copy_tree, root};
-use fabkube_model::input::watch::InputWatcher;
-use fabkube_model::yaml;
+use fabkube_project::watch::InputWatcher;
 
 const ACCOUNT: &str = "peer/serviceaccount.yaml.j2";
 
@@ -31,10 +30,9 @@ fn the_projects_templates_need_no_option() {
 #[test]
 fn a_new_template_ends_a_watch() {
     let project = Project::sample();
-    let mut watch = InputWatcher::with_templates(fabkube_model::fs::testing::plain_path(
-        project.join("templates"),
-    ));
-    watch.record_baseline(&fabkube_model::project::Project::in_dir(project.path()));
+    let mut watch =
+        InputWatcher::with_templates(fabkube_fs::testing::plain_path(project.join("templates")));
+    watch.record_baseline(&fabkube_project::Project::in_dir(project.path()));
     project.write("templates/peer/.a.yaml.j2.swp", "");
     assert_eq!(watch.changed_file(), None);
     project.write("templates/peer/a.yaml.j2", "");
@@ -86,7 +84,7 @@ fn common_labels_change_only_the_metadata_of_objects() {
     );
     let render = |options| {
         let text = project.stdout(&format!("render --set jobs.enabled=true {options}"));
-        yaml::parse_documents(&text).unwrap()
+        fabkube_yaml::parse_documents(&text).unwrap()
     };
     let before = render("");
     let after = render("-f own.yaml");

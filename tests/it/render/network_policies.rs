@@ -3,7 +3,7 @@
 use crate::render::values::with_values;
 use crate::support::cluster::{entries, selects};
 use crate::support::{OWN_IMAGE, Project};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use insta::assert_snapshot;
 use rayon::prelude::*;
 use serde_json::{Value, json};
@@ -203,7 +203,7 @@ static NARROW: LazyLock<BTreeMap<&str, Rendered>> = LazyLock::new(|| {
 });
 
 fn samples_with(values: &str) -> BTreeMap<&'static str, Rendered> {
-    sweep::cases(SAMPLES, 6)
+    test_sampling::cases(SAMPLES, 6)
         .into_par_iter()
         .map(|name| (*name, rendered(&sample(name), values)))
         .collect()
@@ -298,7 +298,7 @@ fn required_internal_traffic_is_allowed() {
         .collect();
     // Only all samples together have each kind of connection.
     assert!(
-        unseen.is_empty() || !sweep::is_full(),
+        unseen.is_empty() || !test_sampling::is_full(),
         "no sample has {unseen:?}"
     );
 }

@@ -1,7 +1,7 @@
 //! `render --new-network`, and the way back.
 
 use crate::support::{Project, copy_tree, read, root, stdout_of, words};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -105,7 +105,7 @@ fn private_keys(project: &Project, folder: &str) -> BTreeSet<Vec<u8>> {
     project
         .tree(folder)
         .into_values()
-        .filter(|bytes| fabkube_model::guard::contains_private_key(bytes))
+        .filter(|bytes| fabkube_fs::key_detection::contains_private_key(bytes))
         .collect()
 }
 
@@ -119,7 +119,7 @@ fn fingerprints(lock: &str) -> BTreeSet<String> {
 #[test]
 fn each_edit_renders_or_needs_only_a_new_network() {
     let original = rendered();
-    sweep::cases(EDITS, 7).par_iter().for_each(|edit| {
+    test_sampling::cases(EDITS, 7).par_iter().for_each(|edit| {
         let project = Project::copy_of(original.path());
         make(&project, edit);
         let plain = project.fabkube("render");

@@ -2,8 +2,7 @@
 //! tests the objects that use them.
 
 use crate::render::exposure::{WITH_OWN, addresses, object, project, rendered};
-use crate::support::Project;
-use crate::support::block;
+use crate::support::{Project, block};
 use indoc::{formatdoc, indoc};
 use std::collections::BTreeSet;
 

@@ -3,11 +3,10 @@
 
 use crate::render::values::{self, with_values};
 use crate::support::{Project, read, root};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Problems, Severity};
-use fabkube_model::input::schema::schema;
-use fabkube_model::input::values::DEFAULTS_SOURCE_NAME;
-use fabkube_model::sweep;
+use fabkube_diagnostics::{Problems, Severity};
+use fabkube_project::schema::schema;
+use fabkube_project::test_sampling;
+use fabkube_project::values::DEFAULTS_SOURCE_NAME;
 use indoc::indoc;
 use insta::assert_snapshot;
 use rayon::prelude::*;
@@ -39,10 +38,10 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
     };
     folder.write("values.yaml", values);
     folder.write("more.yaml", more);
-    let mut project = fabkube_model::project::Project::in_dir(folder.path());
+    let mut project = fabkube_project::Project::in_dir(folder.path());
     project.extra_values_files = vec![folder.path().join("more.yaml")];
     let mut problems = Problems::new();
-    let network = pipeline::load_network(&project, &mut problems).ok();
+    let network = fabkube_pipeline::load_network(&project, &mut problems).ok();
     for problem in problems
         .iter()
         .filter(|problem| problem.severity == Severity::Error)
@@ -136,7 +135,7 @@ fn empty_value_is_ignored_and_null_unsets() {
         ("kafka", "org1.example.com", "peer0"),
         ("production", "org2.example.com", "peer1"),
     ];
-    for (sample, org, node) in sweep::cases(cases, 3) {
+    for (sample, org, node) in test_sampling::cases(cases, 3) {
         let values = read(&root().join("samples").join(sample).join("values.yaml"));
         let as_it_is = resolved(sample, &values, "");
         assert!(as_it_is.network.is_some(), "{as_it_is:?}");

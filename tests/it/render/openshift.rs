@@ -2,7 +2,7 @@
 //! rejects any others.
 
 use crate::support::{OWN_IMAGE, Project};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 
 /// The manifests of a sample with its Jobs and agents.
 fn manifests(sample: &str, settings: &str) -> String {
@@ -33,7 +33,7 @@ fn no_pod_has_a_fixed_user_or_group() {
         ("chaincode", "chaincode.runtime=ccaas"),
         ("kafka", "chaincode.runtime=none"),
     ];
-    for (sample, runtime) in sweep::cases(cases, 3) {
+    for (sample, runtime) in test_sampling::cases(cases, 3) {
         let plain = manifests(sample, runtime);
         let adapted = manifests(sample, &format!("{runtime},openshift.enabled=true"));
         for id in ids {

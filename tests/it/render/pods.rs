@@ -2,10 +2,9 @@
 
 use crate::render::values::with_values;
 use crate::support::{Project, read, root};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::project::SetOption;
-use fabkube_model::yaml::SetKind;
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_project::SetOption;
+use fabkube_yaml::SetKind;
 use indoc::indoc;
 use insta::assert_snapshot;
 use rayon::prelude::*;
@@ -175,13 +174,13 @@ fn built_in_pod_names_are_reserved() {
     assert!(settings.len() > 60, "{settings:#?}");
     let folder = Project::sample();
     settings.into_par_iter().for_each(|setting| {
-        let mut project = fabkube_model::project::Project::in_dir(folder.path());
+        let mut project = fabkube_project::Project::in_dir(folder.path());
         project.set_options = vec![SetOption {
             kind: SetKind::Typed,
             text: setting.clone(),
         }];
         let mut problems = Problems::new();
-        pipeline::load_network(&project, &mut problems).unwrap_err();
+        fabkube_pipeline::load_network(&project, &mut problems).unwrap_err();
         assert!(
             problems
                 .iter()

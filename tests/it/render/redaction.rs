@@ -1,14 +1,14 @@
 //! The diff of a redacted folder shows every edit, briefly and in words.
 
 use crate::support::{Project, read, root};
-use fabkube_generate::channel::WantedConfig;
-use fabkube_generate::crypto::Wallet;
-use fabkube_generate::desired::{AgentBundle, SettingDigests};
-use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
-use fabkube_generate::render::{Manifest, SecretsMode, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::JoinBy;
-use fabkube_model::sweep;
+use fabkube_channel::WantedConfig;
+use fabkube_crypto::Wallet;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::JoinBy;
+use fabkube_pipeline::desired::{AgentBundle, SettingDigests};
+use fabkube_pipeline::{Build, BuildMode, BuildOptions};
+use fabkube_project::test_sampling;
+use fabkube_render::{Manifest, SecretsMode, Templates};
 use serde_yaml::Value;
 
 const RENDER: &str = "render --output-dir manifests --secrets redact";
@@ -114,11 +114,16 @@ fn a_folder_to_deploy_from_has_no_digest_of_the_whole() {
 }
 
 fn generate(project: &Project) -> Result<Build, Stop> {
-    let project = fabkube_model::project::Project::in_dir(project.path());
+    let project = fabkube_project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
-    let network = pipeline::load_network(&project, problems)?;
+    let network = fabkube_pipeline::load_network(&project, problems)?;
     let options = BuildOptions::new(&project, BuildMode::Plan);
-    pipeline::build_without_deploy_checks(options, network, &Templates::built_in(), problems)
+    fabkube_pipeline::build_without_deploy_checks(
+        options,
+        network,
+        &Templates::built_in(),
+        problems,
+    )
 }
 
 /// Everything of the files from which a plan can get a step: the objects, and the bundle.
@@ -284,7 +289,7 @@ fn check_edits(stride: usize) {
 
 #[test]
 fn a_sample_of_edits_that_change_the_plan_change_the_folder() {
-    check_edits(sweep::size(97, 23));
+    check_edits(test_sampling::size(97, 23));
 }
 
 #[test]

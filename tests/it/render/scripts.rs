@@ -1,7 +1,7 @@
 //! The shell scripts among the templates.
 
 use crate::support::{Project, root};
-use fabkube_generate::render::{Template, Templates};
+use fabkube_render::{Template, Templates};
 use std::process::Command;
 
 fn scripts() -> Vec<Template> {

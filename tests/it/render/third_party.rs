@@ -2,9 +2,8 @@
 
 use crate::support::objects::{Service, StatefulSet};
 use crate::support::{Project, files, root};
-use fabkube_generate::pipeline;
-use fabkube_model::diag::{Problems, Severity};
-use fabkube_model::network::{Consensus, Network, Role};
+use fabkube_diagnostics::{Problems, Severity};
+use fabkube_network::{Consensus, Network, Role};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -77,8 +76,8 @@ fn inputs(folder: &Path, project: &Project) {
 
 fn network(project: &Project) -> Network {
     let mut problems = Problems::new();
-    let folder = fabkube_model::project::Project::in_dir(project.path());
-    let network = pipeline::load_network(&folder, &mut problems);
+    let folder = fabkube_project::Project::in_dir(project.path());
+    let network = fabkube_pipeline::load_network(&folder, &mut problems);
     assert_eq!(problems.count(Severity::Error), 0, "{problems:?}");
     network.unwrap()
 }

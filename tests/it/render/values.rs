@@ -32,7 +32,7 @@ pub fn parsed(stream: &str) -> Objects {
 }
 
 fn without_protection(text: &str) -> String {
-    let lines = fabkube_model::network::names::KEEP_ANNOTATIONS
+    let lines = fabkube_network::names::KEEP_ANNOTATIONS
         .map(|(key, value)| format!("    {key}: {value}\n"));
     let checksum = "    checksum/manifest";
     format!("{text}\n")

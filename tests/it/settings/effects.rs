@@ -3,10 +3,9 @@
 
 use super::{Mode, Setting, TRIED_FILE, read_data, render, with_values};
 use crate::support::Project;
-use fabkube_generate::pipeline;
-use fabkube_generate::render::Manifest;
-use fabkube_model::diag::{Code, Problems, Severity};
-use fabkube_model::sweep;
+use fabkube_diagnostics::{Code, Problems, Severity};
+use fabkube_project::test_sampling;
+use fabkube_render::Manifest;
 use indoc::indoc;
 use rayon::prelude::*;
 use serde::Deserialize;
@@ -137,7 +136,10 @@ fn findings(mode: &Mode, trials: &[Trial<'_>]) -> Vec<String> {
     for trial in trials {
         let name = format!("{} in {}", trial.setting.path, mode.name);
         let mut problems = Problems::new();
-        let _ = pipeline::load_network(&with_values(&folder, &values_of(&[trial])), &mut problems);
+        let _ = fabkube_pipeline::load_network(
+            &with_values(&folder, &values_of(&[trial])),
+            &mut problems,
+        );
 
         if let Some(error) = problems
             .iter()
@@ -169,10 +171,10 @@ fn each_setting_has_an_effect_or_a_message() {
     let expectations: Expectations = read_data("effects.yaml");
     let settings = Setting::all();
 
-    let all_findings: Vec<String> = sweep::cases(Mode::all(), 8)
+    let all_findings: Vec<String> = test_sampling::cases(Mode::all(), 8)
         .par_iter()
         .flat_map(|mode| {
-            let trials: Vec<_> = sweep::cases(&mode.sections, 8)
+            let trials: Vec<_> = test_sampling::cases(&mode.sections, 8)
                 .into_iter()
                 .flat_map(|section| unproven(mode, expectations.trials(mode, section, &settings)))
                 .collect();

@@ -3,10 +3,9 @@
 
 use super::{Mode, Setting, TRIED_FILE, read_data, render, with_values};
 use crate::support::{Project, Ran, stdout_of};
-use fabkube_generate::pipeline;
-use fabkube_generate::render::Manifest;
-use fabkube_model::diag::{Problems, Severity, Stop};
-use fabkube_model::{sweep, yaml};
+use fabkube_diagnostics::{Problems, Severity, Stop};
+use fabkube_project::test_sampling;
+use fabkube_render::Manifest;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -127,7 +126,7 @@ fn entry<'a>(values: &'a mut Value, path: &str) -> &'a mut Value {
 /// Checks that fabkube reports an error at the line that has [`JUNK`].
 fn check_refusal(folder: &Project, values: &Value) -> Result<(), String> {
     let mut problems = Problems::new();
-    if pipeline::load_network(&with_values(folder, values), &mut problems).is_ok() {
+    if fabkube_pipeline::load_network(&with_values(folder, values), &mut problems).is_ok() {
         return Err("accepted".to_owned());
     }
 
@@ -167,7 +166,7 @@ fn junk_is_refused_at_its_line() {
         let mut texts = rules.texts_in(mode);
         texts.retain(|text| !rules.is_exception(text));
 
-        for text in sweep::cases(texts, 23) {
+        for text in test_sampling::cases(texts, 23) {
             if let Err(finding) = check_refusal(&folder, &rules.values(&text, JUNK)) {
                 findings.push(format!("{}: {finding}", text.path));
             }
@@ -200,7 +199,7 @@ fn changed_objects(rules: &Rules, mode: &Mode) -> BTreeMap<String, Manifest> {
         .collect();
 
     let mut objects = BTreeMap::new();
-    for text in sweep::cases(distinct_texts(rules, mode), 23) {
+    for text in test_sampling::cases(distinct_texts(rules, mode), 23) {
         for (number, junk) in rules.near_misses.iter().enumerate() {
             let rendered = match render(&folder, &rules.values(&text, junk), &mut Problems::new()) {
                 Ok(rendered) => rendered,
@@ -254,7 +253,7 @@ fn accepted_junk_passes_a_dry_run() {
             .lines()
             .any(|version| object["apiVersion"].as_str() == Some(version))
         {
-            folder.write(&file, &yaml::to_text(&object));
+            folder.write(&file, &fabkube_yaml::to_text(&object));
         }
     }
 

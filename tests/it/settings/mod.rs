@@ -5,10 +5,10 @@ mod effects;
 mod junk;
 
 use crate::support::{Project, read, root};
-use fabkube_generate::pipeline::{self, BuildMode, BuildOptions};
-use fabkube_generate::render::{Manifest, SecretsMode, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::input::schema::schema;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_pipeline::{BuildMode, BuildOptions};
+use fabkube_project::schema::schema;
+use fabkube_render::{Manifest, SecretsMode, Templates};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -132,9 +132,9 @@ fn read_data<T: DeserializeOwned>(name: &str) -> T {
 }
 
 /// Writes `values` to [`TRIED_FILE`], one key per line, and returns the project that reads them.
-fn with_values(folder: &Project, values: &Value) -> fabkube_model::project::Project {
+fn with_values(folder: &Project, values: &Value) -> fabkube_project::Project {
     folder.write(TRIED_FILE, &format!("{values:#}"));
-    let mut project = fabkube_model::project::Project::in_dir(folder.path());
+    let mut project = fabkube_project::Project::in_dir(folder.path());
     project.extra_values_files = vec![folder.join(TRIED_FILE)];
     project
 }
@@ -146,7 +146,7 @@ fn render(
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
     let project = with_values(folder, values);
-    let network = pipeline::load_network(&project, problems)?;
+    let network = fabkube_pipeline::load_network(&project, problems)?;
     let secrets = if folder.read("values.yaml").contains("externalSecrets") {
         SecretsMode::External
     } else {
@@ -154,8 +154,12 @@ fn render(
     };
 
     let options = BuildOptions::new(&project, BuildMode::Plan);
-    let build =
-        pipeline::build_without_deploy_checks(options, network, &Templates::built_in(), problems)?;
+    let build = fabkube_pipeline::build_without_deploy_checks(
+        options,
+        network,
+        &Templates::built_in(),
+        problems,
+    )?;
     let (_, manifests) = build.into_manifests(secrets, problems)?;
     Ok(manifests)
 }

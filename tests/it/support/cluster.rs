@@ -3,8 +3,8 @@
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::crypto::Certificate;
-use fabkube_generate::render::Manifest;
+use fabkube_crypto::Certificate;
+use fabkube_render::Manifest;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,10 +1,10 @@
 //! Builds transactions byte by byte, as a dishonest partner can.
 
 use crate::support::Project;
-use fabkube_generate::crypto::SigningIdentity;
-use fabkube_model::diag::Problems;
-use fabkube_model::fs::UserPath;
-use fabkube_model::store::Store;
+use fabkube_crypto::SigningIdentity;
+use fabkube_diagnostics::Problems;
+use fabkube_fs::UserPath;
+use fabkube_project::store::Store;
 use fabric_proto::common::{Block, BlockData, BlockHeader, BlockMetadata, Envelope};
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::signer::{Signer, channel_header, signature_header};

@@ -5,7 +5,7 @@ pub mod cluster;
 pub mod forgery;
 pub mod objects;
 
-use fabkube_model::clock;
+use fabkube_project::clock;
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};

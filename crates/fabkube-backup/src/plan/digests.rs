@@ -2,8 +2,8 @@
 //! deployed would look like a foreign one.
 
 use super::{BackupIndex, SavedDigests};
-use fabkube_generate::desired::{Desired, Digests, Key};
-use fabkube_model::network::names;
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Desired, Digests, Key};
 use std::collections::BTreeMap;
 
 impl BackupIndex {
@@ -65,7 +65,7 @@ impl BackupIndex {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::simulation::World;
+    use fabkube_simulation::World;
 
     fn stored(namespace: &str, digests: Digests) -> BTreeMap<Key, Digests> {
         let name = names::digests_config_map("fabric", "one");

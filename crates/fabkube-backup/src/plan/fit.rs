@@ -1,14 +1,14 @@
 //! Whether the nodes in the files can run with the data in a backup.
 
 use super::BackupIndex;
-use crate::reconcile::PlanInput;
-use fabkube_generate::channel::Membership;
-use fabkube_generate::crypto::RetiredKeys;
-use fabkube_generate::desired::{
+use fabkube_channel::Membership;
+use fabkube_crypto::RetiredKeys;
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_network::FabricVersion;
+use fabkube_pipeline::desired::{
     Desired, DesiredChannel, DesiredNode, DesiredOrg, PlanFacts, digest,
 };
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::FabricVersion;
+use fabkube_reconcile::PlanInput;
 use std::collections::BTreeSet;
 
 /// What a restore has to do besides replacing data.

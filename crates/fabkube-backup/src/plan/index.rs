@@ -2,15 +2,14 @@
 
 use super::KeyedHash;
 use super::series::{Summary, VolumeIds};
-use crate::reconcile::record::Record;
-use crate::reconcile::{Observed, PlanInput, RunScope};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_generate::channel::OrdererType;
-use fabkube_generate::crypto::BackupKey;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::count;
-use fabkube_model::{advice, command};
+use fabkube_channel::OrdererType;
+use fabkube_crypto::BackupKey;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_reconcile::record::Record;
+use fabkube_reconcile::{Observed, PlanInput, RunScope};
 use indicatif::HumanBytes;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,7 +54,7 @@ pub struct BackupIndex {
     /// When the backup began, in seconds since 1970.
     pub created: i64,
     /// Fingerprints of the keys of each org's CAs, by
-    /// [`fabkube_generate::desired::DesiredOrg::name`].
+    /// [`fabkube_pipeline::desired::DesiredOrg::name`].
     #[serde(rename = "authorities")]
     pub ca_fingerprints_by_org: BTreeMap<String, BTreeSet<String>>,
     /// The data hash of each channel's genesis block, in hex, by channel name.
@@ -139,7 +138,7 @@ pub struct SavedChannel {
 /// One volume in a backup. The default is an empty one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedVolume {
-    /// The pod that had the volume, as [`fabkube_generate::desired::DesiredWorkload::backup_owner`]
+    /// The pod that had the volume, as [`fabkube_pipeline::desired::DesiredWorkload::backup_owner`]
     /// identifies it.
     pub owner: String,
     /// The name of the volume's claim template: `data` or `couchdb`.
@@ -322,7 +321,7 @@ impl BackupIndex {
     /// The time at which the backup began, as text for messages.
     pub fn formatted_time(&self) -> String {
         let time = OffsetDateTime::from_unix_timestamp(self.created);
-        fabkube_model::words::format_minute(time.unwrap_or(OffsetDateTime::UNIX_EPOCH))
+        fabkube_diagnostics::words::format_minute(time.unwrap_or(OffsetDateTime::UNIX_EPOCH))
     }
 
     /// The index of a new backup, with the CAs and genesis blocks of the files, but without volumes

@@ -1,7 +1,7 @@
 //! The names of parts, pools and volumes in a store, as docs/backup-format.md defines them.
 
-use fabkube_generate::crypto::BackupKey;
-use fabkube_generate::desired::Key;
+use fabkube_crypto::BackupKey;
+use fabkube_pipeline::desired::Key;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;

@@ -23,15 +23,13 @@ pub(crate) use series::{Expiry, Verdict};
 pub use series::{SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
 pub(crate) use stops::{NextStop, StopSequence};
 
-use super::Observed;
-use crate::reconcile::{PlanInput, RunScope};
-use fabkube_generate::desired::{
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::names;
+use fabkube_pipeline::desired::{
     CouchDbLocation, Desired, DesiredChannel, DesiredNode, DesiredWorkload,
 };
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::names;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use fabkube_reconcile::{Observed, PlanInput, RunScope};
 use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_LISTED_NODES: usize = 5;

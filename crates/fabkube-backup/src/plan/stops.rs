@@ -1,12 +1,12 @@
 //! Decides which node a backup stops next, how long it waits for one, and which it leaves out.
 
 use super::{Flaw, FlawKind, Heights, consenters_of_all_channels};
-use crate::reconcile::observed::{ObservedPod, PodState, Runnable};
-use crate::reconcile::quorum::{Quorum, Vote};
-use crate::reconcile::{Observed, RunScope};
-use fabkube_generate::channel::bft_quorum;
-use fabkube_generate::desired::{DesiredChannel, DesiredNode, DesiredWorkload, Key};
-use fabkube_model::network::Role;
+use fabkube_channel::bft_quorum;
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{DesiredChannel, DesiredNode, DesiredWorkload, Key};
+use fabkube_reconcile::observed::{ObservedPod, PodState, Runnable};
+use fabkube_reconcile::quorum::{Quorum, Vote};
+use fabkube_reconcile::{Observed, RunScope};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -1,16 +1,38 @@
 //! Tests of the decisions of backups and restores.
 
 use super::*;
-use crate::reconcile::observed::{PodState, Runnable};
-use crate::reconcile::plan::tests::Case;
-use crate::reconcile::record::Record;
-use crate::simulation::World;
-use fabkube_generate::desired::Desired;
+use fabkube_pipeline::desired::Desired;
+use fabkube_reconcile::observed::{ObservedLedger, PodState, Runnable};
+use fabkube_reconcile::record::Record;
+use fabkube_simulation::World;
+use fabkube_simulation::files::key;
 use std::time::Duration;
+
+/// A simulated network, whose files and observation a test changes.
+struct Case {
+    input: PlanInput,
+    observed: Observed,
+}
+
+impl Case {
+    fn of(mut world: World) -> Self {
+        let input = world.input();
+        let observed = world.observe(&input);
+        Self { input, observed }
+    }
+
+    fn ledger(&mut self, node: &str) -> &mut ObservedLedger {
+        let node = self.observed.nodes.get_mut(&key(node)).unwrap();
+        let ledgers = node.ledgers.as_mut().unwrap();
+        ledgers.get_mut("one").unwrap().as_mut().unwrap()
+    }
+}
 
 /// A running network, and a backup of all its nodes.
 fn saved() -> (Case, BackupIndex) {
-    let mut case = Case::running();
+    let mut world = World::default();
+    world.converge();
+    let mut case = Case::of(world);
     case.input
         .desired
         .workloads

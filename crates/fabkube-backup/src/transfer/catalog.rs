@@ -3,8 +3,8 @@
 use super::parts::internal_error;
 use super::pool::POOL_PREFIX;
 use super::{BackupStore, Error, INDEX_FILE};
-use crate::reconcile::backup::{BackupIndex, IndexFile};
-use fabkube_generate::crypto::BackupKey;
+use crate::plan::{BackupIndex, IndexFile};
+use fabkube_crypto::BackupKey;
 
 /// The size limit for an index in bytes, which is enough for several terabytes of ledgers.
 const MAX_INDEX_BYTES: usize = 128 << 20;

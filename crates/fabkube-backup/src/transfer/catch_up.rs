@@ -5,12 +5,13 @@
 //! only a folder on the volume, so the usual wait also returns if fabkube is killed.
 
 use super::{Error, RestorableSubset, VolumeRun};
-use crate::cluster::{Backoff, Script};
-use crate::reconcile::{Observed, backup};
-use fabkube_generate::desired::{DesiredNode, Key};
-use fabkube_model::network::{Paths, Role};
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::plan;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{advice, command};
+use fabkube_kubernetes::{Backoff, Script};
+use fabkube_network::{Paths, Role};
+use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_reconcile::Observed;
 use std::collections::BTreeMap;
 use tokio::time::Instant;
 
@@ -74,7 +75,7 @@ impl VolumeRun<'_> {
             let observed = self.observe_network().await?;
             pending_peers.retain(|peer| {
                 let is_done = restarted_peers.contains(&peer.key)
-                    && backup::has_caught_up(peer, &restored_subset.targets, &observed);
+                    && plan::has_caught_up(peer, &restored_subset.targets, &observed);
                 !is_done
             });
             if pending_peers.is_empty() {
@@ -88,7 +89,7 @@ impl VolumeRun<'_> {
             for &peer in &pending_peers {
                 let height = total_height(peer, &observed);
                 let max_height = max_heights.entry(&peer.key).or_insert(0);
-                let is_behind = !backup::has_newest_blocks(peer, &observed);
+                let is_behind = !plan::has_newest_blocks(peer, &observed);
                 // Progress resets the timeout only while a peer is behind, or a busy channel would
                 // prolong the wait indefinitely.
                 if height > *max_height && is_behind {

@@ -2,8 +2,8 @@
 
 use super::retries::is_transient_in_pod;
 use super::{Error, helper_script, store_error};
-use crate::cluster::{self, Backoff, Cluster, StatefulSet};
-use fabkube_generate::desired::Key;
+use fabkube_kubernetes::{Backoff, Cluster, StatefulSet};
+use fabkube_pipeline::desired::Key;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -74,7 +74,7 @@ impl ClaimStore {
     /// can wait for minutes for a new helper while a node is stopped.
     async fn retry<T>(
         &self,
-        attempt: impl AsyncFn(&Key) -> Result<T, cluster::Error>,
+        attempt: impl AsyncFn(&Key) -> Result<T, fabkube_kubernetes::Error>,
     ) -> Result<T, Error> {
         // The time limit begins with the first failure, because an attempt can take long.
         let mut backoff = None;
@@ -96,7 +96,7 @@ impl ClaimStore {
 
     /// Replaces the helper if it no longer runs commands. It ends while a backup hashes unchanged
     /// files for long, and it can be evicted.
-    async fn replace_dead_helper(&self) -> Result<(), cluster::Error> {
+    async fn replace_dead_helper(&self) -> Result<(), fabkube_kubernetes::Error> {
         let cluster = &self.cluster;
         let mut helper = self.helper_pod.lock().await;
         let liveness_probe = helper_script(&helper, "true", &[]);
@@ -123,7 +123,7 @@ impl ClaimStore {
             stream.finish().await?;
             let is_truncated = !bytes.ends_with(END_MARKER);
             if is_truncated {
-                return Err(cluster::Error::Disconnected(helper.clone()));
+                return Err(fabkube_kubernetes::Error::Disconnected(helper.clone()));
             }
             bytes.truncate(bytes.len() - END_MARKER.len());
             Ok(bytes)
@@ -220,7 +220,7 @@ async fn start_helper(
     cluster: &Cluster,
     stateful_set: &StatefulSet,
     claim_name: &str,
-) -> Result<Key, cluster::Error> {
+) -> Result<Key, fabkube_kubernetes::Error> {
     // The helper runs like the container that mounts this volume.
     let volume_name = "data";
     cluster

@@ -6,12 +6,12 @@
 use super::copies::Copies;
 use super::pool::Pool;
 use super::{Error, VolumeRun, delete_command};
-use crate::reconcile::PlanInput;
-use crate::reconcile::backup::{self, BackupIndex, NextStop, StopSequence};
-use crate::reconcile::retry::RETRY_TIME_LIMIT;
-use fabkube_generate::desired::{DesiredWorkload, Key, ORDERERS_BACKUP_OWNER};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::{advice, command};
+use crate::plan;
+use crate::plan::{BackupIndex, NextStop, StopSequence};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_pipeline::desired::{DesiredWorkload, Key, ORDERERS_BACKUP_OWNER};
+use fabkube_reconcile::PlanInput;
+use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use std::collections::BTreeSet;
 use time::OffsetDateTime;
 use tokio::time::Instant;
@@ -61,13 +61,13 @@ impl<'a> VolumeRun<'a> {
     /// Saves a backup of the network under a new name. Stopped nodes are started again, also after
     /// a failure. Nodes that cannot be saved, or do not come back, are listed in the index's flaws.
     /// Fails if the name is taken, or if `stop_signal` completes first.
-    pub(crate) async fn create(
+    pub async fn create(
         &self,
         input: &PlanInput,
         name: &str,
         stop_signal: impl Future,
     ) -> Result<SavedBackup, Error> {
-        backup::check_orderers_interchangeable(self.live.scope())?;
+        plan::check_orderers_interchangeable(self.live.scope())?;
         let result = self
             .run_until(stop_signal, Box::pin(self.save_across_outages(input, name)))
             .await;
@@ -275,7 +275,7 @@ impl<'a> VolumeRun<'a> {
         &self,
         stops: &StopSequence<'a>,
     ) -> Result<&'a DesiredWorkload, Error> {
-        let target_heights = backup::channel_heights(stops.baseline());
+        let target_heights = plan::channel_heights(stops.baseline());
         let started_at = Instant::now();
         let (choice, _observed) = self
             .observe_until_ok(|observed| {
@@ -349,7 +349,7 @@ impl<'a> VolumeRun<'a> {
         if !workloads.iter().any(|workload| workload.is_broker()) {
             let observed_before_stop = draft.stops.baseline();
             draft.index.raft_consenters =
-                backup::raft_consenters_by_channel(&self.live.desired, observed_before_stop);
+                plan::raft_consenters_by_channel(&self.live.desired, observed_before_stop);
             draft
                 .index
                 .record_observation(self.live.scope(), observed_before_stop);

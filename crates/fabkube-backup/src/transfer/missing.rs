@@ -1,12 +1,11 @@
 //! Deploys the nodes that a restore needs, such as in a new cluster.
 
 use super::{Error, VolumeRun};
-use crate::cluster::Manifests;
-use crate::reconcile::Observed;
-use crate::reconcile::observed::PodState;
-use fabkube_generate::desired::Key;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_kubernetes::Manifests;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::observed::PodState;
 use std::collections::BTreeSet;
 
 /// The StatefulSets of the files that the cluster lacks, and that a restore must deploy first.

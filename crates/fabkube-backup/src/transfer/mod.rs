@@ -1,5 +1,5 @@
 //! Works on the volumes of nodes: copies them to a store and back, and repairs them.
-//! [`crate::reconcile::backup`] and `crate::reconcile::damage` decide which, and
+//! [`crate::plan`] and `fabkube_reconcile::damage` decide which, and
 //! docs/backup-format.md describes the files in a store.
 //!
 //! `create` orders the steps of a backup, and `outage` continues them after a lost Lease. The data
@@ -41,17 +41,16 @@ pub(crate) use salvage::RestorableSubset;
 pub use salvage::UnusableCopies;
 pub use store::BackupStore;
 
-use super::Live;
-use crate::cluster::{self, Backoff, Cluster, Script, StatefulSet, VOLUME_HELPER};
-use crate::deploy::{self, CopyProgress};
-use crate::reconcile::retry::RETRY_TIME_LIMIT;
-use crate::reconcile::{Observed, other_network_problem};
-use fabkube_generate::desired::{CouchDbLocation, DesiredWorkload, Key};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::network::Paths;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use fabkube_deploy::CopyProgress;
+use fabkube_deploy::controller::Live;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
+use fabkube_kubernetes::{Backoff, Cluster, Script, StatefulSet, VOLUME_HELPER};
+use fabkube_network::Paths;
+use fabkube_pipeline::desired::{CouchDbLocation, DesiredWorkload, Key};
+use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
+use fabkube_reconcile::{Observed, other_network_problem};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -71,10 +70,10 @@ const RECOVERY_TIMEOUT: Duration = Duration::from_secs(120);
 pub enum Error {
     /// A request to Kubernetes has failed.
     #[error(transparent)]
-    Cluster(#[from] cluster::Error),
+    Cluster(#[from] fabkube_kubernetes::Error),
     /// Reading the files, asking for consent or running the loop has failed.
     #[error(transparent)]
-    Deploy(#[from] deploy::Error),
+    Deploy(#[from] fabkube_deploy::Error),
     /// The store for backups cannot be opened, read or written, for this reason.
     #[error("cannot use the store for backups: {0}")]
     Store(String),
@@ -129,7 +128,7 @@ fn delete_command(backup_name: &str) -> command::SuggestedCommand {
 pub(crate) type ProgressRef<'a> = &'a dyn CopyProgress;
 
 /// One backup, restore or repair.
-pub(crate) struct VolumeRun<'a> {
+pub struct VolumeRun<'a> {
     live: &'a Live,
     store: &'a BackupStore,
     /// How long a pod can take to stop or start. Copies have no limit.
@@ -157,7 +156,7 @@ async fn require_stateful_set(
     help: Advice,
 ) -> Result<StatefulSet, Error> {
     match cluster.stateful_set(key).await {
-        Err(cluster::Error::NotFound(_)) => {
+        Err(fabkube_kubernetes::Error::NotFound(_)) => {
             let message = format!(
                 "`{key}` is not deployed in the namespace `{}`",
                 key.namespace
@@ -173,7 +172,7 @@ async fn require_stateful_set(
 impl<'a> VolumeRun<'a> {
     /// Prepares a backup, a restore or a repair, without starting it. `timeout` limits each wait
     /// for a pod or a Lease.
-    pub(crate) fn new(
+    pub fn new(
         live: &'a Live,
         store: &'a BackupStore,
         timeout: Duration,

@@ -2,9 +2,9 @@
 
 use super::parts::internal_error;
 use super::{BackupStore, Error};
-use crate::engine::Live;
-use crate::reconcile::backup::KeyedHash;
-use fabkube_generate::desired::Key;
+use crate::plan::KeyedHash;
+use fabkube_deploy::controller::Live;
+use fabkube_pipeline::desired::Key;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

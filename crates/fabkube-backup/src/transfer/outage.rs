@@ -3,8 +3,8 @@
 
 use super::create::Draft;
 use super::{Error, SavedBackup, VolumeRun};
-use crate::cluster::Error::{LeaseNotRenewed, LeaseTakenOver, Unreachable};
-use crate::reconcile::PlanInput;
+use fabkube_kubernetes::Error::{LeaseNotRenewed, LeaseTakenOver, Unreachable};
+use fabkube_reconcile::PlanInput;
 use std::collections::BTreeSet;
 use std::time::Duration;
 

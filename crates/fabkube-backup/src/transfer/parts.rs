@@ -2,8 +2,8 @@
 //! Only a few parts are in memory at a time.
 
 use super::Error;
-use crate::reconcile::backup::{KeyedHash, PART_SIZE};
-use fabkube_generate::crypto::BackupKey;
+use crate::plan::{KeyedHash, PART_SIZE};
+use fabkube_crypto::BackupKey;
 use flate2::read::GzDecoder;
 use flate2::{Compression, GzBuilder};
 use sha2::{Digest, Sha256};

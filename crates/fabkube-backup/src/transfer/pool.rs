@@ -3,10 +3,10 @@
 use super::origin::{Author, Origin};
 use super::parts::{self, MAX_PART_FILE_BYTES};
 use super::{BackupStore, Error, delete_command};
-use crate::reconcile::backup::{BackupIndex, KeyedHash, VolumeIds};
-use fabkube_generate::crypto::BackupKey;
-use fabkube_generate::desired::Key;
-use fabkube_model::advice;
+use crate::plan::{BackupIndex, KeyedHash, VolumeIds};
+use fabkube_crypto::BackupKey;
+use fabkube_diagnostics::advice;
+use fabkube_pipeline::desired::Key;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::Mutex;

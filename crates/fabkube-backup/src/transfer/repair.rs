@@ -1,13 +1,13 @@
-//! Carries out the cures of [`crate::reconcile::check_damage`].
+//! Carries out the cures of [`fabkube_reconcile::check_damage`].
 
 use super::{Error, VolumeRun, helper_script};
-use crate::cluster::StatefulSet;
-use crate::engine::Journal;
-use crate::reconcile::backup::PART_SIZE;
-use crate::reconcile::damage::{Cure, QuorumRecovery};
-use fabkube_generate::desired::{DesiredNode, Key};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
+use crate::plan::PART_SIZE;
+use fabkube_deploy::controller::Journal;
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_kubernetes::StatefulSet;
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_reconcile::damage::{Cure, QuorumRecovery};
 use fabric_proto::block::last_stored_block;
 
 /// A script that deletes the paths in its arguments from the volume, or everything if it has no

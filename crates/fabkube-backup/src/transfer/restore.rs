@@ -6,16 +6,16 @@ use super::unpack::{Archive, UNPACK_SCRIPT};
 use super::{
     Error, MissingStatefulSets, RestorableSubset, UnusableCopies, VolumeRun, helper_script,
 };
-use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
-use crate::engine::{Journal, observe};
-use crate::reconcile::Observed;
-use crate::reconcile::backup::{self, BackupIndex, RestoreTarget, SavedVolume};
-use crate::reconcile::history::RunOutcome;
-use fabkube_generate::desired::Key;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::plan;
+use crate::plan::{BackupIndex, RestoreTarget, SavedVolume};
+use fabkube_deploy::controller::{Journal, observe};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_kubernetes::{Backoff, Manifests, RestoreMarker, StatefulSet};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::history::RunOutcome;
 use futures_util::StreamExt;
 use std::collections::BTreeMap;
 
@@ -99,7 +99,7 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<RestorableSubset<'t>, Error> {
         let Restoration { index, targets, .. } = *restoration;
         let observed = self.observe_objects().await?;
-        backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
+        plan::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
 
         let unaccepted_risks = match restoration.unusable_copies {
             UnusableCopies::Refuse => self.risks_in_cluster(index, targets).await?,
@@ -146,13 +146,13 @@ impl<'a> VolumeRun<'a> {
 
         let claim_uids = self.store.origin(self.live).await?.claim_uids();
         risks.extend(
-            backup::check_external_couchdbs(desired, &claim_uids, backup_index, targets).err(),
+            plan::check_external_couchdbs(desired, &claim_uids, backup_index, targets).err(),
         );
 
-        if !backup::restores_orderers(targets) {
+        if !plan::restores_orderers(targets) {
             let observed = self.observe_network().await?;
             risks.extend(
-                backup::check_orderers_have_blocks(desired, &observed, backup_index, targets).err(),
+                plan::check_orderers_have_blocks(desired, &observed, backup_index, targets).err(),
             );
         }
         Ok(risks)
@@ -209,7 +209,7 @@ impl<'a> VolumeRun<'a> {
     async fn check_covers_unfinished_restore(
         &self,
         marker: &RestoreMarker,
-    ) -> Result<(), cluster::Error> {
+    ) -> Result<(), fabkube_kubernetes::Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = self.live.scope().managed_namespaces();
@@ -225,7 +225,9 @@ impl<'a> VolumeRun<'a> {
                 && !marker.stateful_sets.contains(&workload.key)
         });
         if omits_a_workload {
-            return Err(cluster::Error::UnfinishedRestore(earlier_marker.backup));
+            return Err(fabkube_kubernetes::Error::UnfinishedRestore(
+                earlier_marker.backup,
+            ));
         }
         Ok(())
     }
@@ -270,12 +272,12 @@ impl<'a> VolumeRun<'a> {
         self.stopped_workloads.borrow_mut().clear();
         self.stop_workloads(&workloads).await?;
 
-        if backup::restores_orderers(targets) {
+        if plan::restores_orderers(targets) {
             self.restore_records(restoration).await?;
         }
         // The restore may have undone the work of finished Jobs, so they must run again.
         self.live
-            .delete_jobs(cluster::OutdatedJobs::Finished)
+            .delete_jobs(fabkube_kubernetes::OutdatedJobs::Finished)
             .await?;
         cluster
             .clear_restore_marker(&desired.name, &namespaces)

@@ -6,9 +6,9 @@
 use super::origin::{Author, Origin};
 use super::pool::Pool;
 use super::{BackupStore, Error, VolumeRun};
-use crate::reconcile::backup::{Expiry, IndexFile, Verdict};
-use fabkube_model::advice;
-use fabkube_model::advice::Advice;
+use crate::plan::{Expiry, IndexFile, Verdict};
+use fabkube_diagnostics::advice;
+use fabkube_diagnostics::advice::Advice;
 
 /// The result of [`BackupStore::prune`]: names of backups, with the newest first.
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! Continues a copy after a lost connection.
 
 use super::{Error, ProgressRef};
-use crate::cluster::{self, Backoff};
+use fabkube_kubernetes::Backoff;
 use std::time::Duration;
 
 /// How long a copy may fail without getting any further. A node may be stopped meanwhile.
@@ -13,8 +13,8 @@ const MAX_FAILURES_WITHOUT_PROGRESS: usize = 5;
 
 /// Whether a command in a pod may succeed later. A pod that is not found has been evicted, or is
 /// being replaced.
-pub(super) fn is_transient_in_pod(error: &cluster::Error) -> bool {
-    error.is_transient() || matches!(error, cluster::Error::NotFound(_))
+pub(super) fn is_transient_in_pod(error: &fabkube_kubernetes::Error) -> bool {
+    error.is_transient() || matches!(error, fabkube_kubernetes::Error::NotFound(_))
 }
 
 /// The attempts at one copy. There can be any number, as long as they get further.

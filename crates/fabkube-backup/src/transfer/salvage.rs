@@ -4,11 +4,10 @@
 use super::pool::pool_folder;
 use super::verify::VolumeVerifier;
 use super::{BackupStore, Error, ProgressRef};
-use crate::reconcile::backup::{BackupIndex, FlawKind, RestoreTarget, SavedVolume};
-use fabkube_generate::desired::DesiredWorkload;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::names;
-use fabkube_model::{advice, command};
+use crate::plan::{BackupIndex, FlawKind, RestoreTarget, SavedVolume};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::names;
+use fabkube_pipeline::desired::DesiredWorkload;
 use std::collections::BTreeSet;
 
 /// What a restore does if the copy of a peer or a Fabric CA is damaged, or was skipped.

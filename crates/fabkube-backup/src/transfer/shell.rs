@@ -2,8 +2,8 @@
 //! because Kubernetes can lose the last output of a process that has ended.
 
 use super::Error;
-use crate::cluster::Stream;
-use crate::reconcile::backup::{Entry, EntryKind, PART_SIZE};
+use crate::plan::{Entry, EntryKind, PART_SIZE};
+use fabkube_kubernetes::Stream;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 /// A script that runs each line of its input in the folder `$1`. It needs only programs that both

@@ -3,13 +3,12 @@
 use super::claim::ClaimStore;
 use super::parts::buffer_with_part_capacity;
 use super::{Error, store_error};
-use crate::cluster::Cluster;
-use fabkube_generate::crypto::BackupKey;
-use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::fs::{self, UserPath};
-use fabkube_model::network::backup::BackupLocation;
-use fabkube_model::{advice, command};
+use fabkube_crypto::BackupKey;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_fs::UserPath;
+use fabkube_kubernetes::Cluster;
+use fabkube_network::backup::BackupLocation;
+use fabkube_pipeline::desired::{Desired, Key};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
@@ -28,7 +27,7 @@ use std::time::Duration;
 pub struct BackupStore {
     backend: StoreBackend,
     /// The store's folder, if it is on this machine.
-    local_dir: Option<fs::Dir>,
+    local_dir: Option<fabkube_fs::Dir>,
     /// The key that encrypts and authenticates backups, which the caller sets after opening the
     /// store. `None` if the project has none yet.
     pub key: Option<BackupKey>,
@@ -73,7 +72,7 @@ impl StoreCredentials {
     /// or if the environment has this `env_variable`. `literals` are the options with which kubectl
     /// creates a missing Secret.
     async fn read_unless_in_environment(
-        cluster: &Result<Cluster, crate::cluster::Error>,
+        cluster: &Result<Cluster, fabkube_kubernetes::Error>,
         namespace: &str,
         secret_name: Option<&str>,
         env_variable: &str,
@@ -95,7 +94,7 @@ impl StoreCredentials {
         };
         match read_secret.await {
             Ok(values) => Ok(Some(Self(values))),
-            Err(crate::cluster::Error::NotFound(_)) => {
+            Err(fabkube_kubernetes::Error::NotFound(_)) => {
                 let message =
                     format!("the store's Secret `{namespace}/{secret_name}` was not found");
                 let create = format!("create secret generic {secret_name} {literals}");
@@ -161,7 +160,7 @@ impl BackupStore {
     pub async fn open(
         location: &BackupLocation,
         desired: &Desired,
-        cluster: &Result<Cluster, crate::cluster::Error>,
+        cluster: &Result<Cluster, fabkube_kubernetes::Error>,
     ) -> Result<Self, Error> {
         // The volume claim and the Secret are in the network's first namespace.
         let namespace = desired
@@ -269,7 +268,7 @@ impl BackupStore {
 
     /// The store in a folder, which it creates if necessary.
     pub(crate) fn open_folder(path: &UserPath) -> Result<Self, Error> {
-        let dir = fs::Dir::from_user_path(path).map_err(store_error)?;
+        let dir = fabkube_fs::Dir::from_user_path(path).map_err(store_error)?;
         dir.check_no_links().map_err(store_error)?;
         dir.create_private().map_err(store_error)?;
         let store = LocalFileSystem::new_with_prefix(path)

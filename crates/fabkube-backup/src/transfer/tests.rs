@@ -3,11 +3,10 @@
 use super::origin::Origin;
 use super::pool::{Pool, part_path};
 use super::*;
-use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, KeyedHash};
-use crate::reconcile::backup::{SavedVolume, VolumeContent};
-use fabkube_generate::crypto::BackupKey;
-use fabkube_generate::desired::Key;
-use fabkube_model::fs::testing::{self, plain_path};
+use crate::plan::{BackupIndex, Entry, EntryKind, KeyedHash, SavedVolume, VolumeContent};
+use fabkube_crypto::BackupKey;
+use fabkube_fs::testing::{self, plain_path};
+use fabkube_pipeline::desired::Key;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::json;

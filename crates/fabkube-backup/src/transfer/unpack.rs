@@ -3,7 +3,7 @@
 
 use super::parts::CONCURRENT_PARTS;
 use super::{BackupStore, Error};
-use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, VolumeContent};
+use crate::plan::{BackupIndex, Entry, EntryKind, VolumeContent};
 use futures_util::stream::LocalBoxStream;
 use futures_util::{FutureExt, StreamExt, future, stream};
 use std::iter::once;

@@ -3,11 +3,10 @@
 use super::parts::CONCURRENT_PARTS;
 use super::pool::{StoredPart, part_path, pool_folder};
 use super::{BackupStore, Error, ProgressRef};
-use crate::reconcile::backup::{BackupIndex, Entry, KeyedHash, SavedVolume};
-use fabkube_generate::desired::DesiredWorkload;
-use fabkube_model::diag::Problem;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command};
+use crate::plan::{BackupIndex, Entry, KeyedHash, SavedVolume};
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Problem, advice, command};
+use fabkube_pipeline::desired::DesiredWorkload;
 use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, BTreeSet};
 

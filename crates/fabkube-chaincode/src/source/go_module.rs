@@ -1,8 +1,8 @@
 //! Finds the Go module of a chaincode.
 
-use fabkube_model::diag::Stop;
-use fabkube_model::fs::{Dir, to_slash_path};
-use fabkube_model::input::sources::SourceFolder;
+use fabkube_diagnostics::Stop;
+use fabkube_fs::{Dir, to_slash_path};
+use fabkube_project::sources::SourceFolder;
 use std::path::Path;
 
 /// A Go module, or a folder that counts as one.

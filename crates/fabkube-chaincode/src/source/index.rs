@@ -1,10 +1,10 @@
 //! Checks a CouchDB index. Peers only log that they could not create one, and queries stay slow.
 
 use super::PathAndContent;
-use fabkube_model::diag::{Code, Place, Problems};
-use fabkube_model::input::sources::SourceFolder;
-use fabkube_model::network::Chaincode;
-use fabkube_model::words::list_names_or_fallback;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problems};
+use fabkube_network::Chaincode;
+use fabkube_project::sources::SourceFolder;
 use serde_json::Value;
 use std::path::Path;
 

@@ -2,23 +2,23 @@
 //! Unlike that, it leaves out ignored files, because our packages are part of the manifests.
 
 mod go_module;
-pub(super) mod index;
+pub(crate) mod index;
 
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{Dir, is_in_key_tree, to_slash_path};
-use fabkube_model::input::sources::{Filter, SourceFolder};
-use fabkube_model::network::{Language, Lifecycle};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_fs::{Dir, is_in_key_tree, to_slash_path};
+use fabkube_network::{Language, Lifecycle};
+use fabkube_project::sources::{Filter, SourceFolder};
 use go_module::{find_module, module_named_after};
 use std::path::{Path, PathBuf};
 
 /// A file of a package: its path in the package, and its content.
-pub(super) type PathAndContent = (String, Vec<u8>);
+pub(crate) type PathAndContent = (String, Vec<u8>);
 
 const METADATA_DIR: &str = "META-INF";
 
 /// The files to pack from a folder of sources.
 #[derive(Debug)]
-pub(super) struct Source {
+pub(crate) struct Source {
     /// The `path` in the package: the import path of a Go module. Empty for other languages:
     /// Fabric ignores it there, and the ID would depend on where the files are.
     pub import_path: String,
@@ -27,7 +27,7 @@ pub(super) struct Source {
 
 /// Reads the files in a folder's `META-INF`, such as CouchDB indexes, and warns of invalid indexes.
 /// Empty if the folder has no `META-INF`.
-pub(super) fn read_metadata_files(
+pub(crate) fn read_metadata_files(
     source_folder: &SourceFolder,
     problems: &mut Problems,
 ) -> Result<Vec<PathAndContent>, Stop> {
@@ -71,7 +71,7 @@ fn contains_project(dir: &Dir, folder: &SourceFolder) -> Result<bool, Stop> {
 }
 
 /// Reads the files to pack; `None` if the chaincode cannot be packed, which is reported.
-pub(super) fn read(
+pub(crate) fn read(
     language: Language,
     lifecycle: Lifecycle,
     folder: &SourceFolder,

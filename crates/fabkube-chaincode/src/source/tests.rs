@@ -1,14 +1,14 @@
 //! Tests of the files that belong to the source of a chaincode.
 
 use super::*;
-use fabkube_model::fs::{self, UserPath};
-use fabkube_model::yaml::Variants;
+use fabkube_fs::UserPath;
+use fabkube_yaml::Variants;
 
 fn folder(files: &[(&str, &str)]) -> tempfile::TempDir {
     let dir = tempfile::TempDir::with_prefix("chaincode").unwrap();
     for (path, text) in files {
         let path = dir.path().join(path);
-        fs::testing::write(&path, text.as_bytes()).unwrap();
+        fabkube_fs::testing::write(&path, text.as_bytes()).unwrap();
     }
     dir
 }
@@ -274,7 +274,7 @@ fn ignored_files_stay_out_unless_the_dockerignore_includes_them() {
                  lib/out lib/vendor notes out/a package.json vendor/a/a vendor/b";
     let chaincode = dir.path().join("cc");
     for name in names.split(' ') {
-        fs::testing::write(&chaincode.join(name), b"").unwrap();
+        fabkube_fs::testing::write(&chaincode.join(name), b"").unwrap();
     }
     assert_eq!(
         packed(Language::Node, &chaincode).files.join(" "),

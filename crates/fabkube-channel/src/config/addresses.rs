@@ -3,7 +3,7 @@
 
 use super::consensus::consenters;
 use super::orgs::orgs_in;
-use fabkube_model::network::HostPort;
+use fabkube_network::HostPort;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::peer::AnchorPeers;

@@ -2,8 +2,8 @@
 //! `encode` creates the configuration inside.
 
 use super::strict;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::FabricVersion;
+use fabkube_diagnostics::Stop;
+use fabkube_network::FabricVersion;
 use fabric_proto::common::{
     Block, BlockData, BlockHeader, BlockMetadata, ChannelHeader, Envelope, HEADER_TYPE_CONFIG,
     HEADER_TYPE_CONFIG_UPDATE, Header, LastConfig, Metadata, OrdererBlockMetadata, Payload,

@@ -1,7 +1,7 @@
 //! Reads and replaces the consensus type and the consenters in a configuration.
 
 use super::policy::bft_block_validation;
-use fabkube_model::network::Consensus;
+use fabkube_network::Consensus;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata};
 use fabric_proto::smartbft::{self, Orderers};

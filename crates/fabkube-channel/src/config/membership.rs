@@ -2,8 +2,8 @@
 
 use super::consensus::{OrdererType, consenters, orderer_type};
 use super::orgs::{all_orgs, msp_of};
-use crate::crypto::{MspFolder, Revocations, key_fingerprint};
-use fabkube_model::network::Role;
+use fabkube_crypto::{MspFolder, Revocations, key_fingerprint};
+use fabkube_network::Role;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::peer::AnchorPeers;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +34,7 @@ impl Membership {
     }
 
     /// Reads the membership from the root group of a configuration.
-    pub(in crate::channel) fn from_group(root: &ConfigGroup) -> Self {
+    pub(crate) fn from_group(root: &ConfigGroup) -> Self {
         let consenter_keys = consenters(root)
             .into_iter()
             .map(|consenter| key_fingerprint(&consenter.server_tls_cert).unwrap_or_default())
@@ -106,7 +106,7 @@ impl Membership {
 }
 
 /// How many of this number of Raft consenters must agree: a majority.
-pub(crate) fn raft_quorum(consenters: usize) -> usize {
+pub fn raft_quorum(consenters: usize) -> usize {
     consenters / 2 + 1
 }
 

@@ -1,14 +1,14 @@
 //! Reads and edits configuration trees, and the blocks and updates that contain them.
 
-pub(super) mod addresses;
-pub(super) mod block;
-pub(super) mod consensus;
-pub(super) mod delta;
-pub(super) mod membership;
-pub(super) mod orgs;
-pub(super) mod outline;
-pub(super) mod policy;
-pub(super) mod signatures;
+pub(crate) mod addresses;
+pub(crate) mod block;
+pub(crate) mod consensus;
+pub(crate) mod delta;
+pub(crate) mod membership;
+pub(crate) mod orgs;
+pub(crate) mod outline;
+pub(crate) mod policy;
+pub(crate) mod signatures;
 mod strict;
-pub(super) mod trial;
-pub(super) mod update_file;
+pub(crate) mod validation;
+pub(crate) mod update_file;

@@ -1,7 +1,7 @@
 //! Finds the orgs in a configuration, with their MSPs and CAs.
 
-use crate::crypto::{MspFolder, key_fingerprint};
-use fabkube_model::network::{MemberOrg, MspVersion};
+use fabkube_crypto::{MspFolder, key_fingerprint};
+use fabkube_network::{MemberOrg, MspVersion};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_FABRIC, MSP_IDEMIX, MspConfig};
@@ -42,7 +42,7 @@ pub struct OrgRoots {
 }
 
 impl OrgRoots {
-    pub(in crate::channel) fn from_msp(msp: FabricMspConfig) -> Self {
+    pub(crate) fn from_msp(msp: FabricMspConfig) -> Self {
         Self {
             msp_id: msp.name,
             roots: msp.root_certs,

@@ -2,7 +2,7 @@
 //! and prints the policies of configtx.yaml.
 
 use super::orgs::msp_id_of;
-use fabkube_model::network::{self, Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
+use fabkube_network::{Endorsement, ImplicitRule, Principal, PrincipalRole, Rule};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::msp::{
     MspPrincipal, MspRole, PRINCIPAL_IDENTITY, PRINCIPAL_ROLE, SerializedIdentity,
@@ -20,9 +20,9 @@ use std::collections::BTreeMap;
 const MAX_PRINCIPAL_LENGTH: usize = 128;
 
 /// Encodes a policy of configtx.yaml.
-pub(crate) fn encode_policy(policy: &network::Policy) -> Policy {
+pub(crate) fn encode_policy(policy: &fabkube_network::Policy) -> Policy {
     match policy {
-        network::Policy::ImplicitMeta { rule, sub_policy } => {
+        fabkube_network::Policy::ImplicitMeta { rule, sub_policy } => {
             let value = ImplicitMetaPolicy {
                 sub_policy: sub_policy.clone(),
                 rule: *rule as i32,
@@ -32,7 +32,7 @@ pub(crate) fn encode_policy(policy: &network::Policy) -> Policy {
                 value: value.encode_to_vec(),
             }
         }
-        network::Policy::Signature(rule) => wrap_signature_policy(&signature_policy(rule)),
+        fabkube_network::Policy::Signature(rule) => wrap_signature_policy(&signature_policy(rule)),
     }
 }
 
@@ -55,14 +55,14 @@ pub fn encode_endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
 pub(crate) fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
     let mut policy = ApplicationPolicy::default();
     match endorsement {
-        Some(Endorsement::Signature(network::Policy::Signature(rule))) => {
+        Some(Endorsement::Signature(fabkube_network::Policy::Signature(rule))) => {
             policy.signature_policy = Some(signature_policy(rule));
         }
         Some(Endorsement::Channel(path)) => {
             policy.channel_config_policy_reference = Some(path.clone());
         }
         // An `ApplicationPolicy` cannot hold an implicit meta policy, so Fabric's default applies.
-        Some(Endorsement::Signature(network::Policy::ImplicitMeta { .. })) | None => {
+        Some(Endorsement::Signature(fabkube_network::Policy::ImplicitMeta { .. })) | None => {
             policy.channel_config_policy_reference =
                 Some("/Channel/Application/Endorsement".to_owned());
         }
@@ -166,7 +166,7 @@ fn encode_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePoli
 
 /// Decodes a policy. `None` if configtx.yaml has no notation for its type or for one of its
 /// principals.
-pub(crate) fn decode_policy(policy: &Policy) -> Option<network::Policy> {
+pub(crate) fn decode_policy(policy: &Policy) -> Option<fabkube_network::Policy> {
     match policy.r#type {
         POLICY_IMPLICIT_META => {
             let ImplicitMetaPolicy {
@@ -176,12 +176,12 @@ pub(crate) fn decode_policy(policy: &Policy) -> Option<network::Policy> {
             let rule = [ImplicitRule::Any, ImplicitRule::All, ImplicitRule::Majority]
                 .into_iter()
                 .find(|rule| *rule as i32 == rule_number)?;
-            Some(network::Policy::ImplicitMeta { rule, sub_policy })
+            Some(fabkube_network::Policy::ImplicitMeta { rule, sub_policy })
         }
         POLICY_SIGNATURE => {
             let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).ok()?;
             let principal_at = |index: usize| decode_role(envelope.identities.get(index)?);
-            decode_rule(&envelope.rule?, &principal_at).map(network::Policy::Signature)
+            decode_rule(&envelope.rule?, &principal_at).map(fabkube_network::Policy::Signature)
         }
         _ => None,
     }
@@ -214,7 +214,7 @@ pub(crate) fn find_policy<'a>(
 /// signature, so that orderers decide.
 pub(crate) fn required_signatures(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
     resolve_policy(root, path, name, &|policy| match decode_policy(policy) {
-        Some(network::Policy::Signature(rule)) => rule,
+        Some(fabkube_network::Policy::Signature(rule)) => rule,
         _ => Rule::from_sub_policies(0, Vec::new()),
     })
 }
@@ -235,7 +235,8 @@ pub(crate) fn resolve_policy<P>(
     if policy.r#type != POLICY_IMPLICIT_META {
         return leaf_policy_to_rule(policy);
     }
-    let Some(network::Policy::ImplicitMeta { rule, sub_policy }) = decode_policy(policy) else {
+    let Some(fabkube_network::Policy::ImplicitMeta { rule, sub_policy }) = decode_policy(policy)
+    else {
         return leaf_policy_to_rule(policy);
     };
 
@@ -368,9 +369,9 @@ pub(crate) fn decode_rule<P>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::AddressForm;
-    use crate::channel::testing::group;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use crate::AddressForm;
+    use crate::testing::group;
+    use fabkube_network::sample::raft_two_orgs;
 
     fn described(rule: &SignaturePolicy) -> String {
         let Some(NOutOf { n, rules }) = &rule.n_out_of else {
@@ -384,7 +385,7 @@ mod tests {
 
     /// The rule with the indices of its identities, and the MSPs of the identities in order.
     fn encoded(rule: &str) -> (String, String) {
-        let policy = encode_policy(&network::Policy::parse("Signature", rule).unwrap());
+        let policy = encode_policy(&fabkube_network::Policy::parse("Signature", rule).unwrap());
         assert_eq!(policy.r#type, 1);
         let envelope = SignaturePolicyEnvelope::decode(policy.value.as_slice()).unwrap();
 
@@ -427,7 +428,7 @@ mod tests {
             ("Signature", signature),
             ("Signature", "OR('A.admin')"),
         ] {
-            let policy = network::Policy::parse(kind, rule).unwrap();
+            let policy = fabkube_network::Policy::parse(kind, rule).unwrap();
             assert_eq!(decode_policy(&encode_policy(&policy)), Some(policy));
         }
         for value in [
@@ -456,7 +457,8 @@ mod tests {
 
     #[test]
     fn identity_index_zero_is_still_encoded() {
-        let policy = encode_policy(&network::Policy::parse("Signature", "OR('A.member')").unwrap());
+        let policy =
+            encode_policy(&fabkube_network::Policy::parse("Signature", "OR('A.member')").unwrap());
         assert_eq!(
             hex::encode(policy.value),
             "120812060801120208001a0512030a0141"
@@ -465,13 +467,15 @@ mod tests {
 
     #[test]
     fn implicit_meta_policy_omits_the_default_rule() {
-        let any = encode_policy(&network::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
+        let any =
+            encode_policy(&fabkube_network::Policy::parse("ImplicitMeta", "ANY Readers").unwrap());
         assert_eq!(
             (any.r#type, hex::encode(any.value)),
             (3, "0a0752656164657273".into())
         );
-        let majority =
-            encode_policy(&network::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap());
+        let majority = encode_policy(
+            &fabkube_network::Policy::parse("ImplicitMeta", "MAJORITY Admins").unwrap(),
+        );
         assert_eq!(hex::encode(majority.value), "0a0641646d696e731002");
     }
 
@@ -514,7 +518,7 @@ mod tests {
     #[test]
     fn nothing_satisfies_a_policy_that_refers_to_itself() {
         let mut root = group(&raft_two_orgs(), AddressForm::AsWritten);
-        let policy = encode_policy(&network::Policy::ImplicitMeta {
+        let policy = encode_policy(&fabkube_network::Policy::ImplicitMeta {
             rule: ImplicitRule::Any,
             sub_policy: "/Channel/Admins".into(),
         });

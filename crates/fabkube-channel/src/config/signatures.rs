@@ -1,7 +1,7 @@
 //! Checks the signatures in a transaction or an update against the MSPs of its channel.
 
 use super::orgs::{all_orgs, msp_of, msp_version};
-use crate::crypto::{Certificate, ChannelMsp, KeyKind};
+use fabkube_crypto::{Certificate, ChannelMsp, KeyKind};
 use fabric_proto::block::BlockTransaction;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;

@@ -1,15 +1,16 @@
 //! Checks whether a configuration works in a running channel: whether its capabilities support the
 //! MSPs, and whether external consenters can be reached. `network` checks policies and numbers.
 
-use crate::crypto::{Certificate, MspFolder, OuConfig};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
-use fabkube_model::network::{
+use fabkube_crypto::{Certificate, MspFolder, OuConfig};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{
+    Code, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
+};
+use fabkube_network::{
     Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
     PrincipalRole, Rule, enables_v2_lifecycle,
 };
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use fabkube_project::store::Store;
 use fabric_proto::msp::MspConfig;
 use std::path::Path;
 

@@ -2,13 +2,12 @@
 //! types a Fabric version supports.
 
 use super::input::EncodingInput;
-use crate::channel::config::consensus::{OrdererType, to_bft_consenter};
-use crate::channel::file::none_if_folder;
-use crate::crypto::{keep_public_pem_blocks, key_fingerprint};
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::fs::{self, Dir};
-use fabkube_model::network::{BftConsenter, BftOptions, CertificateSource, Consensus, Consenter};
-use fabkube_model::{advice, command};
+use crate::config::consensus::{OrdererType, to_bft_consenter};
+use crate::file::none_if_folder;
+use fabkube_crypto::{keep_public_pem_blocks, key_fingerprint};
+use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
+use fabkube_fs::Dir;
+use fabkube_network::{BftConsenter, BftOptions, CertificateSource, Consensus, Consenter};
 use fabric_proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata, RaftOptions};
 use fabric_proto::smartbft::{self, Orderers};
 use prost::Message;
@@ -107,7 +106,7 @@ fn certificate_pem(
     }
 }
 
-fn encode_raft_options(options: &fabkube_model::network::RaftOptions) -> RaftOptions {
+fn encode_raft_options(options: &fabkube_network::RaftOptions) -> RaftOptions {
     RaftOptions {
         tick_interval: options.tick_interval.clone(),
         election_tick: options.election_tick,
@@ -152,7 +151,7 @@ pub(super) fn read_certificate_file(
     // Links are resolved first, because a `Dir` reads only files within itself.
     let real_path = Dir::at_any_path(path)?.real_path().to_owned();
     let file_name = Path::new(real_path.file_name().unwrap_or_default());
-    let parent_dir = Dir::at_any_path(fs::parent(&real_path))?;
+    let parent_dir = Dir::at_any_path(fabkube_fs::parent(&real_path))?;
     let bytes = none_if_folder(parent_dir.read(file_name))?;
     let is_certificate = |bytes: &[u8]| key_fingerprint(bytes).is_some();
 

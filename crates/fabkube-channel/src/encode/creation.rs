@@ -3,10 +3,10 @@
 
 use super::groups;
 use super::input::AddressForm;
-use crate::channel::config::block::{current_timestamp, unsigned_update_transaction};
-use crate::channel::config::delta::config_update;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
-use fabkube_model::network::{Channel, MemberOrg, Network};
+use crate::config::block::{current_timestamp, unsigned_update_transaction};
+use crate::config::delta::config_update;
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop};
+use fabkube_network::{Channel, MemberOrg, Network};
 use fabric_proto::common::{ChannelHeader, Envelope, Payload, Timestamp};
 use fabric_proto::configtx::{
     ConfigGroup, ConfigPolicy, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue,
@@ -24,7 +24,7 @@ const NO_MOD_POLICY: &str = "";
 /// The transaction that creates a channel through a system channel (fabric
 /// `internal/configtxgen/encoder`, `MakeChannelCreationTransaction`). It contains the time, so
 /// every call returns other bytes.
-pub(crate) fn creation_transaction(channel: &Channel) -> Result<Vec<u8>, Stop> {
+pub fn creation_transaction(channel: &Channel) -> Result<Vec<u8>, Stop> {
     let channel_id = &channel.name;
     let config = &channel.config;
     let (Some(consortium_name), Some(application)) = (&config.consortium, &config.application)
@@ -75,7 +75,7 @@ pub(crate) fn creation_transaction(channel: &Channel) -> Result<Vec<u8>, Stop> {
 /// An unsigned transaction without its time, for manifests, which must be the same in every run.
 /// `peer` replaces the header when it signs (fabric `internal/peer/channel/create.go`,
 /// `sanityCheckAndSignConfigTx`). Fails if the bytes are not a transaction.
-pub(crate) fn without_timestamp(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
+pub fn without_timestamp(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
     let to_internal_error = |error: prost::DecodeError| Stop::Internal(error.to_string());
     let mut envelope = Envelope::decode(transaction).map_err(to_internal_error)?;
     let mut payload = Payload::decode(&*envelope.payload).map_err(to_internal_error)?;
@@ -99,7 +99,7 @@ pub struct ArtifactFile {
 
 /// Selects the org whose anchor peers a transaction sets.
 #[derive(Clone, Copy)]
-pub(crate) struct AnchorPeersRequest<'a> {
+pub struct AnchorPeersRequest<'a> {
     pub network: &'a Network,
     /// The org's name in crypto-config.yaml or configtx.yaml, or its MSP ID.
     pub org_name: &'a str,
@@ -113,7 +113,7 @@ pub(crate) struct AnchorPeersRequest<'a> {
 /// configtxgen. The channel must have been created by a transaction and not changed since. Fails if
 /// the channel needs no such transaction, or if the org is not a member, is marked `SkipAsForeign`
 /// or has no anchor peers.
-pub(crate) fn anchor_peers_transaction(
+pub fn anchor_peers_transaction(
     channel: &Channel,
     request: &AnchorPeersRequest<'_>,
     problems: &mut Problems,

@@ -1,8 +1,8 @@
 //! The definition of a chaincode in a channel, as `peer lifecycle chaincode` encodes it.
 
 use super::deployment::chaincode_spec;
-use crate::channel::config::policy::{application_policy, encode_endorsement, signature_policy};
-use fabkube_model::network::{Chaincode, ChaincodeChannel, Collection, Language, Policy};
+use crate::config::policy::{application_policy, encode_endorsement, signature_policy};
+use fabkube_network::{Chaincode, ChaincodeChannel, Collection, Language, Policy};
 use fabric_proto::definition::Instantiation;
 use fabric_proto::peer::{ApplicationPolicy, ChaincodeId};
 use fabric_proto::rpc::lifecycle::{
@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 
 /// The definition of a chaincode in a channel, with the defaults that peers fill in. Its sequence
 /// is 0 unless the files set one.
-pub(crate) fn chaincode_definition(
+pub fn chaincode_definition(
     chaincode: &Chaincode,
     channel_settings: &ChaincodeChannel,
 ) -> Definition {
@@ -113,23 +113,21 @@ fn collection_config(collection: &Collection) -> CollectionConfig {
 
 /// Lets serde read and write a chaincode definition as its protobuf message in base64:
 /// `#[serde(with = "…")]`.
-pub(crate) mod as_base64 {
+pub mod as_base64 {
     use base64::prelude::{BASE64_STANDARD, Engine as _};
     use fabric_proto::rpc::lifecycle::Definition;
     use prost::Message;
     use serde::de::Error;
     use serde::{Deserialize, Deserializer, Serializer};
 
-    pub(crate) fn serialize<S: Serializer>(
+    pub fn serialize<S: Serializer>(
         definition: &Definition,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&BASE64_STANDARD.encode(definition.encode_to_vec()))
     }
 
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<Definition, D::Error> {
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Definition, D::Error> {
         let bytes = BASE64_STANDARD
             .decode(String::deserialize(deserializer)?)
             .map_err(Error::custom)?;

@@ -2,7 +2,7 @@
 //! That uses Go's `encoding/json`, which names choices by their Go types and omits empty fields.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::network::Lifecycle;
+use fabkube_network::Lifecycle;
 use fabric_proto::policies::{SignaturePolicy, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 /// A chaincode definition as JSON with sorted keys, equal to what `definition` in
 /// `templates/job/_compare.jq` computes from the output of `peer`. For Fabric 1.4, `peer` shows
 /// only the version.
-pub(crate) fn definition_json(definition: &Definition, lifecycle: Lifecycle) -> Value {
+pub fn definition_json(definition: &Definition, lifecycle: Lifecycle) -> Value {
     if lifecycle == Lifecycle::Instantiation {
         return json!({"version": definition.version});
     }

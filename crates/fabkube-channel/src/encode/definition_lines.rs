@@ -1,6 +1,6 @@
 //! A chaincode's definition as the lines of network.yaml that lead to it.
 
-use crate::channel::config::policy::{decode_policy, encode_endorsement};
+use crate::config::policy::{decode_policy, encode_endorsement};
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::policies::{POLICY_SIGNATURE, Policy, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};

@@ -1,13 +1,13 @@
 //! The install package of Fabric 1.4: the sources of a chaincode and their description in one
 //! message (fabric `protos/peer/chaincode.proto`). `chaincode` collects the sources.
 
-use fabkube_model::network::{Chaincode, Language};
+use fabkube_network::{Chaincode, Language};
 use fabric_proto::peer::{ChaincodeDeploymentSpec, ChaincodeId, ChaincodeInput, ChaincodeSpec};
 use prost::Message;
 
 /// Encodes the install package of Fabric 1.4, a `ChaincodeDeploymentSpec`. `code` is a gzipped tar
 /// file; Go sources also need their import path.
-pub(crate) fn encode_deployment_spec(
+pub fn encode_deployment_spec(
     chaincode: &Chaincode,
     language: Language,
     import_path: String,

@@ -2,12 +2,12 @@
 
 use super::groups;
 use super::input::EncodingInput;
-use crate::channel::config::block;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::Channel;
+use crate::config::block;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::Channel;
 
 /// Creates a new genesis block for one channel without storing it. Every call returns another one.
-pub(crate) fn genesis_block(
+pub fn genesis_block(
     channel: &Channel,
     encoding: EncodingInput<'_>,
     problems: &mut Problems,

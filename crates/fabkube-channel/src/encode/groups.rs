@@ -4,11 +4,11 @@
 
 use super::input::{AddressForm, EncodingInput};
 use super::{consensus, msp};
-use crate::channel::config::consensus::set_bft_block_validation;
-use crate::channel::config::policy;
-use fabkube_model::diag::{Problem, Problems, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::{
+use crate::config::consensus::set_bft_block_validation;
+use crate::config::policy;
+use fabkube_diagnostics::{Problem, Problems, Stop};
+use fabkube_fs::key_detection;
+use fabkube_network::{
     Address, ApplicationConfig, Channel, ChannelConfig, Consensus, ImplicitRule, MemberOrg,
     OrdererConfig, Policy,
 };
@@ -23,7 +23,7 @@ use fabric_proto::peer::{self, Acls, AnchorPeers, ApiResource};
 use prost::Message;
 
 /// The name of the policy that controls nearly all changes: the usual `mod_policy`.
-pub(in crate::channel) const ADMINS: &str = "Admins";
+pub(crate) const ADMINS: &str = "Admins";
 
 /// The key of an org's MSP.
 pub(super) const MSP: &str = "MSP";
@@ -101,7 +101,7 @@ pub(crate) fn new_channel_group(
     }
 
     // Blocks, updates and bundles are all built from this group, so one check covers them all.
-    if guard::contains_private_key(&group.encode_to_vec()) {
+    if key_detection::contains_private_key(&group.encode_to_vec()) {
         let location = format!("the configuration of `{}`", channel.name);
         problems.push(Problem::key_in_public_text(&location).at(&channel.place));
         return Err(Stop::Reported);
@@ -254,7 +254,7 @@ pub(super) fn new_application_org_group_with_msp(
 /// Builds the group `/Channel/Consortiums` of a system channel. Its Admins policy only counts
 /// within the channel's Admins policy, and always agrees.
 pub(super) fn new_consortiums_group(
-    consortiums: &[fabkube_model::network::Consortium],
+    consortiums: &[fabkube_network::Consortium],
     encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
@@ -282,7 +282,7 @@ pub(super) fn new_consortiums_group(
 
 /// Builds the group `/Channel/Consortiums/<consortium>` with its orgs.
 pub(super) fn new_consortium_group(
-    consortium: &fabkube_model::network::Consortium,
+    consortium: &fabkube_network::Consortium,
     encoding: EncodingInput<'_>,
     problems: &mut Problems,
 ) -> Result<ConfigGroup, Stop> {
@@ -336,7 +336,7 @@ fn new_group(policies: &[(String, Policy)]) -> ConfigGroup {
 
 /// Adds the value `Capabilities` to a group. Adds nothing if the file has no map of capabilities,
 /// and an empty value if all of them are off.
-fn add_capabilities(group: &mut ConfigGroup, capabilities: &fabkube_model::network::Capabilities) {
+fn add_capabilities(group: &mut ConfigGroup, capabilities: &fabkube_network::Capabilities) {
     if let Some(names) = capabilities {
         let capabilities = names
             .iter()

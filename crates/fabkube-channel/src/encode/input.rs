@@ -1,14 +1,14 @@
 //! The input of the encoder.
 
-use crate::crypto::PublicMaterial;
-use fabkube_model::network::Network;
+use fabkube_crypto::PublicMaterial;
+use fabkube_network::Network;
 
-pub use fabkube_model::project::AddressForm;
+pub use fabkube_project::AddressForm;
 
 /// The input for encoding a channel's configuration: the network, its certificates, and the form of
 /// addresses.
 #[derive(Clone, Copy)]
-pub(crate) struct EncodingInput<'a> {
+pub struct EncodingInput<'a> {
     pub network: &'a Network,
     /// The certificates and MSP folders of the network's orgs, without private keys.
     pub public_material: &'a PublicMaterial,
@@ -17,7 +17,7 @@ pub(crate) struct EncodingInput<'a> {
 }
 
 impl<'a> EncodingInput<'a> {
-    pub(crate) fn new(
+    pub fn new(
         network: &'a Network,
         public_material: &'a PublicMaterial,
         address_form: AddressForm,

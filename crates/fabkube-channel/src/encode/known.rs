@@ -1,10 +1,10 @@
 //! The identities and chaincodes with which a channel's configuration is tried.
 
 use super::input::EncodingInput;
-use crate::channel::config::policy::encode_endorsement;
-use crate::channel::config::trial::{Identity, IdentityKind, TrialInputs};
-use crate::crypto::Certificate;
-use fabkube_model::network::{
+use crate::config::policy::encode_endorsement;
+use crate::config::validation::{Identity, IdentityKind, TrialInputs};
+use fabkube_crypto::Certificate;
+use fabkube_network::{
     ChaincodeInChannel, Channel, Lifecycle, Org, OrgKind, Role, chaincodes_in_channels,
 };
 use std::collections::BTreeMap;

@@ -1,17 +1,17 @@
 //! Fabric's configtx encoder: turns the network's channels into configurations, genesis blocks and
 //! transactions.
 
-pub(super) mod creation;
-pub(super) mod definition;
-pub(super) mod definition_json;
-pub(super) mod definition_lines;
-pub(super) mod deployment;
-pub(super) mod genesis;
-pub(super) mod groups;
-pub(super) mod input;
-pub(super) mod known;
-pub(super) mod organization;
-pub(super) mod preflight;
+pub(crate) mod creation;
+pub(crate) mod definition;
+pub(crate) mod definition_json;
+pub(crate) mod definition_lines;
+pub(crate) mod deployment;
+pub(crate) mod genesis;
+pub(crate) mod groups;
+pub(crate) mod input;
+pub(crate) mod known;
+pub(crate) mod organization;
+pub(crate) mod preflight;
 mod compatibility;
 mod consensus;
 mod msp;

@@ -2,12 +2,11 @@
 //! `msp/configbuilder.go`).
 
 use super::input::EncodingInput;
-use crate::channel::file::none_if_folder;
-use crate::crypto::{self, MspFolder, OuConfig, OuIdentifier, PemFile, RoleOus};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::Dir;
-use fabkube_model::network::{MemberOrg, MspSource};
-use fabkube_model::{advice, command};
+use crate::file::none_if_folder;
+use fabkube_crypto::{MspFolder, OuConfig, OuIdentifier, PemFile, RoleOus};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_fs::Dir;
+use fabkube_network::{MemberOrg, MspSource};
 use fabric_proto::msp::{
     FabricCryptoConfig, FabricMspConfig, FabricNodeOus, FabricOuIdentifier, IdemixMspConfig,
     MSP_FABRIC, MSP_IDEMIX, MspConfig,
@@ -318,7 +317,7 @@ impl MspEncoder<'_> {
             return Ok(None);
         };
         let bytes = none_if_folder(dir.read(path.trim_start_matches('/').as_ref()))?;
-        Ok(bytes.and_then(crypto::keep_public_pem_blocks))
+        Ok(bytes.and_then(fabkube_crypto::keep_public_pem_blocks))
     }
 }
 

@@ -4,12 +4,11 @@
 use super::groups;
 use super::input::{AddressForm, EncodingInput};
 use super::msp::missing_msp_folder_problem;
-use crate::channel::inspect::json;
-use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::{Dir, UserPath};
-use fabkube_model::network::{MemberOrg, MspSource, Network, StandaloneOrg};
-use fabkube_model::{advice, command};
+use crate::inspect::json;
+use fabkube_crypto::PublicMaterial;
+use fabkube_diagnostics::{Problems, Stop, advice, command};
+use fabkube_fs::{Dir, UserPath};
+use fabkube_network::{MemberOrg, MspSource, Network, StandaloneOrg};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::schema::MajorVersion;
 use prost::Message;
@@ -17,7 +16,7 @@ use prost::Message;
 /// The configuration group of an org as JSON, in the form of the network's Fabric version. Reads
 /// only the MSP folder of the org; for an org of the network, this is below `crypto_dir`. Generates
 /// nothing.
-pub(crate) fn org_group_json(
+pub fn org_group_json(
     network: &Network,
     crypto_dir: &UserPath,
     org: StandaloneOrg,

@@ -5,19 +5,17 @@ use super::compatibility;
 use super::consensus::read_certificate_file;
 use super::input::AddressForm;
 use super::msp::{external_msp_config, idemix_msp_config};
-use crate::crypto::MspFolder;
-use fabkube_model::diag::{Code, Problems, Stop};
-use fabkube_model::fs::Dir;
-use fabkube_model::network::{
-    CertificateSource, Channel, Consensus, MemberOrg, MspSource, Network, Org,
-};
-use fabkube_model::store::Store;
+use fabkube_crypto::MspFolder;
+use fabkube_diagnostics::{Code, Problems, Stop};
+use fabkube_fs::Dir;
+use fabkube_network::{CertificateSource, Channel, Consensus, MemberOrg, MspSource, Network, Org};
+use fabkube_project::store::Store;
 use rayon::prelude::*;
 
 /// Checks the MSPs and certificates of channels before anything is generated, so that encoding does
 /// not fail later. `store` is the store of keys: existing keys are checked, missing ones will be
 /// generated as the files say.
-pub(crate) fn preflight(
+pub fn preflight(
     network: &Network,
     store: &Store,
     address_form: AddressForm,

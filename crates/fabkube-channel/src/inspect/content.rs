@@ -4,8 +4,8 @@
 use super::json;
 use super::msp::MspContent;
 use super::summary::{json_array, json_entries, json_str};
-use crate::channel::config::consensus::OrdererType;
-use crate::channel::config::policy::{decode_policy, encode_policy};
+use crate::config::consensus::OrdererType;
+use crate::config::policy::{decode_policy, encode_policy};
 use fabric_proto::policies::Policy;
 use fabric_proto::smartbft::Consenter;
 use prost::Message;

@@ -3,11 +3,11 @@
 
 use super::json::{self, Decoded, Remark, RemarkKind};
 use super::summary;
-use crate::channel::config::update_file;
-use crate::channel::file::read_required_file;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, closest_match};
-use fabkube_model::fs::UserPath;
-use fabkube_model::network::FabricVersion;
+use crate::config::update_file;
+use crate::file::read_required_file;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, closest_match};
+use fabkube_fs::UserPath;
+use fabkube_network::FabricVersion;
 use fabric_proto::schema::{MajorVersion, Schema};
 
 /// How many omitted fields and parts are reported individually.

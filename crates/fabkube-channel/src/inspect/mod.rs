@@ -1,7 +1,7 @@
 //! Prints blocks, transactions and configurations, as JSON or as a summary.
 
-pub(super) mod content;
-pub(super) mod inspection;
-pub(super) mod json;
-pub(super) mod msp;
-pub(super) mod summary;
+pub(crate) mod content;
+pub(crate) mod inspection;
+pub(crate) mod json;
+pub(crate) mod msp;
+pub(crate) mod summary;

@@ -1,7 +1,7 @@
 //! The MSP of an organization in a channel, as canonical data.
 
 use super::summary::{json_array, json_bytes, json_entries, json_str};
-use crate::crypto::{Certificate, MspFolder, Revocations, TrustedItem};
+use fabkube_crypto::{Certificate, MspFolder, Revocations, TrustedItem};
 use fabric_proto::msp::FabricMspConfig;
 use serde::Serialize;
 use serde_json::Value;

@@ -4,16 +4,17 @@ use super::genesis::{ReceivedBlock, StoredGenesis, sha256, without_peer_metadata
 use super::history::StoredChannels;
 use super::overrides::{OrdererHistory, orderer_endpoints};
 use super::{drift, followed, imported, ownership};
-use crate::channel::config::block;
-use crate::channel::encode::groups;
-use crate::channel::encode::input::{AddressForm, EncodingInput};
-use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
-use fabkube_model::fs::FileMode;
-use fabkube_model::lock::{ChannelLock, Lock};
-use fabkube_model::network::{Channel, Network};
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::config::block;
+use crate::encode::groups;
+use crate::encode::input::{AddressForm, EncodingInput};
+use fabkube_crypto::PublicMaterial;
+use fabkube_diagnostics::{
+    Code, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
+};
+use fabkube_fs::FileMode;
+use fabkube_network::{Channel, Network};
+use fabkube_project::lock::{ChannelLock, Lock};
+use fabkube_project::store::Store;
 use fabric_proto::configtx::ConfigGroup;
 use std::path::{Path, PathBuf};
 
@@ -87,7 +88,7 @@ impl ChannelBlock {
 
 /// Returns the genesis block of every channel, and stages missing ones in `store`. Fails if nodes
 /// cannot work with a stored block, or if a missing one must not be created here.
-pub(crate) fn ensure_genesis_blocks(
+pub fn ensure_genesis_blocks(
     network: &Network,
     public_material: &PublicMaterial,
     stored: StoredChannels,
@@ -228,7 +229,7 @@ fn may_be_running_problem(channel: &Channel, system_channel: &str, store: &Store
 }
 
 /// The note for a channel that gets a new genesis block, although its keys come from elsewhere.
-pub(crate) fn new_block_for_existing_keys_note(channel: &Channel, store: &Store) -> Problem {
+pub fn new_block_for_existing_keys_note(channel: &Channel, store: &Store) -> Problem {
     let name = &channel.name;
     let path = store.path(Path::new(&channel.artifact_file()));
     let message = format!(
@@ -246,7 +247,7 @@ pub(crate) fn new_block_for_existing_keys_note(channel: &Channel, store: &Store)
 }
 
 /// The genesis blocks in the store. Channels without one are skipped.
-pub(crate) fn stored_blocks(network: &Network, store: &Store) -> Result<Vec<ChannelBlock>, Stop> {
+pub fn stored_blocks(network: &Network, store: &Store) -> Result<Vec<ChannelBlock>, Stop> {
     let mut blocks = Vec::new();
     for channel in network.channels_with_block() {
         if let Some(bytes) = store.read(Path::new(&channel.artifact_file()))? {

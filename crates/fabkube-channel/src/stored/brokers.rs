@@ -6,9 +6,9 @@
 //! brokers.
 
 use super::genesis::StoredGenesis;
-use crate::channel::config::consensus::{OrdererType, orderer_type};
-use fabkube_model::diag::{Code, Place, Problems, help_with_new_network_hint};
-use fabkube_model::network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
+use crate::config::consensus::{OrdererType, orderer_type};
+use fabkube_diagnostics::{Code, Place, Problems, help_with_new_network_hint};
+use fabkube_network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
 use fabric_proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
 
@@ -103,7 +103,7 @@ fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::network::sample::by_kafka;
+    use fabkube_network::sample::by_kafka;
     use fabric_proto::configtx::ConfigGroup;
     use fabric_proto::orderer::ConsensusType;
 

@@ -3,12 +3,12 @@
 //! acts on; `block::read` has refused the rest.
 
 use super::genesis::BlockContent;
-use crate::channel::config::orgs::msp_of;
-use crate::channel::encode::groups::{default_group_mod_policy, default_value_mod_policy};
-use crate::channel::inspect::summary::ConsensusFact;
-use crate::channel::update::wanted::WantedConfig;
-use crate::channel::update::{changes, words};
-use fabkube_model::yaml::Mapping;
+use crate::config::orgs::msp_of;
+use crate::encode::groups::{default_group_mod_policy, default_value_mod_policy};
+use crate::inspect::summary::ConsensusFact;
+use crate::update::desired::WantedConfig;
+use crate::update::{changes, words};
+use fabkube_yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 
 impl BlockContent {
@@ -36,7 +36,7 @@ impl BlockContent {
     /// Lists the rights that only the block or only the files give; empty if they agree. In the
     /// whole description, a reviewer would overlook a missing revocation, or another CA with the
     /// same name.
-    pub(crate) fn rights_differing_from(&self, wanted_config: &WantedConfig) -> Mapping {
+    pub fn rights_differing_from(&self, wanted_config: &WantedConfig) -> Mapping {
         let root_path = &[];
         let mut differences = Mapping::new();
         for (heading, group, baseline) in [

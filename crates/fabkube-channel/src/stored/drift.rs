@@ -3,12 +3,12 @@
 
 use super::genesis::StoredGenesis;
 use super::ownership::SAME_MSP_ID_HELP;
-use crate::channel::config::addresses::orderer_addresses;
-use crate::channel::config::orgs::{OrgRoots, stored_msp};
-use crate::channel::encode::input::EncodingInput;
-use fabkube_model::diag::{Code, Place, Problems, Severity, help_with_new_network_hint};
-use fabkube_model::network::addresses::is_loopback;
-use fabkube_model::network::{Channel, MspSource, Network};
+use crate::config::addresses::orderer_addresses;
+use crate::config::orgs::{OrgRoots, stored_msp};
+use crate::encode::input::EncodingInput;
+use fabkube_diagnostics::{Code, Place, Problems, Severity, help_with_new_network_hint};
+use fabkube_network::addresses::is_loopback;
+use fabkube_network::{Channel, MspSource, Network};
 use std::collections::BTreeSet;
 
 /// Reports errors if nodes cannot work with a stored genesis block: it has other CAs than the

@@ -5,14 +5,13 @@ use super::genesis::{
     BlockContent, ReceivedBlock, read_config_block, sha256, without_peer_metadata,
 };
 use super::overrides::{Endpoints, TlsRoots, orderer_endpoints};
-use crate::channel::config::consensus::is_bft;
-use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of};
-use crate::crypto::Certificate;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::lock::{self, ImportedChannel};
-use fabkube_model::network::{Channel, Network};
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::config::consensus::is_bft;
+use crate::config::orgs::{all_orgs, msp_id_of, msp_of};
+use fabkube_crypto::Certificate;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_network::{Channel, Network};
+use fabkube_project::lock::{self, ImportedChannel};
+use fabkube_project::store::Store;
 use fabric_proto::configuration::Capabilities;
 use std::path::PathBuf;
 
@@ -29,7 +28,7 @@ const MAX_ORDERERS_SIZE: usize = 4 << 20;
 
 /// The file of the newest config block, as `peer channel fetch config` names it. No genesis block
 /// has such a name, because the names of channels have no underscore.
-pub(crate) fn newest_block_file(channel: &str) -> PathBuf {
+pub fn newest_block_file(channel: &str) -> PathBuf {
     format!("{channel}_config.block").into()
 }
 
@@ -54,12 +53,12 @@ impl BlockContent {
     }
 
     /// The addresses at which peers and clients dial the block's orderers, each with its TLS CAs.
-    pub(crate) fn orderer_endpoints(&self) -> Endpoints {
+    pub fn orderer_endpoints(&self) -> Endpoints {
         orderer_endpoints(&self.group)
     }
 
     /// Whether peers can join the channel.
-    pub(crate) fn can_peers_join(&self) -> bool {
+    pub fn can_peers_join(&self) -> bool {
         let has_section = |section| self.group.groups.contains_key(section);
         has_section("Application")
             && !has_section("Consortiums")
@@ -68,7 +67,7 @@ impl BlockContent {
 
     /// Why a block from another company is unsafe to use in files, output or nodes; `None` if it is
     /// safe.
-    pub(crate) fn rejection_reason(&self) -> Option<&'static str> {
+    pub fn rejection_reason(&self) -> Option<&'static str> {
         let has_printable_msp_ids = || {
             all_orgs(&self.group)
                 .filter_map(msp_id_of)
@@ -103,7 +102,7 @@ impl BlockContent {
 
     /// The channel's entry for the lock file: its members and whether it uses BFT, without the
     /// digests of blocks.
-    pub(crate) fn lock_entry(&self) -> ImportedChannel {
+    pub fn lock_entry(&self) -> ImportedChannel {
         ImportedChannel {
             members: all_orgs(&self.group).filter_map(msp_id_of).collect(),
             bft: is_bft(&self.group),
@@ -135,7 +134,7 @@ impl BlockContent {
 
 /// The newest block of an imported channel; `None` if its file is missing or has changed. `genesis`
 /// is its genesis block.
-pub(crate) fn stored_newest_block(
+pub fn stored_newest_block(
     channel_name: &str,
     lock_entry: &ImportedChannel,
     genesis: &[u8],
@@ -259,7 +258,7 @@ fn mismatched_lock_field(
 
 /// Reads the orderers of all channels that belong to other companies from the store, for a command
 /// that reads no other block.
-pub(crate) fn imported_orderers(
+pub fn imported_orderers(
     network: &Network,
     store: &Store,
     problems: &mut Problems,
@@ -282,7 +281,7 @@ pub(crate) fn imported_orderers(
 }
 
 /// The problem of a command that would create the genesis block of a followed channel.
-pub(crate) fn missing_followed_block_problem(channel: &Channel) -> Problem {
+pub fn missing_followed_block_problem(channel: &Channel) -> Problem {
     let message = format!(
         "`{}` belongs to other companies, so fabkube creates no block or transaction for it",
         channel.name

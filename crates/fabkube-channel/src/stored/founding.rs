@@ -2,13 +2,12 @@
 //! only one of them must create it.
 
 use super::history::StoredChannels;
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::network::{Channel, MspSource, Network};
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::{Code, Problems, advice, command};
+use fabkube_network::{Channel, MspSource, Network};
 
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.
-pub(crate) fn check_founders(network: &Network, history: &StoredChannels, problems: &mut Problems) {
+pub fn check_founders(network: &Network, history: &StoredChannels, problems: &mut Problems) {
     for channel in history.channels_without_block(network) {
         report_if_shared(channel, problems);
     }
@@ -16,7 +15,7 @@ pub(crate) fn check_founders(network: &Network, history: &StoredChannels, proble
 
 /// Reports a channel whose genesis block must not be generated automatically, because it is shared
 /// with another company.
-pub(crate) fn report_if_shared(channel: &Channel, problems: &mut Problems) {
+pub fn report_if_shared(channel: &Channel, problems: &mut Problems) {
     if let Some(partner) = first_external_participant(channel) {
         let message = format!(
             "channel `{}` is shared with `{partner}`, so its genesis block is not generated \
@@ -37,7 +36,7 @@ pub(crate) fn report_if_shared(channel: &Channel, problems: &mut Problems) {
 
 /// The name of an org, or else the address of a consenter, that is in the channel but whose
 /// certificates are not generated here. `None` if the channel is not shared.
-pub(crate) fn first_external_participant(channel: &Channel) -> Option<String> {
+pub fn first_external_participant(channel: &Channel) -> Option<String> {
     if channel.belongs_to_other_party() {
         return channel.external_msp_ids().pop_first();
     }

@@ -1,8 +1,8 @@
 //! A genesis block that already exists: its content and its hash.
 
-use crate::channel::config::orgs::{OrgRoots, all_orgs, msp_of};
-use crate::channel::config::{addresses, block};
-use fabkube_model::network::{HostPort, check_channel_name};
+use crate::config::orgs::{OrgRoots, all_orgs, msp_of};
+use crate::config::{addresses, block};
+use fabkube_network::{HostPort, check_channel_name};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::ConfigGroup;
 use sha2::{Digest, Sha256};
@@ -50,7 +50,7 @@ pub fn read_genesis_block(bytes: &[u8]) -> Result<BlockContent, String> {
 }
 
 /// Reads a config block with any number, or returns why the bytes are not one.
-pub(crate) fn read_config_block(bytes: &[u8]) -> Result<BlockContent, String> {
+pub fn read_config_block(bytes: &[u8]) -> Result<BlockContent, String> {
     to_block_content(block::read_received(bytes)?)
 }
 
@@ -77,7 +77,7 @@ fn to_block_content(block: block::ConfigBlock) -> Result<BlockContent, String> {
 
 /// Restores a block to the bytes with which it was created, by removing the metadata that a peer
 /// adds. The header and the data, which identify the block, stay the same.
-pub(crate) fn without_peer_metadata(bytes: Vec<u8>) -> Vec<u8> {
+pub fn without_peer_metadata(bytes: Vec<u8>) -> Vec<u8> {
     let mut block = Block::from_bytes(&bytes).unwrap_or_default();
     if block.clear_node_metadata() {
         block.to_bytes()
@@ -88,6 +88,6 @@ pub(crate) fn without_peer_metadata(bytes: Vec<u8>) -> Vec<u8> {
 
 /// `sha256:` and the hex SHA-256 of the bytes. The lock file identifies a block by this digest of
 /// its bytes [`without_peer_metadata`].
-pub(crate) fn sha256(bytes: &[u8]) -> String {
+pub fn sha256(bytes: &[u8]) -> String {
     format!("sha256:{}", hex::encode(Sha256::digest(bytes)))
 }

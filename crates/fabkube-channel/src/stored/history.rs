@@ -3,21 +3,22 @@
 
 use super::genesis::{StoredGenesis, sha256, without_peer_metadata};
 use super::{brokers, followed};
-use crate::channel::config::consensus::consenters;
-use crate::channel::config::{block, orgs};
-use crate::crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
-use fabkube_model::lock::{ChannelLock, Lock, OrdererStates};
-use fabkube_model::network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK_FILE};
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::config::consensus::consenters;
+use crate::config::{block, orgs};
+use fabkube_crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
+use fabkube_diagnostics::{
+    Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
+};
+use fabkube_network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK_FILE};
+use fabkube_project::lock::{ChannelLock, Lock, OrdererStates};
+use fabkube_project::store::Store;
 use fabric_proto::smartbft;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network, and what they contain.
 #[derive(Default)]
-pub(crate) struct StoredChannels {
+pub struct StoredChannels {
     /// The channels that have no block yet, not even one that was refused.
     blockless_channels: Vec<String>,
     /// The stored genesis block of each channel, in the order of [`Network::channels_with_block`].
@@ -37,12 +38,7 @@ pub(crate) struct StoredChannels {
 
 impl StoredChannels {
     /// Reports the channels without a block, for a command that must not create one.
-    pub(crate) fn require_all_blocks(
-        &self,
-        network: &Network,
-        store: &Store,
-        problems: &mut Problems,
-    ) {
+    pub fn require_all_blocks(&self, network: &Network, store: &Store, problems: &mut Problems) {
         for channel in self.channels_without_block(network) {
             let message = format!(
                 "the genesis block of channel `{}` does not exist yet: `{}`",
@@ -80,7 +76,7 @@ impl StoredChannels {
     }
 
     /// The channels that have never had a block.
-    pub(crate) fn channels_without_block<'n>(
+    pub fn channels_without_block<'n>(
         &self,
         network: &'n Network,
     ) -> impl Iterator<Item = &'n Channel> {
@@ -90,7 +86,7 @@ impl StoredChannels {
     }
 
     /// Records the hash of each stored genesis block in the lock file.
-    pub(crate) fn record_in_lock(&self, network: &Network, lock: &mut Lock) {
+    pub fn record_in_lock(&self, network: &Network, lock: &mut Lock) {
         for (channel, genesis) in network.channels_with_block().zip(&self.genesis_per_channel) {
             if let Some(genesis) = genesis {
                 let entry = ChannelLock {
@@ -105,7 +101,7 @@ impl StoredChannels {
 
 /// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be
 /// unchanged. Errors are only collected, so that the next stage can add those of the keys.
-pub(crate) fn read_stored_channels(
+pub fn read_stored_channels(
     network: &Network,
     store: &Store,
     lock: &Lock,
@@ -153,7 +149,7 @@ pub(crate) fn read_stored_channels(
 }
 
 /// The name of the system channel whose genesis block is stored; `None` if there is no such block.
-pub(crate) fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
+pub fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
     let bytes = store.read(Path::new(SYSTEM_BLOCK_FILE))?;
     Ok(bytes
         .and_then(|bytes| block::read_genesis(&bytes).ok())

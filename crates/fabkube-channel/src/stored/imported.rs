@@ -1,16 +1,16 @@
 //! Finds what a genesis block from another company lets others do, beyond what the files say.
 
 use super::genesis::{BlockContent, StoredGenesis, sha256};
-use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::orgs::{all_orgs, msp_of, to_msp_value};
-use crate::channel::inspect::summary::ConsensusFact;
-use crate::channel::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
-use crate::channel::update::control::{ForeignRight, OwnOrg, find_foreign_rights};
-use crate::channel::update::normalize::drop_cosmetic_changes;
-use crate::channel::update::wanted::adopt_org_names;
-use crate::crypto::MspFolder;
-use fabkube_model::diag::{Code, Place, Problem};
-use fabkube_model::network::{Channel, Network};
+use crate::config::consensus::{consenters, replace_consenters};
+use crate::config::orgs::{all_orgs, msp_of, to_msp_value};
+use crate::inspect::summary::ConsensusFact;
+use crate::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
+use crate::update::control::{ForeignRight, OwnOrg, find_foreign_rights};
+use crate::update::desired::adopt_org_names;
+use crate::update::normalize::drop_cosmetic_changes;
+use fabkube_crypto::MspFolder;
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_network::{Channel, Network};
 use fabric_proto::configtx::ConfigGroup;
 
 impl BlockContent {

@@ -3,17 +3,17 @@
 //! `orderer/common/msgprocessor/maintenancefilter.go`).
 
 use super::history::StoredChannels;
-use crate::channel::config::block;
-use crate::channel::config::consensus::{OrdererType, orderer_type};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Channel, CreatedBy, Network};
-use fabkube_model::store::Store;
+use crate::config::block;
+use crate::config::consensus::{OrdererType, orderer_type};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
+use fabkube_network::{Channel, CreatedBy, Network};
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
 use fabric_proto::configtx::ConfigGroup;
 use std::path::{Path, PathBuf};
 
 /// The number of migrations from one `OrdererType` to another; `None` if none lead there.
-pub(crate) fn migration_count(from: OrdererType, to: OrdererType) -> Option<usize> {
+pub fn migration_count(from: OrdererType, to: OrdererType) -> Option<usize> {
     let stage = |orderer_type: OrdererType| match orderer_type {
         OrdererType::Bft => 2_usize,
         OrdererType::Raft => 1,
@@ -24,7 +24,7 @@ pub(crate) fn migration_count(from: OrdererType, to: OrdererType) -> Option<usiz
 }
 
 /// Reports the first channel whose stored block cannot lead to the consensus type of the files.
-pub(crate) fn check_migration(
+pub fn check_migration(
     network: &Network,
     stored: &StoredChannels,
     store: &Store,

@@ -1,11 +1,11 @@
 //! A peer that reads a channel from block 0 dials the orderers of each old configuration, and
 //! trusts only the TLS CAs of that time. Its `addressOverrides` lead it to the current orderers.
 
-use crate::channel::config::addresses::addresses_in_value;
-use crate::channel::config::orgs::{msp_of, orgs_in};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::lock::{Lock, OrdererStates};
-use fabkube_model::network::{HostPort, Network, addresses};
+use crate::config::addresses::addresses_in_value;
+use crate::config::orgs::{msp_of, orgs_in};
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_network::{HostPort, Network, addresses};
+use fabkube_project::lock::{Lock, OrdererStates};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::pem;
 use sha2::{Digest, Sha256};
@@ -167,7 +167,7 @@ pub struct OrdererHistory {
 
 impl OrdererHistory {
     /// A history that has no channels yet, and knows only the orderer addresses in the files.
-    pub(crate) fn new(network: &Network) -> Self {
+    pub fn new(network: &Network) -> Self {
         let configured_addresses = network
             .channels
             .iter()
@@ -198,7 +198,7 @@ impl OrdererHistory {
 
     /// Adds or replaces a channel of other companies, with the orderers of its genesis block, its
     /// entry in the lock file, and the orderers of its newest block.
-    pub(crate) fn add_followed_channel(
+    pub fn add_followed_channel(
         &mut self,
         channel: &str,
         at_genesis: Endpoints,
@@ -328,7 +328,7 @@ impl OrdererHistory {
 
     /// Finds an override that this history has and `new_history` lacks, for a followed channel
     /// other than `changed_channel`. Returns the name of that channel and the address.
-    pub(crate) fn find_channel_losing_override(
+    pub fn find_channel_losing_override(
         &self,
         new_history: &Self,
         changed_channel: &str,

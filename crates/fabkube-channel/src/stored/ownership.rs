@@ -2,24 +2,23 @@
 //! organizations can be ours, but the others may have the same default names as our own orderers.
 
 use super::genesis::BlockContent;
-use crate::channel::config::orgs::{OrgRoots, all_orgs, msp_id_of, msp_of, orgs_in};
-use crate::crypto::{MspFolder, PublicMaterial};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{Channel, Network, Org, OrgKind};
-use fabkube_model::{advice, command};
+use crate::config::orgs::{OrgRoots, all_orgs, msp_id_of, msp_of, orgs_in};
+use fabkube_crypto::{MspFolder, PublicMaterial};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::{Channel, Network, Org, OrgKind};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::MspConfig;
 use prost::Message as _;
 
 /// The help for another company's organization that has the MSP ID of one that we know.
-pub(crate) const SAME_MSP_ID_HELP: &str = "if another company's organization has the same MSP ID, peers \
+pub const SAME_MSP_ID_HELP: &str = "if another company's organization has the same MSP ID, peers \
      cannot tell the two apart: one of them needs another `ID` in configtx.yaml, or you follow the \
      channel with a new organization in a separate project";
 
 impl BlockContent {
     /// Whether one of our orgs is among those that order for the channel. `msp` is its folder, and
     /// `retired_cas` has the fingerprints of the CAs that it has replaced.
-    pub(crate) fn is_ordered_by(&self, org: &Org, msp: &MspFolder, retired_cas: &[String]) -> bool {
+    pub fn is_ordered_by(&self, org: &Org, msp: &MspFolder, retired_cas: &[String]) -> bool {
         org.kind == OrgKind::Orderer
             && orgs_in(&self.group, "Orderer")
                 .filter_map(msp_of)
@@ -33,7 +32,7 @@ impl BlockContent {
     /// orderers on both sides. Fabric keeps the MSPs of each channel apart, but a peer's gossip
     /// knows application organizations by their IDs in all its channels (fabric
     /// `internal/peer/gossip/sa.go`).
-    pub(crate) fn is_orderer_only_msp_id(&self, msp_id: &str, network: &Network) -> bool {
+    pub fn is_orderer_only_msp_id(&self, msp_id: &str, network: &Network) -> bool {
         let is_used_only_by_orderer_orgs = network
             .orgs
             .iter()
@@ -50,7 +49,7 @@ impl BlockContent {
 
     /// Renames the ordering organization with this MSP ID, so that checks of this copy do not take
     /// it for ours.
-    pub(crate) fn mark_orderer_org_foreign(&mut self, msp_id: &str) {
+    pub fn mark_orderer_org_foreign(&mut self, msp_id: &str) {
         if let Some(orderer_section) = self.group.group_at_mut(&["Orderer"]) {
             for org in orderer_section.groups.values_mut() {
                 if let Some(mut msp) = msp_of(org).filter(|msp| msp.name == msp_id) {
@@ -72,7 +71,7 @@ impl BlockContent {
     }
 
     /// The problem of a followed channel whose orderer has the address of one of our nodes.
-    pub(crate) fn address_clash_problem(&self, network: &Network) -> Option<Problem> {
+    pub fn address_clash_problem(&self, network: &Network) -> Option<Problem> {
         let (node, address) = self.orderer_endpoints().into_keys().find_map(|address| {
             let host_port = address.parse().ok()?;
             let node = network.node_at(&host_port)?;

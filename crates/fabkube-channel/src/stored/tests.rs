@@ -1,18 +1,18 @@
 //! Tests stored blocks: they are kept, and checked against the lock file, the store and the files.
 
-use crate::channel::testing::{block_of, codes, group, public, raft_consenters, reference_block};
-use crate::channel::*;
-use fabkube_model::diag::{Code, Problems};
-use fabkube_model::fs::testing::plain_path;
-use fabkube_model::lock::Lock;
-use fabkube_model::network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
-use fabkube_model::network::{CertificateSource, Network};
-use fabkube_model::store::Store;
+use crate::testing::{block_of, codes, group, public, raft_consenters, reference_block};
+use crate::*;
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_fs::testing::plain_path;
+use fabkube_network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
+use fabkube_network::{CertificateSource, Network};
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
 
 /// The problems reported for a stored file.
 fn validated(network: &Network, block: &[u8]) -> Problems {
     let dir = tempfile::tempdir().unwrap();
-    fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), block).unwrap();
+    fabkube_fs::testing::write(&dir.path().join("mychannel.block"), block).unwrap();
     let mut problems = Problems::new();
     let store = Store::open(&plain_path(dir.path())).unwrap();
     let _ = read_stored_channels(network, &store, &Lock::default(), &mut problems).and_then(
@@ -48,8 +48,7 @@ fn configtxgen_block_works_if_its_hosts_resolve() {
 fn the_keys_of_our_consenters_are_pinned() {
     let dir = tempfile::tempdir().unwrap();
     let mut network = raft_two_orgs();
-    fabkube_model::fs::testing::write(&dir.path().join("mychannel.block"), &reference_block())
-        .unwrap();
+    fabkube_fs::testing::write(&dir.path().join("mychannel.block"), &reference_block()).unwrap();
     let store = Store::open(&plain_path(dir.path())).unwrap();
     let consenter_keys = |network: &Network| {
         read_stored_channels(network, &store, &Lock::default(), &mut Problems::new())

@@ -2,9 +2,9 @@
 //! sign. `summary` formats values; `delta` computes the update.
 
 use super::normalize::is_same_policy;
-use crate::channel::config::policy::{decode_policy, encode_policy};
-use crate::channel::inspect::json;
-use crate::channel::inspect::summary::{self, ADMINS, Facts, short_digest};
+use crate::config::policy::{decode_policy, encode_policy};
+use crate::inspect::json;
+use crate::inspect::summary::{self, ADMINS, Facts, short_digest};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy, ConfigValue};
 use fabric_proto::policies::Policy;
 use fabric_proto::schema::{Declared, MajorVersion};

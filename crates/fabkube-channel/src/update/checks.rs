@@ -2,10 +2,10 @@
 
 use super::changes;
 use super::current::{ConsensusState, RunningConfig, TargetConfig};
-use crate::channel::config::consensus::consensus_type_of;
-use crate::channel::config::orgs::{msp_id_of, orgs_with_paths};
-use crate::channel::config::policy::decode_policy;
-use fabkube_model::diag::{Code, Problem, Problems};
+use crate::config::consensus::consensus_type_of;
+use crate::config::orgs::{msp_id_of, orgs_with_paths};
+use crate::config::policy::decode_policy;
+use fabkube_diagnostics::{Code, Problem, Problems};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::orderer::ConsensusType;
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,11 +4,11 @@
 use super::changes::{self, ConfigChange};
 use super::current::{RunningConfig, TargetConfig};
 use super::{checks, normalize, order};
-use crate::channel::config::trial::{ChannelPlaces, TrialInputs};
-use crate::channel::config::{block, delta};
-use crate::channel::file::read_required_file;
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::fs::UserPath;
+use crate::config::validation::{ChannelPlaces, TrialInputs};
+use crate::config::{block, delta};
+use crate::file::read_required_file;
+use fabkube_diagnostics::{Code, Place, Problems, Stop};
+use fabkube_fs::UserPath;
 use fabric_proto::configtx::{Config, ConfigUpdateEnvelope};
 use prost::Message;
 

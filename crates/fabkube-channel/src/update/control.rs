@@ -2,17 +2,17 @@
 //! imported block, the result of a proposal, or the running channel.
 
 use super::current::RunningConfig;
+use super::desired::WantedConfig;
 use super::ou_issuers::{ANY_CA, OuIssuers, ou_issuers_from_config, ou_issuers_from_folder};
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::flatten_settings;
-use super::wanted::WantedConfig;
-use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_with_paths};
-use crate::channel::config::policy::{decode_policy, required_signatures};
-use crate::channel::encode::groups::ADMINS;
-use crate::crypto::{Certificate, MspFolder, Revocations, TrustedItem, Usage};
-use fabkube_model::advice::Advice;
-use fabkube_model::network::{MemberOrg, Policy, Principal, PrincipalRole, Rule};
-use fabkube_model::{advice, command};
+use crate::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_with_paths};
+use crate::config::policy::{decode_policy, required_signatures};
+use crate::encode::groups::ADMINS;
+use fabkube_crypto::{Certificate, MspFolder, Revocations, TrustedItem, Usage};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::{MemberOrg, Policy, Principal, PrincipalRole, Rule};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::FabricMspConfig;
 use std::collections::{BTreeMap, BTreeSet};
@@ -101,7 +101,7 @@ impl DifferenceOrigin {
 
 impl OwnOrg {
     /// Combines an organization's entries in configtx.yaml with its present MSP and `former_msps`.
-    pub(crate) fn new(
+    pub fn new(
         msp_id: &str,
         configtx_entries: &[&MemberOrg],
         msp: MspFolder,
@@ -521,7 +521,7 @@ fn ca_keys(msp: &MspFolder) -> BTreeSet<Vec<u8>> {
 
 /// The rights over our organizations in a configuration, without those that an older definition of
 /// our own explains. Such a right counts only if the organization was free of it in `earlier`.
-pub(in crate::channel) fn find_foreign_rights(
+pub(crate) fn find_foreign_rights(
     config: &ConfigGroup,
     earlier: Option<&ConfigGroup>,
     own_orgs: &[OwnOrg],

@@ -1,11 +1,10 @@
 //! The running configuration of a channel, and the one that it should get.
 
-use crate::channel::config::block;
-use crate::channel::config::trial::{ChannelPlaces, Objections, TrialInputs, objections_to_change};
-use crate::channel::file::read_required_file;
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::fs::UserPath;
-use fabkube_model::{advice, command};
+use crate::config::block;
+use crate::config::validation::{ChannelPlaces, Objections, TrialInputs, objections_to_change};
+use crate::file::read_required_file;
+use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
+use fabkube_fs::UserPath;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::orderer::ConsensusType;

@@ -5,17 +5,16 @@
 use super::current::{RunningConfig, TargetConfig};
 use super::foreign::{ForeignParts, org_group_key};
 use super::{followed, normalize};
-use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
-use crate::channel::config::orgs::{msp_id_of, msp_of, org_section_paths, public_key_id};
-use crate::channel::config::trial::{ChannelPlaces, TrialInputs};
-use crate::channel::encode::groups;
-use crate::channel::encode::input::EncodingInput;
-use crate::channel::encode::known::trial_inputs;
-use crate::crypto::{Certificate, MspFolder, Usage};
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::network::{Channel, CreatedBy, Role};
-use fabkube_model::yaml::Mapping;
-use fabkube_model::{advice, command};
+use crate::config::consensus::{consenters, orderer_type, replace_consenters};
+use crate::config::orgs::{msp_id_of, msp_of, org_section_paths, public_key_id};
+use crate::config::validation::{ChannelPlaces, TrialInputs};
+use crate::encode::groups;
+use crate::encode::input::EncodingInput;
+use crate::encode::known::trial_inputs;
+use fabkube_crypto::{Certificate, MspFolder, Usage};
+use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
+use fabkube_network::{Channel, CreatedBy, Role};
+use fabkube_yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 
@@ -60,7 +59,7 @@ struct WantedContent {
 
 /// Channels without the orgs and consenters that are defined elsewhere.
 #[derive(Clone, Debug)]
-pub(crate) struct LocalParts {
+pub struct LocalParts {
     /// The channels, with only the orgs and consenters whose certificates are available here.
     pub channels: Vec<Channel>,
     /// The orgs and consenters that were removed from each channel, in the order of `channels`.
@@ -69,7 +68,7 @@ pub(crate) struct LocalParts {
 
 /// Removes the orgs and consenters that are defined elsewhere from these channels. If the running
 /// channel is known, removes only those that it has.
-pub(crate) fn local_parts(
+pub fn local_parts(
     mut channels: Vec<Channel>,
     current: Option<&RunningConfig>,
     problems: &mut Problems,
@@ -86,7 +85,7 @@ pub(crate) fn local_parts(
 
 /// Encodes the configuration of each channel in `local_parts`, in their order. Fails if an MSP or a
 /// certificate is missing.
-pub(crate) fn wanted_configs(
+pub fn wanted_configs(
     encoding: EncodingInput<'_>,
     local_parts: LocalParts,
     problems: &mut Problems,
@@ -188,7 +187,7 @@ impl WantedConfig {
     }
 
     /// Whether the channel belongs to other companies, so that the files have only our members.
-    pub(crate) fn is_followed(&self) -> bool {
+    pub fn is_followed(&self) -> bool {
         self.content.is_followed
     }
 
@@ -216,7 +215,7 @@ impl WantedConfig {
     }
 
     /// The root group of the configuration: `/Channel`.
-    pub(crate) fn root_group(&self) -> &ConfigGroup {
+    pub fn root_group(&self) -> &ConfigGroup {
         &self.content.group
     }
 
@@ -460,7 +459,7 @@ fn keep_anchor_peers(current: &ConfigGroup, target: &mut ConfigGroup) {
 }
 
 /// Renames the orgs in `target` to the names that `current` uses for their MSP IDs.
-pub(in crate::channel) fn adopt_org_names(current: &ConfigGroup, target: &mut ConfigGroup) {
+pub(crate) fn adopt_org_names(current: &ConfigGroup, target: &mut ConfigGroup) {
     for section_path in org_section_paths(target) {
         let Some(section_group) = target.group_at_mut(&section_path) else {
             continue;
@@ -488,11 +487,11 @@ pub(in crate::channel) fn adopt_org_names(current: &ConfigGroup, target: &mut Co
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::testing::{application, codes, group, public};
-    use crate::channel::update::tests::{printed, running};
-    use crate::channel::{AddressForm, UpdateFormat};
-    use fabkube_model::network::sample::raft_two_orgs;
-    use fabkube_model::network::{MspSource, Network};
+    use crate::testing::{application, codes, group, public};
+    use crate::update::tests::{printed, running};
+    use crate::{AddressForm, UpdateFormat};
+    use fabkube_network::sample::raft_two_orgs;
+    use fabkube_network::{MspSource, Network};
 
     /// The update that a pod computes from the file, without the other files and keys.
     fn lines(network: &Network, current: &RunningConfig) -> Result<Vec<String>, Vec<Code>> {

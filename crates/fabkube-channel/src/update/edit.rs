@@ -1,16 +1,16 @@
 //! Computes an update that contains only some of the differences between a channel and the files.
 
 use super::current::{ConsensusState, RunningConfig};
+use super::desired::WantedConfig;
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::{replaced_tls_keys, tls_key_fingerprint};
 use super::signing::valid_signer;
-use super::wanted::WantedConfig;
-use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::delta;
-use crate::channel::config::orgs::{msp_of, to_msp_value};
-use crate::channel::config::trial::ChannelPlaces;
-use crate::crypto::Revocations;
-use fabkube_model::diag::{Problems, Stop};
+use crate::config::consensus::{consenters, replace_consenters};
+use crate::config::delta;
+use crate::config::orgs::{msp_of, to_msp_value};
+use crate::config::validation::ChannelPlaces;
+use fabkube_crypto::Revocations;
+use fabkube_diagnostics::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
 use fabric_proto::smartbft::Consenter;
 use prost::Message;
@@ -232,12 +232,12 @@ fn running_tls_key_fingerprint(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::AddressForm;
-    use crate::channel::testing::group;
-    use crate::channel::update::changes::union_of_keys;
-    use crate::channel::update::settings::{ChannelSettings, flatten_settings};
-    use crate::channel::update::tests::change;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use crate::AddressForm;
+    use crate::testing::group;
+    use crate::update::changes::union_of_keys;
+    use crate::update::settings::{ChannelSettings, flatten_settings};
+    use crate::update::tests::change;
+    use fabkube_network::sample::raft_two_orgs;
     use fabric_proto::orderer::BatchTimeout;
 
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {

@@ -1,14 +1,13 @@
 //! What would fail in a channel, as far as the project can tell without the cluster.
 
+use super::desired::WantedConfig;
 use super::setting_key::{SettingKey, SettingPart};
-use super::wanted::WantedConfig;
-use crate::channel::config::block;
-use crate::channel::config::orgs::{all_orgs, msp_of};
-use crate::channel::config::trial::{self, ChannelPlaces, Objections, TrialInputs};
-use crate::crypto::OwnCertificates;
-use fabkube_model::diag::{Code, Problem, Severity, help_with_new_network_hint};
-use fabkube_model::network::{Channel, Network};
-use fabkube_model::{advice, command};
+use crate::config::block;
+use crate::config::orgs::{all_orgs, msp_of};
+use crate::config::validation::{self, ChannelPlaces, Objections, TrialInputs};
+use fabkube_crypto::OwnCertificates;
+use fabkube_diagnostics::{Code, Problem, Severity, advice, command, help_with_new_network_hint};
+use fabkube_network::{Channel, Network};
 use fabric_proto::configtx::ConfigGroup;
 
 /// What would fail in a channel that has the configuration in the files.
@@ -20,14 +19,14 @@ pub struct Faults {
     /// it, because only the cluster shows whether the channel is new.
     pub refusal: Option<Problem>,
     /// The message about a fatal fault that the genesis block has, and the files no longer have.
-    pub(crate) corrected_genesis_fault: Option<String>,
+    pub corrected_genesis_fault: Option<String>,
     objections: Objections,
 }
 
 impl Faults {
     /// Why changing the setting `key` to match the files may harm the channel; `None` if no fault
     /// concerns it.
-    pub(crate) fn risk_of_changing(&self, key: &SettingKey) -> Option<&String> {
+    pub fn risk_of_changing(&self, key: &SettingKey) -> Option<&String> {
         let Objections {
             fatal_reason,
             doubts,
@@ -37,10 +36,10 @@ impl Faults {
             SettingPart::Group | SettingPart::Policy(_) | SettingPart::Consenter(_) => true,
         };
         let concerns_setting = |doubt_key: &str| match doubt_key {
-            trial::BATCH_TIMEOUT_DOUBT_KEY => key.is_value_named("BatchTimeout"),
+            validation::BATCH_TIMEOUT_DOUBT_KEY => key.is_value_named("BatchTimeout"),
             // Every update must fit into a batch, so this doubt concerns all settings.
-            trial::SIGNED_SIZE_DOUBT_KEY => true,
-            trial::ENDPOINTS_DOUBT_KEY | trial::SLOW_ELECTION_DOUBT_KEY => false,
+            validation::SIGNED_SIZE_DOUBT_KEY => true,
+            validation::ENDPOINTS_DOUBT_KEY | validation::SLOW_ELECTION_DOUBT_KEY => false,
             _ => setting_affects_permissions,
         };
         let relevant_doubt = doubts
@@ -60,13 +59,13 @@ impl WantedConfig {
         genesis_block: Option<&[u8]>,
         certificates: &OwnCertificates<'_>,
     ) -> Faults {
-        let mut chaincode_problems = trial::capability_problems(network, channel);
+        let mut chaincode_problems = validation::capability_problems(network, channel);
         let mut objections = Objections::default();
         let mut corrected_genesis_fault = None;
         if self.is_fully_defined_by_files() {
             let root = self.root_group();
             let identities = self.trial_inputs().identities.clone();
-            chaincode_problems.extend(trial::chaincode_problems(
+            chaincode_problems.extend(validation::chaincode_problems(
                 network,
                 channel,
                 root,
@@ -78,7 +77,7 @@ impl WantedConfig {
                 ..TrialInputs::default()
             };
             let previous_config = None;
-            objections = trial::find_objections(
+            objections = validation::find_objections(
                 previous_config,
                 root,
                 &inputs_without_chaincodes,
@@ -101,18 +100,18 @@ impl WantedConfig {
             // The chaincode's problem is more precise, so drop the general doubts about endorsers.
             reported_objections
                 .doubts
-                .retain(|key, _| !key.starts_with(trial::DEFAULT_ENDORSEMENT_KEY_PREFIX));
+                .retain(|key, _| !key.starts_with(validation::DEFAULT_ENDORSEMENT_KEY_PREFIX));
         }
         let mut problems = reported_objections.warnings(channel);
 
         // The next two doubts are only for `Faults::risk_of_changing`, and must not be warnings.
         if let Some(problem) = first_serious_problem {
             objections.doubts.insert(
-                trial::DEFAULT_ENDORSEMENT_KEY_PREFIX.to_owned(),
+                validation::DEFAULT_ENDORSEMENT_KEY_PREFIX.to_owned(),
                 problem.message.clone(),
             );
         }
-        if let Some((key, reason)) = trial::max_bytes_doubt(self.root_group()) {
+        if let Some((key, reason)) = validation::max_bytes_doubt(self.root_group()) {
             objections.doubts.insert(key, reason);
         }
 
@@ -152,7 +151,7 @@ impl WantedConfig {
 
         let previous_config = None;
         let reason =
-            trial::find_objections(previous_config, &genesis_config, &inputs, certificates)
+            validation::find_objections(previous_config, &genesis_config, &inputs, certificates)
                 .fatal_reason?;
         Some(format!(
             "the genesis block of `{}` still has a fault that your files have corrected: {reason}",

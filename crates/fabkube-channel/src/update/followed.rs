@@ -2,7 +2,7 @@
 
 use super::changes::{ChangeKind, ChangedElement, ConfigChange};
 use super::normalize::drop_cosmetic_changes;
-use crate::channel::config::orgs::msp_id_of;
+use crate::config::orgs::msp_id_of;
 use fabric_proto::configtx::ConfigGroup;
 
 const APPLICATION: &str = "Application";

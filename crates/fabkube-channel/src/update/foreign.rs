@@ -2,11 +2,11 @@
 //! own keys and only the names of the others. An update keeps them as the running channel has them.
 
 use super::current::RunningConfig;
-use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::orgs::msp_id_of;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::Dir;
-use fabkube_model::network::{
+use crate::config::consensus::{consenters, replace_consenters};
+use crate::config::orgs::msp_id_of;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::Dir;
+use fabkube_network::{
     BftConsenter, CertificateSource, Channel, Consensus, Consenter, MemberOrg, MspSource,
 };
 use fabric_proto::configtx::ConfigGroup;

@@ -1,26 +1,26 @@
 //! Computes, checks and signs config updates of running channels.
 
-pub(super) mod changes;
-pub(super) mod compute;
-pub(super) mod control;
-pub(super) mod current;
-pub(super) mod normalize;
-pub(super) mod proposal;
-pub(super) mod edit;
-pub(super) mod setting_key;
-pub(super) mod settings;
-pub(super) mod signing;
-pub(super) mod wanted;
-pub(super) mod faults;
+pub(crate) mod changes;
+pub(crate) mod compute;
+pub(crate) mod control;
+pub(crate) mod current;
+pub(crate) mod normalize;
+pub(crate) mod proposal;
+pub(crate) mod edit;
+pub(crate) mod setting_key;
+pub(crate) mod settings;
+pub(crate) mod signing;
+pub(crate) mod desired;
+pub(crate) mod faults;
 mod checks;
 mod foreign;
 mod followed;
 mod ou_issuers;
 mod simulator;
-pub(super) mod parts;
-pub(super) mod start;
-pub(super) mod order;
-pub(super) mod words;
+pub(crate) mod parts;
+pub(crate) mod start;
+pub(crate) mod order;
+pub(crate) mod words;
 
 #[cfg(test)]
 mod tests;

@@ -3,13 +3,13 @@
 //! cannot contain also stay: `mod_policy` of existing elements, the state of the consensus, and the
 //! consortium in which the channel was created.
 
-use crate::channel::config::consensus::{
+use crate::config::consensus::{
     consensus_type_of, consenters, replace_consenters, set_bft_block_validation,
 };
-use crate::channel::config::orgs::public_key_id;
-use crate::channel::config::policy::decode_policy;
-use crate::channel::inspect::json;
-use crate::crypto::{Certificate, TrustedItem};
+use crate::config::orgs::public_key_id;
+use crate::config::policy::decode_policy;
+use crate::inspect::json;
+use fabkube_crypto::{Certificate, TrustedItem};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
 use fabric_proto::msp::MspConfig;
 use fabric_proto::orderer::ConsensusType;

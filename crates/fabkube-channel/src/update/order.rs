@@ -6,7 +6,7 @@
 use super::edit::with_settings_from;
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::{ChannelSettings, Setting, flatten_settings, settings_keyed_like_target};
-use crate::channel::config::consensus::{consenters, is_bft, orderer_type, replace_consenters};
+use crate::config::consensus::{consenters, is_bft, orderer_type, replace_consenters};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::BTreeSet;
 

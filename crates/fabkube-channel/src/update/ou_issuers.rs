@@ -1,8 +1,8 @@
 //! Reads which CAs must have issued the certificates of an MSP's organizational units.
 
-use crate::channel::config::orgs::public_key_id;
-use crate::crypto::{MspFolder, OuConfig};
-use fabkube_model::network::PrincipalRole;
+use crate::config::orgs::public_key_id;
+use fabkube_crypto::{MspFolder, OuConfig};
+use fabkube_network::PrincipalRole;
 use fabric_proto::msp::{FabricMspConfig, FabricOuIdentifier};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,13 +1,13 @@
 //! The parts of a configuration that the scripts of a Job can set, in configtxlator's JSON.
 
+use super::desired::WantedConfig;
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::{flatten_settings, tls_key_fingerprint};
-use super::wanted::WantedConfig;
-use crate::channel::config::consensus::consenters;
-use crate::channel::config::policy::required_signatures;
-use crate::channel::inspect::json;
-use crate::crypto::key_fingerprint;
-use fabkube_model::network::Rule;
+use crate::config::consensus::consenters;
+use crate::config::policy::required_signatures;
+use crate::inspect::json;
+use fabkube_crypto::key_fingerprint;
+use fabkube_network::Rule;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::{POLICY_SIGNATURE, Policy};
 use fabric_proto::schema::{Declared, MajorVersion};
@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const EDITABLE_VALUES: [&str; 4] = ["BatchSize", "BatchTimeout", "ACLs", "AnchorPeers"];
 
 /// A value, a policy or a member that a Job's scripts can set in a channel, as the files define it.
-pub(crate) struct EditablePart {
+pub struct EditablePart {
     pub key: SettingKey,
     /// The JSON keys that lead to the part in a `common.Config`, beginning with `channel_group`.
     pub path: Vec<String>,
@@ -44,7 +44,7 @@ impl WantedConfig {
 
     /// Our members of a followed channel in configtxlator's JSON, by the names of their groups.
     /// Empty for any other channel.
-    pub(crate) fn own_org_definitions(&self) -> BTreeMap<String, Value> {
+    pub fn own_org_definitions(&self) -> BTreeMap<String, Value> {
         let mut definitions = BTreeMap::new();
         if self.is_followed() {
             for name in self.root_group().subgroups_at(&["Application"]).keys() {
@@ -75,7 +75,7 @@ impl WantedConfig {
 
 /// The identity of each consenter as JSON, by the name of its setting: its address, IDs and key
 /// fingerprints, which a renewal of certificates does not change.
-pub(crate) fn consenter_identities(root: &ConfigGroup) -> BTreeMap<String, String> {
+pub fn consenter_identities(root: &ConfigGroup) -> BTreeMap<String, String> {
     let mut identities = BTreeMap::new();
     for consenter in consenters(root) {
         let key = SettingKey::new(

@@ -5,17 +5,16 @@ use super::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use super::checks::mentioned_msp_ids;
 use super::control::find_foreign_rights;
 use super::current::RunningConfig;
+use super::desired::WantedConfig;
 use super::followed;
 use super::settings::{Setting, flatten_settings};
 use super::signing::SignableUpdate;
 use super::simulator::UpdateSimulator;
-use super::wanted::WantedConfig;
-use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
-use crate::channel::config::trial::{TrialInputs, objections_to_change};
-use crate::crypto::{Certificate, ChannelMsp};
-use fabkube_model::diag::{Code, Problem, Problems, lookalike_msp_id_warnings};
-use fabkube_model::network::{PrincipalRole, Rule};
-use fabkube_model::{advice, command};
+use crate::config::orgs::{all_orgs, msp_of, msp_version};
+use crate::config::validation::{TrialInputs, objections_to_change};
+use fabkube_crypto::{Certificate, ChannelMsp};
+use fabkube_diagnostics::{Code, Problem, Problems, advice, command, lookalike_msp_id_warnings};
+use fabkube_network::{PrincipalRole, Rule};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -289,12 +288,12 @@ fn overlaps(left: &ConfigChange, right: &ConfigChange) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::AddressForm;
-    use crate::channel::config::delta;
-    use crate::channel::testing::{edit_consenters, group};
-    use crate::channel::update::tests::{at, change, running};
-    use fabkube_model::diag::Place;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use crate::AddressForm;
+    use crate::config::delta;
+    use crate::testing::{edit_consenters, group};
+    use crate::update::tests::{at, change, running};
+    use fabkube_diagnostics::Place;
+    use fabkube_network::sample::raft_two_orgs;
     use fabric_proto::configtx::ConfigUpdate;
     use fabric_proto::orderer::BatchTimeout;
     use prost::Message;

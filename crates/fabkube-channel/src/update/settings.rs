@@ -2,21 +2,18 @@
 //! value by value.
 
 use super::current::{ConsensusState, RunningConfig, TargetConfig};
+use super::desired::WantedConfig;
 use super::setting_key::{SettingKey, SettingPart};
-use super::wanted::WantedConfig;
 use super::{changes, checks};
-use crate::channel::config::consensus::{self, OrdererType, consenters, is_bft};
-use crate::channel::config::membership::Membership;
-use crate::channel::config::policy::{
-    commit_policy, implicit_collection_policies, required_signatures,
-};
-use crate::channel::inspect::content::SettingContent;
-use crate::channel::inspect::msp::MspContent;
-use crate::channel::inspect::summary::{Facts, content_facts};
-use crate::crypto::key_fingerprint;
-use fabkube_model::diag::{Code, Problem, Problems};
-use fabkube_model::network::Rule;
-use fabkube_model::{advice, command};
+use crate::config::consensus::{self, OrdererType, consenters, is_bft};
+use crate::config::membership::Membership;
+use crate::config::policy::{commit_policy, implicit_collection_policies, required_signatures};
+use crate::inspect::content::SettingContent;
+use crate::inspect::msp::MspContent;
+use crate::inspect::summary::{Facts, content_facts};
+use fabkube_crypto::key_fingerprint;
+use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
+use fabkube_network::Rule;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter;
 use sha2::{Digest, Sha256};
@@ -179,7 +176,7 @@ impl Comparison {
 
 impl RunningConfig {
     /// All settings of this configuration.
-    pub(crate) fn settings(&self) -> ChannelSettings {
+    pub fn settings(&self) -> ChannelSettings {
         flatten_settings(&self.root_group)
     }
 
@@ -387,10 +384,10 @@ pub(super) fn tls_key_fingerprint(consenter: &Consenter) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::channel::AddressForm;
-    use crate::channel::config::orgs::{all_orgs, msp_of, to_msp_value};
-    use crate::channel::testing::group;
-    use fabkube_model::network::sample::raft_two_orgs;
+    use crate::AddressForm;
+    use crate::config::orgs::{all_orgs, msp_of, to_msp_value};
+    use crate::testing::group;
+    use fabkube_network::sample::raft_two_orgs;
     use fabric_proto::msp::FabricMspConfig;
     use prost::Message;
 

@@ -3,18 +3,19 @@
 
 use super::checks::mentioned_msp_ids;
 use super::current::RunningConfig;
-use crate::channel::config::block::{
+use crate::config::block::{
     TimeAndNonce, current_timestamp, unsigned_update_transaction, update_payload,
 };
-use crate::channel::config::orgs::{all_orgs, msp_of};
-use crate::channel::config::signatures::{certificate_of, verify};
-use crate::channel::config::update_file::{self, Wrapping};
-use crate::channel::file::read_required_file;
-use crate::channel::inspect::inspection::Inspection;
-use crate::crypto::SigningIdentity;
-use fabkube_model::diag::{Code, Place, Problems, Stop, lookalike_msp_id_warnings};
-use fabkube_model::fs::UserPath;
-use fabkube_model::{advice, command, guard};
+use crate::config::orgs::{all_orgs, msp_of};
+use crate::config::signatures::{certificate_of, verify};
+use crate::config::update_file::{self, Wrapping};
+use crate::file::read_required_file;
+use crate::inspect::inspection::Inspection;
+use fabkube_crypto::SigningIdentity;
+use fabkube_diagnostics::{
+    Code, Place, Problems, Stop, advice, command, lookalike_msp_id_warnings,
+};
+use fabkube_fs::{UserPath, key_detection};
 use fabric_proto::common::{Envelope, SignatureHeader};
 use fabric_proto::configtx::{ConfigSignature, ConfigUpdate, ConfigUpdateEnvelope};
 use fabric_proto::msp::SerializedIdentity;
@@ -56,7 +57,7 @@ impl SignableUpdate {
             return Err(Stop::Reported);
         };
 
-        if guard::contains_private_key(bytes) {
+        if key_detection::contains_private_key(bytes) {
             let message = "this update contains a private key";
             let help = "do not pass it on, and tell the sender to replace the key";
             problems.report_at(Code::KeyInExport, &place, message, help);

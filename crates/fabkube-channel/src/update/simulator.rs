@@ -1,8 +1,8 @@
 //! Applies a config update as orderers do (fabric `common/configtx/update.go`).
 
 use super::signing::SignableUpdate;
-use crate::channel::config::policy::required_signatures;
-use fabkube_model::network::Rule;
+use crate::config::policy::required_signatures;
+use fabkube_network::Rule;
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy, ConfigValue};
 use std::collections::BTreeMap;
 

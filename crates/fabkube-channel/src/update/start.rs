@@ -2,15 +2,15 @@
 
 use super::changes::union_of_keys;
 use super::current::RunningConfig;
+use super::desired::WantedConfig;
 use super::edit::with_settings_from;
 use super::parts::{EditablePart, consenter_identities, texts_by_subject, value_subject};
 use super::setting_key::{SettingKey, SettingPart};
-use super::wanted::WantedConfig;
-use crate::channel::config::block::unsigned_update_transaction;
-use crate::channel::config::consensus::is_bft;
-use crate::channel::config::delta;
-use crate::channel::config::orgs::msp_id_of;
-use fabkube_model::diag::Problems;
+use crate::config::block::unsigned_update_transaction;
+use crate::config::consensus::is_bft;
+use crate::config::delta;
+use crate::config::orgs::msp_id_of;
+use fabkube_diagnostics::Problems;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdateEnvelope};
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ const ANCHOR_PEERS: &str = "AnchorPeers";
 
 /// What the scripts of a Job need to bring a channel up to date.
 #[derive(Default)]
-pub(crate) struct ChannelStart {
+pub struct ChannelStart {
     /// The [`WantedConfig::subjects`] in which a newly created channel differs from the files: the
     /// text that the channel has for each, by name. `None` if it lacks the subject.
     pub differences: BTreeMap<String, Option<String>>,
@@ -34,7 +34,7 @@ pub(crate) struct ChannelStart {
 
 impl ChannelStart {
     /// Computes what the scripts need for a channel that starts with this block.
-    pub(crate) fn from_block(genesis: &RunningConfig, wanted_config: &WantedConfig) -> Self {
+    pub fn from_block(genesis: &RunningConfig, wanted_config: &WantedConfig) -> Self {
         let mut ignored_problems = Problems::new();
         let Ok(target) = wanted_config
             .clone()
@@ -103,7 +103,7 @@ impl ChannelStart {
 
     /// Computes what the scripts need for a channel that a transaction creates. Such a channel
     /// starts without anchor peers, and with the Orderer section of the system channel.
-    pub(crate) fn for_creation_transaction(
+    pub fn for_creation_transaction(
         system_channel: Option<&WantedConfig>,
         wanted_config: &WantedConfig,
     ) -> Self {

@@ -1,8 +1,8 @@
 //! A channel's configuration as YAML for people, so that a diff of the manifests shows its changes.
 
 use super::changes;
-use crate::channel::inspect::summary::Facts;
-use fabkube_model::yaml::{Mapping, Value};
+use crate::inspect::summary::Facts;
+use fabkube_yaml::{Mapping, Value};
 use fabric_proto::configtx::ConfigGroup;
 
 /// Describes the group at this path below `/Channel` as YAML: its values, its `Policies`, and the

@@ -2,9 +2,9 @@
 //! (`fabric/msp/mspimpl.go`, `getUniqueValidationChain`).
 
 use super::folder::{MspFolder, PemFile};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Code;
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::Code;
 use time::{Duration, OffsetDateTime};
 
 /// The number of signatures that Go verifies before it gives up building a chain.

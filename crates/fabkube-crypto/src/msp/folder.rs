@@ -1,13 +1,12 @@
 //! Reads an MSP folder as Fabric does (`fabric/msp/configbuilder.go`): every file that contains a
 //! PEM block, sorted by name.
 
-use crate::crypto::x509::certificate::{self, Certificate};
-use crate::crypto::x509::key::PrivateKey;
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, SecretBytes};
-use fabkube_model::guard;
-use fabkube_model::store::Store;
+use crate::x509::certificate::{self, Certificate};
+use crate::x509::key::PrivateKey;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_fs::{Dir, SecretBytes, key_detection};
+use fabkube_project::store::Store;
 use fabric_proto::pem;
 use std::ffi::OsStr;
 use std::fmt;
@@ -40,7 +39,7 @@ impl PemFile {
     }
 
     /// The first certificate in the file, or the reason why it cannot be read.
-    pub(crate) fn certificate(&self) -> Result<&Certificate, &str> {
+    pub fn certificate(&self) -> Result<&Certificate, &str> {
         self.certificate
             .get_or_init(|| Certificate::parse(&self.bytes))
             .as_ref()
@@ -201,7 +200,7 @@ impl MspFolder {
     ) -> Result<Self, Stop> {
         Self::read_folders(store, msp_dir, should_read, |_dir, files| {
             // A private key is not reported here, so its file must not be passed on.
-            files.retain(|file| !guard::contains_private_key(&file.bytes));
+            files.retain(|file| !key_detection::contains_private_key(&file.bytes));
         })
     }
 
@@ -272,7 +271,7 @@ impl MspFolder {
     }
 
     /// The path within the MSP folder and the content of each file, including `config.yaml`.
-    pub(crate) fn files(&self) -> Vec<(String, &[u8])> {
+    pub fn files(&self) -> Vec<(String, &[u8])> {
         let mut files = Vec::new();
         for (folder, pem_files) in self.folders() {
             for file in pem_files {
@@ -336,13 +335,13 @@ impl MspFolder {
 
     /// The certificate file at a path that `config.yaml` names; `None` if this MSP does not have
     /// it.
-    pub(crate) fn file_at(&self, path: &str) -> Option<&PemFile> {
+    pub fn file_at(&self, path: &str) -> Option<&PemFile> {
         let (files, name) = self.resolve_certificate_path(path)?;
         files.iter().find(|file| name == file.name.as_str())
     }
 
     /// The readable certificates of the signing CAs or the TLS CAs.
-    pub(crate) fn issuers(&self, usage: Usage) -> impl Iterator<Item = &Certificate> {
+    pub fn issuers(&self, usage: Usage) -> impl Iterator<Item = &Certificate> {
         self.ca_folders(usage)
             .into_iter()
             .flat_map(|(_, files)| files)
@@ -383,7 +382,7 @@ impl MspFolder {
 
 /// The certificates and revocation lists of a PEM file; `None` if it has none. A file that contains
 /// nothing else keeps its bytes, as with configtxgen.
-pub(crate) fn keep_public_pem_blocks(bytes: Vec<u8>) -> Option<Vec<u8>> {
+pub fn keep_public_pem_blocks(bytes: Vec<u8>) -> Option<Vec<u8>> {
     let blocks = pem::read(&bytes).ok()?;
     let public_pem: String = blocks
         .iter()
@@ -467,13 +466,13 @@ pub(crate) fn read_private_keys(store: &Store, dir: &Path) -> Result<Vec<Private
 /// Reads the files (not folders) among these names.
 fn read_files<Bytes, File>(
     names: Vec<String>,
-    read: impl Fn(&str) -> Result<Option<Bytes>, fs::Error>,
+    read: impl Fn(&str) -> Result<Option<Bytes>, fabkube_fs::Error>,
     new_file: impl Fn(String, Bytes) -> File,
 ) -> Result<Vec<File>, Stop> {
     let mut files = Vec::new();
     for name in names {
         // Skip unfinished files of a killed run.
-        if name.starts_with(fs::TEMPORARY_PREFIX) {
+        if name.starts_with(fabkube_fs::TEMPORARY_PREFIX) {
             continue;
         }
         match read(&name) {
@@ -493,7 +492,7 @@ pub(crate) fn check_no_private_key(
     bytes: &[u8],
     problems: &mut Problems,
 ) {
-    if guard::contains_private_key(bytes) {
+    if key_detection::contains_private_key(bytes) {
         let message = "this certificate file also contains a private key, which would be \
                        published with the certificate";
         let help = "move the key into its own file; if others already have copies of this file, \

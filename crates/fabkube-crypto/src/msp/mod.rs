@@ -1,7 +1,7 @@
 //! MSP folders, and whom they trust, by the rules of Fabric.
 
-pub(super) mod folder;
-pub(super) mod ou_config;
-pub(super) mod chains;
-pub(super) mod revocations;
-pub(super) mod trust;
+pub(crate) mod folder;
+pub(crate) mod ou_config;
+pub(crate) mod chains;
+pub(crate) mod revocations;
+pub(crate) mod trust;

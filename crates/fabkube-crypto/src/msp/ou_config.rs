@@ -1,8 +1,8 @@
 //! Reads `config.yaml` of an MSP folder, which defines roles by organizational units (OUs).
 
-use fabkube_model::diag::{Code, Place, Problem, Problems};
-use fabkube_model::network::PrincipalRole;
-use fabkube_model::yaml::{self, Dialect, KeyMatching, OnUnknownKey, Rules, Typing};
+use fabkube_diagnostics::{Code, Place, Problem, Problems};
+use fabkube_network::PrincipalRole;
+use fabkube_yaml::{Dialect, KeyMatching, OnUnknownKey, Rules, Typing};
 use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;
@@ -10,7 +10,7 @@ use std::path::Path;
 /// The content of an MSP's `config.yaml` (fabric `msp/configbuilder.go`, `Configuration`).
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct OuConfig {
+pub struct OuConfig {
     /// The OUs of which every valid identity needs one. `None` or empty if no OU is required.
     #[serde(rename = "OrganizationalUnitIdentifiers")]
     pub organizational_unit_identifiers: Option<Vec<OuIdentifier>>,
@@ -21,7 +21,7 @@ pub(crate) struct OuConfig {
 /// An OU, and the CA that must have issued its certificates.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct OuIdentifier {
+pub struct OuIdentifier {
     /// The path of the CA's certificate in the MSP folder. `None` or empty allows any CA.
     #[serde(rename = "Certificate")]
     pub certificate: Option<String>,
@@ -32,7 +32,7 @@ pub(crate) struct OuIdentifier {
 /// The `NodeOUs` section of `config.yaml`: the OUs of clients, peers, admins and orderers.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct RoleOus {
+pub struct RoleOus {
     #[serde(rename = "Enable")]
     pub enable: Option<bool>,
     #[serde(rename = "ClientOUIdentifier")]
@@ -61,7 +61,7 @@ impl OuConfig {
     }
 
     /// Each role that has a named OU, with that OU. Empty if NodeOUs are not enabled.
-    pub(crate) fn role_ous(&self) -> Vec<(PrincipalRole, &OuIdentifier)> {
+    pub fn role_ous(&self) -> Vec<(PrincipalRole, &OuIdentifier)> {
         let ous = match &self.node_ous {
             Some(ous) if ous.enable == Some(true) => ous,
             _ => return Vec::new(),
@@ -105,14 +105,14 @@ impl OuConfig {
 }
 
 impl OuIdentifier {
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         self.organizational_unit_identifier
             .as_deref()
             .unwrap_or_default()
     }
 
     /// The path of the CA's certificate in the MSP folder; empty if any CA may issue this OU.
-    pub(crate) fn ca_path(&self) -> &str {
+    pub fn ca_path(&self) -> &str {
         self.certificate.as_deref().unwrap_or_default()
     }
 }
@@ -130,7 +130,7 @@ const FABRIC_YAML_RULES: Rules = Rules {
 impl OuConfig {
     /// Parses the content of `config.yaml`, and reports its errors at `file`. A missing or
     /// unreadable file counts as empty.
-    pub(crate) fn read(file: &Path, bytes: Option<&Vec<u8>>, problems: &mut Problems) -> Self {
+    pub fn read(file: &Path, bytes: Option<&Vec<u8>>, problems: &mut Problems) -> Self {
         bytes
             .and_then(|bytes| parse_config(file, bytes, problems))
             .unwrap_or_default()
@@ -138,7 +138,7 @@ impl OuConfig {
 
     /// Parses the content of `config.yaml` without reporting problems. A missing or unreadable file
     /// counts as empty.
-    pub(crate) fn parse_or_default(bytes: Option<&Vec<u8>>) -> Self {
+    pub fn parse_or_default(bytes: Option<&Vec<u8>>) -> Self {
         let mut ignored_problems = Problems::new();
         Self::read(Path::new("config.yaml"), bytes, &mut ignored_problems)
     }
@@ -151,6 +151,7 @@ fn parse_config(file: &Path, bytes: &[u8], problems: &mut Problems) -> Option<Ou
         );
         return None;
     };
-    let tree = yaml::parse(file, text, problems)?.apply_merges(Dialect::GoYamlV2Structs, problems);
-    yaml::read(&tree, FABRIC_YAML_RULES, problems)
+    let tree =
+        fabkube_yaml::parse(file, text, problems)?.apply_merges(Dialect::GoYamlV2Structs, problems);
+    fabkube_yaml::read(&tree, FABRIC_YAML_RULES, problems)
 }

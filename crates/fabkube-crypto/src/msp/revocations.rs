@@ -2,10 +2,10 @@
 //! `validateCertAgainstChain`).
 
 use super::folder::MspFolder;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::certificate::signature::SignatureStatus;
-use crate::crypto::x509::profile::Usage;
-use crate::crypto::x509::revocation_list::RevocationList;
+use crate::x509::certificate::Certificate;
+use crate::x509::certificate::signature::SignatureStatus;
+use crate::x509::profile::Usage;
+use crate::x509::revocation_list::RevocationList;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The certificates that an MSP has revoked, in all its revocation lists together.
@@ -50,7 +50,7 @@ impl Revocations {
     pub fn from_secret(secret: &BTreeMap<String, Vec<u8>>) -> Self {
         let (crls, cacerts) = secret
             .iter()
-            .map(|(name, bytes)| crate::crypto::PemFile::new(name.clone(), bytes.clone()))
+            .map(|(name, bytes)| crate::PemFile::new(name.clone(), bytes.clone()))
             .partition(|file| RevocationList::parse(&file.bytes).is_ok());
         Self::from_msp(&MspFolder {
             cacerts,
@@ -60,7 +60,7 @@ impl Revocations {
     }
 
     /// The serial numbers in a revocation list, in hex. Empty if the list is invalid.
-    pub(crate) fn serials_in(crl: &[u8]) -> BTreeSet<String> {
+    pub fn serials_in(crl: &[u8]) -> BTreeSet<String> {
         let serials = RevocationList::parse(crl).map(|crl| crl.serials);
         serials.iter().flatten().map(hex::encode).collect()
     }
@@ -97,7 +97,7 @@ impl Revocations {
     }
 
     /// The serial number of each revoked certificate, in hex, with the CA that has revoked it.
-    pub(crate) fn serials_with_issuers(&self) -> impl Iterator<Item = (String, &Certificate)> {
+    pub fn serials_with_issuers(&self) -> impl Iterator<Item = (String, &Certificate)> {
         self.cas_by_serial.iter().flat_map(|(serial, authorities)| {
             authorities.iter().map(move |ca| (hex::encode(serial), ca))
         })

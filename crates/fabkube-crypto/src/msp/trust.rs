@@ -4,9 +4,9 @@ use super::chains::Authorities;
 use super::folder::{MspFolder, PemFile};
 use super::ou_config::{OuConfig, OuIdentifier};
 use super::revocations::Revocations;
-use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::network::{MspVersion, PrincipalRole};
+use crate::x509::certificate::{Certificate, fingerprint, key_fingerprint};
+use crate::x509::profile::Usage;
+use fabkube_network::{MspVersion, PrincipalRole};
 use fabric_proto::msp::{FabricMspConfig, FabricOuIdentifier};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -137,7 +137,7 @@ impl MspFolder {
 
     /// One fingerprint for the OUs of `config.yaml` with their roles and the keys of their CAs,
     /// whatever the files are called. `None` if there are no OUs.
-    pub(crate) fn trusted_ou_config(&self) -> Option<TrustedItem> {
+    pub fn trusted_ou_config(&self) -> Option<TrustedItem> {
         let config = OuConfig::parse_or_default(self.config_yaml.as_ref());
         let canonical_line = |purpose: &str, ou: &OuIdentifier| {
             let ca_fingerprint = self
@@ -169,7 +169,7 @@ impl MspFolder {
     }
 
     /// Whether two MSP folders have the same [`Self::units`].
-    pub(crate) fn has_same_ous(&self, other: &Self) -> bool {
+    pub fn has_same_ous(&self, other: &Self) -> bool {
         let fingerprint_of = |msp: &Self| msp.trusted_ou_config().map(|ous| ous.fingerprint);
         fingerprint_of(self) == fingerprint_of(other)
     }
@@ -183,7 +183,7 @@ impl MspFolder {
 /// An MSP in a channel's configuration, which gives certificates their roles as Fabric does (fabric
 /// `msp/mspimplvalidate.go`, and `satisfiesPrincipalInternalV142` in `msp/mspimpl.go`). It does not
 /// check expiry dates.
-pub(crate) struct ChannelMsp<'a> {
+pub struct ChannelMsp<'a> {
     config: &'a FabricMspConfig,
     folder: MspFolder,
     authorities: Authorities,
@@ -221,7 +221,7 @@ fn node_ous(
 }
 
 impl<'a> ChannelMsp<'a> {
-    pub(crate) fn new(config: &'a FabricMspConfig, version: MspVersion) -> Self {
+    pub fn new(config: &'a FabricMspConfig, version: MspVersion) -> Self {
         let folder = MspFolder::from_channel_msp(config);
         Self {
             config,
@@ -233,20 +233,20 @@ impl<'a> ChannelMsp<'a> {
     }
 
     /// Whether NodeOUs can give a certificate this role.
-    pub(crate) fn defines_role(&self, role: PrincipalRole) -> bool {
+    pub fn defines_role(&self, role: PrincipalRole) -> bool {
         self.node_ous.iter().any(|(ou_role, _)| *ou_role == role)
     }
 
     /// Whether one of its CAs has certainly signed a certificate, or `admincerts` lists it. If
     /// fabkube cannot verify the algorithm, [`Self::roles`] believes the name of the issuer, which
     /// anybody can claim.
-    pub(crate) fn is_issuer_or_lists_admin(&self, certificate: &Certificate) -> bool {
+    pub fn is_issuer_or_lists_admin(&self, certificate: &Certificate) -> bool {
         certificate.is_signed_by_one_of(self.authorities.iter())
             || self.folder.lists_admin(certificate)
     }
 
     /// The roles that this MSP gives a certificate; empty if the MSP rejects it.
-    pub(crate) fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
+    pub fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
         let Ok(chain) = self.authorities.unique_chain(certificate) else {
             return BTreeSet::new();
         };

@@ -4,19 +4,18 @@
 
 use super::has_verifiably_signed;
 use super::pairs::{Holder, NewPair};
-use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::check::{OrgCheck, missing_required_sans};
-use crate::crypto::store::missing::MissingMaterial;
-use crate::crypto::store::own_ca::{CertificateOrder, KeysToCertify};
-use crate::crypto::store::reader::{IssuedCerts, StoredOrg};
-use crate::crypto::store::request::{KeyRequest, KeyRequirement};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{Member, Usage};
-use crate::crypto::x509::reissue::SanRetention;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Severity};
-use fabkube_model::lock::OrgLock;
-use fabkube_model::{advice, command};
+use crate::msp::revocations::Revocations;
+use crate::store::check::{OrgCheck, missing_required_sans};
+use crate::store::missing::MissingMaterial;
+use crate::store::own_ca::{CertificateOrder, KeysToCertify};
+use crate::store::reader::{IssuedCerts, StoredOrg};
+use crate::store::request::{KeyRequest, KeyRequirement};
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::{Member, Usage};
+use crate::x509::reissue::SanRetention;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, Severity, advice, command};
+use fabkube_project::lock::OrgLock;
 
 /// A member that gets new keys from a CA whose private key is not in the store.
 pub(super) struct Adoption<'a> {

@@ -2,14 +2,13 @@
 
 use super::replace::{Replacement, has_same_key_and_issuer};
 use super::{CertificateHolder, Renewal};
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::{PairState, StoredCa, StoredOrg};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{CertProfile, Usage};
-use crate::crypto::x509::{bundle, reissue};
-use fabkube_model::diag::{Code, Problem, Problems};
-use fabkube_model::network::Org;
-use fabkube_model::{advice, command};
+use crate::store::layout;
+use crate::store::reader::{PairState, StoredCa, StoredOrg};
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::{CertProfile, Usage};
+use crate::x509::{bundle, reissue};
+use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
+use fabkube_network::Org;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 

@@ -1,13 +1,12 @@
 //! Finds what stands in the way of a renewal, before anything is written.
 
 use super::{Renewal, RenewalTask, authority};
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::{StoredOrg, StoredPair};
-use crate::crypto::x509::issue;
-use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use fabkube_model::diag::{Code, Place, Problem, Problems};
-use fabkube_model::network::{NodeOus, Org};
-use fabkube_model::{advice, command};
+use crate::store::layout;
+use crate::store::reader::{StoredOrg, StoredPair};
+use crate::x509::issue;
+use crate::x509::profile::{CertProfile, Member, Usage};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, advice, command};
+use fabkube_network::{NodeOus, Org};
 use std::iter::zip;
 
 /// The problem of a name on the command line that belongs to no node or user.

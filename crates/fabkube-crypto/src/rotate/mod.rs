@@ -11,32 +11,30 @@ mod pairs;
 mod replace;
 mod revoke;
 
-use super::msp::folder::PemFile;
-use super::msp::ou_config::OuConfig;
-use super::store::check::{lock_file, missing_required_sans, missing_sans};
-use super::store::layout;
-use super::store::missing::IssuingObstacle;
-use super::store::own_ca::{CertificateOrder, KeysToCertify};
-use super::store::reader::{self, PairState, StoredMember, StoredOrg};
-use super::store::request::KeyRequest;
-use super::x509::bundle;
-use super::x509::certificate::Certificate;
-use super::x509::certificate::signature::SignatureStatus;
-use super::x509::issue::{self, Issuer};
-use super::x509::profile::{CertProfile, Member, Usage};
-use super::x509::reissue::SanRetention;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Stop};
-use fabkube_model::network::{NodeOus, Org, OrgKind, Role};
-use fabkube_model::store::Store;
-use fabkube_model::words::and_more;
-use fabkube_model::{advice, command};
+use crate::msp::folder::PemFile;
+use crate::msp::ou_config::OuConfig;
+use crate::store::check::{lock_file, missing_required_sans, missing_sans};
+use crate::store::layout;
+use crate::store::missing::IssuingObstacle;
+use crate::store::own_ca::{CertificateOrder, KeysToCertify};
+use crate::store::reader::{self, PairState, StoredMember, StoredOrg};
+use crate::store::request::KeyRequest;
+use crate::x509::bundle;
+use crate::x509::certificate::Certificate;
+use crate::x509::certificate::signature::SignatureStatus;
+use crate::x509::issue::{self, Issuer};
+use crate::x509::profile::{CertProfile, Member, Usage};
+use crate::x509::reissue::SanRetention;
+use fabkube_diagnostics::words::and_more;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Progress, Stop, advice, command};
+use fabkube_network::{NodeOus, Org, OrgKind, Role};
+use fabkube_project::store::Store;
 pub use new_authority::{CaReplacementSelection, ReplacedCa};
 pub use new_keys::{KeyReplacementSelection, ReplacedKeys};
 use rayon::prelude::*;
 use replace::Replacement;
-pub(crate) use replace::{archive_and_replace, newer_of_same_holder, newer_with_same_key};
-pub use revoke::Revoked;
-pub(crate) use revoke::revoke;
+pub use replace::{archive_and_replace, newer_of_same_holder, newer_with_same_key};
+pub use revoke::{Revoked, revoke};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
@@ -112,7 +110,7 @@ pub enum CertificateHolder {
 }
 
 /// Renews the chosen certificates. Checks and issues everything before it writes the first file.
-pub(crate) fn renew(
+pub fn renew(
     request: &KeyRequest<'_>,
     selection: &RenewalSelection<'_>,
     problems: &mut Problems,

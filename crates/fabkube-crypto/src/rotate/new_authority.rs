@@ -10,25 +10,25 @@ use super::checks::unknown_ca_problems;
 use super::pairs::Holder;
 use super::replace::{archive_files, with_paths_under};
 use super::revoke::require_issuer;
-use crate::crypto::PemFile;
-use crate::crypto::msp::folder::read_secret_files;
-use crate::crypto::store::check::lock_file;
-use crate::crypto::store::reader::retired::{self, RetiredCa};
-use crate::crypto::store::reader::{self, PairState, StoredOrg};
-use crate::crypto::store::request::KeyRequest;
-use crate::crypto::store::{ca_rotation, layout, sealed, spare_keys};
-use crate::crypto::x509::bundle;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::issue::{self, Issuer};
-use crate::crypto::x509::key::signer;
-use crate::crypto::x509::profile::{CertProfile, Usage};
-use crate::crypto::x509::reissue::{self, SanRetention};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
-use fabkube_model::network::{Network, Org, OrgKind};
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command, guard};
+use crate::PemFile;
+use crate::msp::folder::read_secret_files;
+use crate::store::check::lock_file;
+use crate::store::reader::retired::{self, RetiredCa};
+use crate::store::reader::{self, PairState, StoredOrg};
+use crate::store::request::KeyRequest;
+use crate::store::{ca_rotation, layout, sealed, spare_keys};
+use crate::x509::bundle;
+use crate::x509::certificate::Certificate;
+use crate::x509::issue::{self, Issuer};
+use crate::x509::key::signer;
+use crate::x509::profile::{CertProfile, Usage};
+use crate::x509::reissue::{self, SanRetention};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_fs::key_detection;
+use fabkube_network::{Network, Org, OrgKind};
+use fabkube_project::lock::{self, CaRotation, Lock, RotationStage};
+use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 
 /// The CAs to replace.
@@ -317,7 +317,7 @@ impl<'a> CaReplacement<'a> {
         let ca_files = read_secret_files(store, &ca_dir)?;
         let (key_files, non_key_files): (Vec<_>, Vec<_>) = ca_files
             .iter()
-            .partition(|file| guard::contains_private_key(file.bytes.expose()));
+            .partition(|file| key_detection::contains_private_key(file.bytes.expose()));
 
         let mut public_files: Vec<(PathBuf, &[u8])> = non_key_files
             .iter()

@@ -6,21 +6,20 @@ use super::adopt::Adoption;
 use super::checks::unknown_member_problem;
 use super::pairs::{Holder, NewPair};
 use super::revoke::{Revocation, Revoked, possible_forgery_problem, require_issuer};
-use crate::crypto::store::check::{lock_file, old_keys};
-use crate::crypto::store::layout;
-use crate::crypto::store::missing::expected_usages;
-use crate::crypto::store::reader::{self, IssuedCerts, PairState, StoredOrg};
-use crate::crypto::store::request::KeyRequest;
-use crate::crypto::store::sealed::backup_key::BackupPublicFile;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::issue::Issuer;
-use crate::crypto::x509::profile::{Member, Usage};
-use crate::crypto::x509::reissue::SanRetention;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::lock::{self, Lock, OrgLock};
-use fabkube_model::network::Org;
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::store::check::{lock_file, old_keys};
+use crate::store::layout;
+use crate::store::missing::expected_usages;
+use crate::store::reader::{self, IssuedCerts, PairState, StoredOrg};
+use crate::store::request::KeyRequest;
+use crate::store::sealed::backup_key::BackupPublicFile;
+use crate::x509::certificate::Certificate;
+use crate::x509::issue::Issuer;
+use crate::x509::profile::{Member, Usage};
+use crate::x509::reissue::SanRetention;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_network::Org;
+use fabkube_project::lock::{self, Lock, OrgLock};
+use fabkube_project::store::Store;
 
 /// The nodes, users and orgs that get new keys.
 #[derive(Clone, Copy, Debug)]

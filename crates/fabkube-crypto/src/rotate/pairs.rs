@@ -1,20 +1,19 @@
 //! New keys of one member, with their certificates.
 
 use super::replace::{archive_files, with_paths_under};
-use crate::crypto::msp::folder::read_secret_files;
-use crate::crypto::store::own_ca::record_current_certificates;
-use crate::crypto::store::reader::{StoredMember, retired};
-use crate::crypto::store::{layout, spare_keys};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::issue::{self, Issuer};
-use crate::crypto::x509::key::{PrivateKey, signer};
-use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use crate::crypto::x509::reissue::{SanRetention, with_key_of};
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs;
-use fabkube_model::lock::{self, Lock};
-use fabkube_model::network::{Network, Org, Role};
-use fabkube_model::store::Store;
+use crate::msp::folder::read_secret_files;
+use crate::store::own_ca::record_current_certificates;
+use crate::store::reader::{StoredMember, retired};
+use crate::store::{layout, spare_keys};
+use crate::x509::certificate::Certificate;
+use crate::x509::issue::{self, Issuer};
+use crate::x509::key::{PrivateKey, signer};
+use crate::x509::profile::{CertProfile, Member, Usage};
+use crate::x509::reissue::{SanRetention, with_key_of};
+use fabkube_diagnostics::{Code, Problem, Stop};
+use fabkube_network::{Network, Org, Role};
+use fabkube_project::lock::{self, Lock};
+use fabkube_project::store::Store;
 use std::path::Path;
 
 /// A member, and its files before the change.
@@ -277,7 +276,7 @@ impl Holder<'_> {
                 let key_path = layout::key_path(self.org, self.member, new_pair.usage);
                 if let Some(old_key) = old_pair.key() {
                     // The old key's file can have any name, so find it by its content.
-                    let key_dir = fs::parent(&key_path);
+                    let key_dir = fabkube_fs::parent(&key_path);
                     for file in read_secret_files(store, key_dir)? {
                         let path = key_dir.join(file.name);
                         spare_keys::remove_if_same_key(store, &path, old_key.pem().as_bytes())?;

@@ -2,16 +2,16 @@
 //! old or new.
 
 use super::{CertificateHolder, Renewed};
-use crate::crypto::msp::folder::{MspFolder, PemFile};
-use crate::crypto::store::layout;
-use crate::crypto::store::missing::msp_files::config_with_node_ous;
-use crate::crypto::store::reader::StoredOrg;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::{bundle, issue};
-use fabkube_model::diag::{Progress, Stop};
-use fabkube_model::fs::{self, FileMode, NewFile};
-use fabkube_model::network::Org;
-use fabkube_model::store::{Store, dated_name};
+use crate::msp::folder::{MspFolder, PemFile};
+use crate::store::layout;
+use crate::store::missing::msp_files::config_with_node_ous;
+use crate::store::reader::StoredOrg;
+use crate::x509::certificate::Certificate;
+use crate::x509::{bundle, issue};
+use fabkube_diagnostics::{Progress, Stop};
+use fabkube_fs::{FileMode, NewFile};
+use fabkube_network::Org;
+use fabkube_project::store::{Store, dated_name};
 use std::path::{Path, PathBuf};
 use time::{Date, OffsetDateTime};
 
@@ -41,7 +41,7 @@ pub(super) fn has_same_key_and_issuer(first: &Certificate, second: &Certificate)
 
 /// The newer of two files with certificates, or `right_pem` if both are equally new; `None` if
 /// neither can be a renewal of the other.
-pub(crate) fn newer_with_same_key<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -> Option<&'a [u8]> {
+pub fn newer_with_same_key<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -> Option<&'a [u8]> {
     let left_chain = Certificate::parse_all(left_pem);
     let right_chain = Certificate::parse_all(right_pem);
     let is_renewal = left_chain.len() == right_chain.len()
@@ -62,10 +62,7 @@ pub(crate) fn newer_with_same_key<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -
 
 /// The newer of two certificates of the same holder, which may have got a new key. `None` if one is
 /// unreadable, or if they have different subjects and neither is a renewal of the other.
-pub(crate) fn newer_of_same_holder<'a>(
-    left_pem: &'a [u8],
-    right_pem: &'a [u8],
-) -> Option<&'a [u8]> {
+pub fn newer_of_same_holder<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -> Option<&'a [u8]> {
     let left_cert = Certificate::parse(left_pem).ok()?;
     let right_cert = Certificate::parse(right_pem).ok()?;
     if let Some(newer_pem) = newer_with_same_key(left_pem, right_pem) {
@@ -83,7 +80,7 @@ pub(crate) fn newer_of_same_holder<'a>(
 
 /// Gives files in a folder the content that another party sent, or removes those that have `None`.
 /// Returns the folder with copies of the old ones.
-pub(crate) fn archive_and_replace(
+pub fn archive_and_replace(
     store: &Store,
     dir: &Path,
     changes: &[(&Path, Option<&[u8]>)],
@@ -210,7 +207,7 @@ fn write_replacement(
     store: &Store,
     replacement: &Replacement,
     today: Date,
-) -> Result<(), fs::Error> {
+) -> Result<(), fabkube_fs::Error> {
     let Replacement {
         cert_path,
         old_cert,
@@ -282,7 +279,7 @@ fn new_admincert_path(
     dir: &Path,
     replacement: &Replacement,
     today: Date,
-) -> Result<PathBuf, fs::Error> {
+) -> Result<PathBuf, fabkube_fs::Error> {
     let stem = format!("{}-renewed", replacement.holder_name);
     let numbered_path = |number| dir.join(format!("{}.pem", dated_name(&stem, today, number)));
     let mut unused_number = 1;

@@ -3,24 +3,23 @@
 
 use super::checks::unknown_member_problem;
 use super::{has_verifiably_signed, open_issuer};
-use crate::crypto::msp::folder::PemFile;
-use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::layout;
-use crate::crypto::store::missing::IssuingObstacle;
-use crate::crypto::store::own_ca::{
+use crate::msp::folder::PemFile;
+use crate::msp::revocations::Revocations;
+use crate::store::layout;
+use crate::store::missing::IssuingObstacle;
+use crate::store::own_ca::{
     RevocationTarget, is_from_fabric_ca, key_recovery_help, revocation_steps,
 };
-use crate::crypto::store::reader::{self, IssuedCerts, StoredOrg};
-use crate::crypto::store::request::KeyRequest;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::issue::{self, Issuer};
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::network::Org;
-use fabkube_model::store::{Store, dated_name};
-use fabkube_model::{advice, command};
+use crate::store::reader::{self, IssuedCerts, StoredOrg};
+use crate::store::request::KeyRequest;
+use crate::x509::certificate::Certificate;
+use crate::x509::issue::{self, Issuer};
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_fs::FileMode;
+use fabkube_network::Org;
+use fabkube_project::store::{Store, dated_name};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -298,7 +297,7 @@ pub(super) fn require_issuer(
 
 /// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or
 /// the path of a certificate. Checks everything before it writes the first file.
-pub(crate) fn revoke(
+pub fn revoke(
     request: &KeyRequest<'_>,
     names_or_paths: &[String],
     problems: &mut Problems,
@@ -370,7 +369,7 @@ pub(crate) fn revoke(
 }
 
 fn try_read_certificate(store: &Store, path: &str) -> Option<Certificate> {
-    let Ok(Some(bytes)) = fs::named::read(&store.dir().user_path_in_project(path)) else {
+    let Ok(Some(bytes)) = fabkube_fs::named::read(&store.dir().user_path_in_project(path)) else {
         return None;
     };
     Certificate::parse(&bytes).ok()

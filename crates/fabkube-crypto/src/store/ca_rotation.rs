@@ -13,14 +13,13 @@ use super::layout;
 use super::reader::retired::{self, RetiredCa};
 use super::reader::{StoredMember, StoredOrg};
 use super::request::{KeyRequest, KeyRequirement};
-use crate::crypto::msp::folder::{MspFolder, PemFile};
-use crate::crypto::msp::ou_config::OuConfig;
-use crate::crypto::x509::certificate::key_fingerprint;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
-use fabkube_model::network::{Network, Org};
-use fabkube_model::{advice, command};
+use crate::msp::folder::{MspFolder, PemFile};
+use crate::msp::ou_config::OuConfig;
+use crate::x509::certificate::key_fingerprint;
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
+use fabkube_network::{Network, Org};
+use fabkube_project::lock::{self, CaRotation, Lock, RotationStage};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Whether a member gets a new TLS key along with a new signing key. That holds for BFT consenters,

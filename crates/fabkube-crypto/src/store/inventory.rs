@@ -3,12 +3,12 @@
 use super::layout;
 use super::missing::expected_usages;
 use super::reader::{self, PairState, StoredOrg, StoredPair};
-use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Network, Org, Role};
-use fabkube_model::store::Store;
+use crate::msp::revocations::Revocations;
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::{Network, Org, Role};
+use fabkube_project::store::Store;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -66,7 +66,7 @@ impl EntryRole {
 
 /// Every certificate of the network, in the order of the user's files: for each org the CAs, the
 /// nodes, the users. Generates nothing, and needs no private keys.
-pub(crate) fn list_certificates(
+pub fn list_certificates(
     network: &Network,
     store: &Store,
     problems: &mut Problems,

@@ -1,9 +1,9 @@
 //! The paths in cryptogen's folder layout. No other module defines them.
 
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::network::{Node, Org, OrgKind, Role, User};
-use fabkube_model::store::Store;
+use crate::x509::profile::{Member, Usage};
+use fabkube_fs::FileMode;
+use fabkube_network::{Node, Org, OrgKind, Role, User};
+use fabkube_project::store::Store;
 use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
 
@@ -67,7 +67,7 @@ pub(crate) fn is_in_replaced_network(path: &Path) -> bool {
 }
 
 /// The folders `replaced-…` at the top of the store, each of which keeps a replaced network.
-pub(crate) fn replaced_network_dirs(store: &Store) -> Result<Vec<PathBuf>, fs::Error> {
+pub(crate) fn replaced_network_dirs(store: &Store) -> Result<Vec<PathBuf>, fabkube_fs::Error> {
     Ok(store
         .list(Path::new(""))?
         .into_iter()
@@ -116,7 +116,7 @@ pub(crate) fn relative_key_paths(holder_dir: &Path) -> [PathBuf; 2] {
 
 /// Makes git ignore private keys, also in a repository that is created later. Call it before a key
 /// is written. The `.gitignore` lists itself, so that it stays when another commit is checked out.
-pub(crate) fn gitignore_keys(store: &Store) -> Result<(), fs::Error> {
+pub(crate) fn gitignore_keys(store: &Store) -> Result<(), fabkube_fs::Error> {
     if !store.is_staging() {
         exclude_keys(store);
     }
@@ -129,7 +129,7 @@ pub(crate) fn gitignore_keys(store: &Store) -> Result<(), fs::Error> {
 
 /// Like [`gitignore_keys`], for the keys that are already on disk, such as those of cryptogen. It
 /// writes at once, even if the store stages its changes, and skips a read-only folder.
-pub(crate) fn gitignore_existing_keys(store: &Store) {
+pub fn gitignore_existing_keys(store: &Store) {
     exclude_keys(store);
     let path = Path::new(".gitignore");
     if store.exists(path).is_ok_and(|exists| !exists) {
@@ -153,7 +153,7 @@ fn exclude_keys(store: &Store) {
 }
 
 /// Whether this is the name of a folder `renewed-…`, with old certificates and keys.
-pub(crate) fn is_archive_dir(name: &str) -> bool {
+pub fn is_archive_dir(name: &str) -> bool {
     name.strip_prefix(RENEWED_PREFIX)
         .is_some_and(|rest| rest.starts_with('-'))
 }
@@ -203,7 +203,7 @@ pub(crate) fn ca_dir(org: &Org, usage: Usage) -> PathBuf {
     org.dir().join(ca_dir_name(usage))
 }
 
-/// The file of [`crate::crypto::RetiredCa::successor_cert`] in a folder `renewed-…`.
+/// The file of [`crate::RetiredCa::successor_cert`] in a folder `renewed-…`.
 pub(crate) fn successor_cert_path(archive_dir: &Path, usage: Usage) -> PathBuf {
     archive_dir.join(format!("{}-successor.pem", ca_dir_name(usage)))
 }
@@ -240,7 +240,7 @@ pub(crate) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
 }
 
 /// The folder of a user, below the store.
-pub(crate) fn user_dir(org: &Org, user: &User) -> PathBuf {
+pub fn user_dir(org: &Org, user: &User) -> PathBuf {
     member_dir(org, Member::User(user))
 }
 
@@ -254,7 +254,7 @@ pub(crate) fn admin_msp(org_dir: &Path) -> PathBuf {
 }
 
 /// The file with a node's TLS root, below the store.
-pub(crate) fn tls_root_path(org: &Org, node: &Node) -> PathBuf {
+pub fn tls_root_path(org: &Org, node: &Node) -> PathBuf {
     tls_ca_path(org, Member::Node(node))
 }
 

@@ -7,13 +7,13 @@ use super::reader::retired;
 use super::sealed::backup_key::{self, BackupPublicFile};
 use super::sealed::candidate_certificates;
 use super::{layout, spare_keys};
-use crate::crypto::msp::folder::read_secret_files;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::key::{KeyMatch, PrivateKey};
-use fabkube_model::diag::{NoProgress, Stop};
-use fabkube_model::fs::{self, SecretBytes, UserPath};
-use fabkube_model::network::OrgKind;
-use fabkube_model::store::Store;
+use crate::msp::folder::read_secret_files;
+use crate::x509::certificate::Certificate;
+use crate::x509::key::{KeyMatch, PrivateKey};
+use fabkube_diagnostics::{NoProgress, Stop};
+use fabkube_fs::{SecretBytes, UserPath};
+use fabkube_network::OrgKind;
+use fabkube_project::store::Store;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -144,7 +144,7 @@ fn read_replaced_network_keys(
     for dir in dirs {
         for relative_key_path in layout::relative_key_paths(holder_dir) {
             let key_path = dir.join(relative_key_path);
-            replaced_keys.extend(read_spare_keys(store, fs::parent(&key_path))?);
+            replaced_keys.extend(read_spare_keys(store, fabkube_fs::parent(&key_path))?);
         }
     }
     Ok(replaced_keys)
@@ -173,7 +173,7 @@ fn plan_holder_moves(
     for dir in dirs_newest_first {
         for path in layout::relative_key_paths(holder_dir).map(|key_path| dir.join(key_path)) {
             let certificates = candidate_certificates(store, &path)?;
-            held_keys.extend(read_keys(store, fs::parent(&path), &certificates)?);
+            held_keys.extend(read_keys(store, fabkube_fs::parent(&path), &certificates)?);
             slots.push(KeySlot { path, certificates });
         }
     }

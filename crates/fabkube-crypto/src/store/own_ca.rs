@@ -3,15 +3,15 @@
 
 use super::layout;
 use super::reader::{StoredMember, StoredOrg};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use crate::crypto::x509::reissue::SanRetention;
-use fabkube_model::advice::Advice;
-use fabkube_model::command::shell_quoted;
-use fabkube_model::lock::{CertificateLock, HolderLock, OrgLock};
-use fabkube_model::network::Org;
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::{CertProfile, Member, Usage};
+use crate::x509::reissue::SanRetention;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::command::shell_quoted;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::Org;
+use fabkube_project::lock::{CertificateLock, HolderLock, OrgLock};
+use fabkube_project::store::Store;
 use std::collections::BTreeSet;
 
 /// The length of the serial numbers of fabkube and cryptogen, in bytes.

@@ -1,18 +1,18 @@
 //! Finds out whether fabkube or another tool issued a network's first certificates.
 
 use super::layout;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::Stop;
-use fabkube_model::network::addresses::is_service_fqdn;
-use fabkube_model::network::{Network, Node, Org};
-use fabkube_model::store::Store;
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::Stop;
+use fabkube_network::addresses::is_service_fqdn;
+use fabkube_network::{Network, Node, Org};
+use fabkube_project::store::Store;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 /// The path of the original TLS certificate of the first node for which fabkube issued it; `None`
 /// if there is no such node. Unlike cryptogen, fabkube adds the node's Service and 127.0.0.1.
-pub(crate) fn find_fabkube_tls_certificate(
+pub fn find_fabkube_tls_certificate(
     network: &Network,
     store: &Store,
 ) -> Result<Option<PathBuf>, Stop> {
@@ -25,7 +25,7 @@ pub(crate) fn find_fabkube_tls_certificate(
 
 /// Whether the original TLS certificate of any node contains no Service names, so that the node
 /// must be dialled by the hosts in the user's files.
-pub(crate) fn lacks_service_sans(network: &Network, store: &Store) -> Result<bool, Stop> {
+pub fn lacks_service_sans(network: &Network, store: &Store) -> Result<bool, Stop> {
     let certificate_path = find_original_certificate(network, store, |_, certificate| {
         !certificate
             .dns_names

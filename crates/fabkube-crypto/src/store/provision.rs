@@ -7,13 +7,13 @@ use super::missing::MissingMaterial;
 use super::reader::{self, StoredOrg};
 use super::request::KeyRequest;
 use super::sealed::backup_key::with_backup_proofs_updated;
-use fabkube_model::diag::{Problems, Progress, Stop};
-use fabkube_model::network::Network;
+use fabkube_diagnostics::{Problems, Progress, Stop};
+use fabkube_network::Network;
 use rayon::prelude::*;
 
 /// Checks the existing material, and adds what is missing to the store. Adds nothing if
 /// `problems` has an error.
-pub(crate) fn provision(
+pub fn provision(
     request: &KeyRequest<'_>,
     progress: &dyn Progress,
     problems: &mut Problems,

@@ -5,13 +5,12 @@
 //! `match_keys.rs` brings a key back when its certificate returns, even through `git checkout`.
 
 use super::{layout, spare_keys};
-use crate::crypto::x509::certificate::holds_pem;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, FileMode, KeyDir, NewFile};
-use fabkube_model::network::OrgKind;
-use fabkube_model::store::Store;
-use fabkube_model::words::list_names_or_fallback;
-use fabkube_model::{advice, command, guard};
+use crate::x509::certificate::holds_pem;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_fs::{Dir, FileMode, KeyDir, NewFile, key_detection};
+use fabkube_network::OrgKind;
+use fabkube_project::store::Store;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -25,7 +24,7 @@ const UNFINISHED_MARKER: &str = "unfinished";
 type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// A folder `replaced-<date>`, with the keys, blocks and lock file of a replaced network.
-pub(crate) struct NetworkArchive {
+pub struct NetworkArchive {
     /// The folder's path in the store.
     pub dir_name: PathBuf,
     dir: Dir,
@@ -42,7 +41,7 @@ impl NetworkArchive {
 
     /// Opens the folder `replaced-<date>` that the user has named. Fails if the store does not have
     /// it.
-    pub(crate) fn open(key_store: &Store, requested_dir: &Path) -> Result<Self, Stop> {
+    pub fn open(key_store: &Store, requested_dir: &Path) -> Result<Self, Stop> {
         let replaced_dirs = layout::replaced_network_dirs(key_store)?;
         let matching_dir = replaced_dirs
             .iter()
@@ -65,7 +64,7 @@ impl NetworkArchive {
     /// Copies the public files of the network on disk to a new folder, and moves there what
     /// `key_store` hides. Each step is atomic. Returns the folder with the last complete network:
     /// after a killed run, that is the folder of that run.
-    pub(crate) fn create(
+    pub fn create(
         key_store: &Store,
         block_store: &Store,
         lock_bytes: Option<&[u8]>,
@@ -131,22 +130,18 @@ impl NetworkArchive {
     }
 
     /// Records that the next network is completely saved, by removing this folder's marker file.
-    pub(crate) fn remove_unfinished_marker(&self) -> Result<(), Stop> {
+    pub fn remove_unfinished_marker(&self) -> Result<(), Stop> {
         Ok(self.dir.remove(Path::new(UNFINISHED_MARKER))?)
     }
 
     /// The content of the replaced network's lock file, which can have merge conflicts; `None` if
     /// it had none.
-    pub(crate) fn read_lock_file(&self) -> Result<Option<Vec<u8>>, Stop> {
+    pub fn read_lock_file(&self) -> Result<Option<Vec<u8>>, Stop> {
         Ok(self.dir.read_output(Path::new(LOCK_FILE))?)
     }
 
     /// Stages the replaced network's certificates and blocks in place of the current ones.
-    pub(crate) fn stage_public_files(
-        &self,
-        key_store: &Store,
-        block_store: &Store,
-    ) -> Result<(), Stop> {
+    pub fn stage_public_files(&self, key_store: &Store, block_store: &Store) -> Result<(), Stop> {
         let files_to_restore = public_files(&self.dir.subdir(Path::new(CERTIFICATES_DIR))?)?;
         for (path, bytes) in public_files(key_store.dir())? {
             if files_to_restore.get(&path) == Some(&bytes) {
@@ -185,7 +180,7 @@ impl NetworkArchive {
 
     /// Moves the replaced network's private keys and other files back to where the store lacks
     /// them, even keys that fabkube cannot read. The store must not be staging.
-    pub(crate) fn restore_private_files(&self, key_store: &Store) -> Result<(), Stop> {
+    pub fn restore_private_files(&self, key_store: &Store) -> Result<(), Stop> {
         layout::gitignore_keys(key_store)?;
         for path in org_file_paths(&self.dir)? {
             if !key_store.exists(&path)? {
@@ -203,7 +198,7 @@ impl NetworkArchive {
             !archived_certs.is_empty() && archived_certs == certificates_in(key_store.dir(), dir)
         };
         let mut paths = org_file_paths(&self.dir)?;
-        paths.retain(|path| fs::is_key_file(path));
+        paths.retain(|path| fabkube_fs::is_key_file(path));
         Ok(paths
             .iter()
             .flat_map(|key| layout::certificate_dirs(key))
@@ -213,7 +208,7 @@ impl NetworkArchive {
 
 /// Warns of the folders that look like leftovers, but have keys of the current network. That
 /// happens after `git checkout`, until a command that opens the keys moves them back.
-pub(crate) fn warn_of_current_keys_in_archives(
+pub fn warn_of_current_keys_in_archives(
     key_store: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
@@ -243,14 +238,14 @@ fn certificates_in(root: &Dir, dir: &Path) -> Vec<Vec<u8>> {
                 .any(|extension| name.ends_with(extension))
         })
         .map(|name| dir.join(name))
-        .filter(|path| !fs::is_key_file(path))
+        .filter(|path| !fabkube_fs::is_key_file(path))
         .filter_map(|path| root.read(&path).ok().flatten())
         .collect()
 }
 
 /// The contents of the `.block` and `.tx` files in a folder such as `channel-artifacts`, by file
 /// name.
-pub(crate) fn artifact_files(dir: &Dir) -> Result<Files, Stop> {
+pub fn artifact_files(dir: &Dir) -> Result<Files, Stop> {
     let mut files = Files::new();
     for path in dir.list(Path::new(""))?.into_iter().map(PathBuf::from) {
         let is_artifact = path
@@ -273,7 +268,7 @@ fn org_file_paths(dir: &Dir) -> Result<Vec<PathBuf>, Stop> {
 /// Those stay where they are, because `unseal` opens only the keys of current certificates.
 fn public_files(dir: &Dir) -> Result<Files, Stop> {
     let mut paths = org_file_paths(dir)?;
-    paths.retain(|path| !fs::is_key_file(path));
+    paths.retain(|path| !fabkube_fs::is_key_file(path));
     paths.push(layout::BACKUP_PUBLIC_KEY.into());
 
     // A private key can have any file name, so read every file as a secret.
@@ -284,7 +279,7 @@ fn public_files(dir: &Dir) -> Result<Files, Stop> {
             path.ends_with("config.yaml") || path.ends_with(layout::BACKUP_PUBLIC_KEY);
         if let Some(contents) = key_dir.read(&path)?
             && (is_public_by_name || holds_pem(contents.expose()))
-            && !guard::contains_private_key(contents.expose())
+            && !key_detection::contains_private_key(contents.expose())
         {
             files.insert(path, contents.expose().to_vec());
         }

@@ -1,10 +1,10 @@
 //! What a command needs of a `crypto-config` folder.
 
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Place;
-use fabkube_model::lock::{self, CaRotation, Lock, OrgLock};
-use fabkube_model::network::{Network, Org, OrgId};
-use fabkube_model::store::Store;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::Place;
+use fabkube_network::{Network, Org, OrgId};
+use fabkube_project::lock::{self, CaRotation, Lock, OrgLock};
+use fabkube_project::store::Store;
 
 /// The input for reading, checking or generating keys: a network, its store, and the lock file and
 /// blocks that the keys must match.

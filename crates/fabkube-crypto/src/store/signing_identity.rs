@@ -3,14 +3,14 @@
 use super::reader::retired;
 use super::request::KeyRequest;
 use super::{ca_rotation, layout};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::key::signer::MessageSigner;
-use crate::crypto::x509::key::{KeyMatch, PrivateKey};
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::lock::{OrgLock, RotationStage};
-use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Store;
+use crate::x509::certificate::Certificate;
+use crate::x509::key::signer::MessageSigner;
+use crate::x509::key::{KeyMatch, PrivateKey};
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::{Code, Place, Problems, Stop};
+use fabkube_network::{Network, Org};
+use fabkube_project::lock::{OrgLock, RotationStage};
+use fabkube_project::store::Store;
 use fabric_proto::msp::SerializedIdentity;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -326,11 +326,11 @@ fn list_files(store: &Store, dir: &Path) -> Result<Vec<PathBuf>, Stop> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::fs::testing::plain_path;
+    use fabkube_fs::testing::plain_path;
 
     #[test]
     fn an_identity_from_bytes_needs_the_key_of_its_certificate() {
-        let org = fabkube_model::fs::testing::repository()
+        let org = fabkube_fs::testing::repository()
             .join("tests/fixtures/bft/crypto-config/ordererOrganizations/east.example.com");
         let msp = org.join("orderers/orderer.east.example.com/msp");
         let pem = read_signcert(
@@ -342,11 +342,7 @@ mod tests {
         .pem
         .clone();
         let with = |key: PathBuf| {
-            SigningIdentity::from_bytes(
-                &pem,
-                &fabkube_model::fs::testing::read(&key).unwrap(),
-                "East",
-            )
+            SigningIdentity::from_bytes(&pem, &fabkube_fs::testing::read(&key).unwrap(), "East")
         };
 
         let identity = with(msp.join("keystore/priv_sk")).unwrap();

@@ -3,11 +3,11 @@
 
 use super::layout;
 use super::reader::StoredPair;
-use crate::crypto::msp::folder::read_secret_files;
-use crate::crypto::x509::key::PrivateKey;
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, FileMode};
-use fabkube_model::store::Store;
+use crate::msp::folder::read_secret_files;
+use crate::x509::key::PrivateKey;
+use fabkube_diagnostics::{Code, Problem, Stop};
+use fabkube_fs::FileMode;
+use fabkube_project::store::Store;
 use std::path::Path;
 
 /// Moves the keys that are in the way of a new pair to [`layout::unused_key_path`].
@@ -31,7 +31,7 @@ pub(crate) fn write_key(store: &Store, path: &Path, key: &[u8]) -> Result<(), St
     set_aside_existing_key(store, path)?;
 
     // Applications take the first file in `keystore`, whatever its name, so no other key may stay.
-    let dir = fs::parent(path);
+    let dir = fabkube_fs::parent(path);
     if dir.ends_with("keystore") {
         for file in read_secret_files(store, dir)? {
             if PrivateKey::parse(file.bytes.expose()).is_some() {

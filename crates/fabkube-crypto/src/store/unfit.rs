@@ -11,18 +11,18 @@ use super::own_ca::is_generated_ca;
 use super::reader::{self, StoredMember, StoredOrg};
 use super::request::KeyRequest;
 use super::sealed::backup_key::backup_key;
-use crate::crypto::msp::ou_config::OuConfig;
-use crate::crypto::x509::certificate::{Certificate, KeyKind};
-use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use fabkube_model::diag::{Problems, Severity, Stop};
-use fabkube_model::network::addresses::{is_service_fqdn, namespace_of};
-use fabkube_model::network::{KeyAlgorithm, NodeOus, Org, PrincipalRole};
-use fabkube_model::store::Store;
+use crate::msp::ou_config::OuConfig;
+use crate::x509::certificate::{Certificate, KeyKind};
+use crate::x509::profile::{CertProfile, Member, Usage};
+use fabkube_diagnostics::{Problems, Severity, Stop};
+use fabkube_network::addresses::{is_service_fqdn, namespace_of};
+use fabkube_network::{KeyAlgorithm, NodeOus, Org, PrincipalRole};
+use fabkube_project::store::Store;
 use std::path::Path;
 
 /// Hides the stored keys that a new network cannot use, so that they are generated again. The store
 /// must be staging.
-pub(crate) fn hide_unusable_keys(request: &KeyRequest<'_>) -> Result<(), Stop> {
+pub fn hide_unusable_keys(request: &KeyRequest<'_>) -> Result<(), Stop> {
     let KeyRequest { network, store, .. } = *request;
     for dir in orphans::orphaned_dirs(network, store)? {
         if is_own_material(store, &dir)? {
@@ -54,7 +54,7 @@ fn is_own_material(store: &Store, dir: &Path) -> Result<bool, Stop> {
 
 /// Whether the certificates of an org's servers, even of former ones, name only Services in other
 /// namespaces.
-pub(crate) fn is_for_other_namespace(org: &Org, store: &Store) -> Result<bool, Stop> {
+pub fn is_for_other_namespace(org: &Org, store: &Store) -> Result<bool, Stop> {
     let mut service_fqdns = Vec::new();
     for file in store.dir().walk(&org.dir())? {
         if file.ends_with("tls/server.crt")

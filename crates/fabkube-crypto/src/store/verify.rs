@@ -7,17 +7,16 @@ use super::layout;
 use super::missing::MissingMaterial;
 use super::reader::{self, StoredOrg};
 use super::request::{KeyRequest, KeyRequirement};
-use crate::crypto::x509::profile::Member;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::Org;
-use fabkube_model::store::Store;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command};
+use crate::x509::profile::Member;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_network::Org;
+use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 
 /// Checks everything that the network needs, and generates nothing. Returns the number of
 /// certificates that exist.
-pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<usize, Stop> {
+pub fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<usize, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
     let unusable_orgs = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;

@@ -136,7 +136,7 @@ fn store_from_another_tool_is_read_unchanged() {
     );
     case.overwrite(
         &format!("{PEER}/msp/keystore/0aaa_sk"),
-        signer::new_key(fabkube_model::network::KeyAlgorithm::Ecdsa)
+        signer::new_key(fabkube_network::KeyAlgorithm::Ecdsa)
             .unwrap()
             .pem()
             .as_bytes(),
@@ -173,7 +173,7 @@ fn store_from_another_tool_is_read_unchanged() {
     );
 
     // The CA's key is never here, so missing certificates cannot be issued.
-    let user = fabkube_model::network::User {
+    let user = fabkube_network::User {
         needs_tls: false,
         common_name: "User2@org1.example.com".into(),
         ..case.network.orgs[1].users[0].clone()

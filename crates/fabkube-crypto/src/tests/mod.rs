@@ -4,14 +4,13 @@ mod generating;
 mod refusing;
 mod renewing;
 
-use super::x509::key::signer;
 use super::*;
-use fabkube_model::diag::{Code, NoProgress, Place, Problems, Stop};
-use fabkube_model::fs;
-use fabkube_model::fs::testing::plain_path;
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Network, NodeId, NodeOus, sample};
-use fabkube_model::store::Store;
+use crate::x509::key::signer;
+use fabkube_diagnostics::{Code, NoProgress, Place, Problems, Stop};
+use fabkube_fs::testing::plain_path;
+use fabkube_network::{Network, NodeId, NodeOus, sample};
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
 use fabric_proto::pem;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -121,12 +120,12 @@ impl Case {
             (
                 path,
                 (
-                    fs::testing::read(&whole).unwrap(),
+                    fabkube_fs::testing::read(&whole).unwrap(),
                     whole.metadata().unwrap().modified().unwrap(),
                 ),
             )
         };
-        fs::testing::walk(self.dir.path())
+        fabkube_fs::testing::walk(self.dir.path())
             .unwrap()
             .into_iter()
             .map(read)
@@ -138,7 +137,7 @@ impl Case {
     }
 
     fn read(&self, below: &str) -> Vec<u8> {
-        fs::testing::read(&self.path(below)).unwrap()
+        fabkube_fs::testing::read(&self.path(below)).unwrap()
     }
 
     pub(crate) fn delete(&self, below: &str) {
@@ -151,7 +150,7 @@ impl Case {
     }
 
     pub(crate) fn overwrite(&self, below: &str, bytes: &[u8]) {
-        fs::testing::write(&self.path(below), bytes).unwrap();
+        fabkube_fs::testing::write(&self.path(below), bytes).unwrap();
     }
 }
 

@@ -11,7 +11,7 @@ fn renew(case: &Case, choice: &RenewalSelection<'_>) -> Result<Vec<Renewed>, Vec
         ..KeyRequest::new(&case.network, &store, &case.lock)
     };
     let mut problems = Problems::new();
-    crate::crypto::renew(&request, choice, &mut problems, &NoProgress).map_err(|stop| {
+    crate::renew(&request, choice, &mut problems, &NoProgress).map_err(|stop| {
         assert!(matches!(stop, Stop::Reported), "{stop:?}");
         problems.iter().map(|problem| problem.code).collect()
     })
@@ -172,7 +172,7 @@ fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
 
     // The same names as in cryptogen's certificates.
     let mut case = Case::empty();
-    let names = |case: &mut Case, of: &dyn Fn(&fabkube_model::network::Node) -> Vec<String>| {
+    let names = |case: &mut Case, of: &dyn Fn(&fabkube_network::Node) -> Vec<String>| {
         case.network
             .orgs
             .iter_mut()

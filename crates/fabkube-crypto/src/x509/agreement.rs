@@ -1,11 +1,11 @@
 //! Lets Go read mutated certificates and revocation lists, with `tests/x509/main.go`.
 
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::der::{self, BIT_STRING, OCTET_STRING};
-use crate::crypto::x509::revocation_list::RevocationList;
+use crate::x509::certificate::Certificate;
+use crate::x509::der::{self, BIT_STRING, OCTET_STRING};
+use crate::x509::revocation_list::RevocationList;
 use base64::prelude::{BASE64_STANDARD, Engine};
-use fabkube_model::fs::testing::{read, repository, walk, write};
-use fabkube_model::sweep;
+use fabkube_fs::testing::{read, repository, walk, write};
+use fabkube_project::test_sampling;
 use fabric_proto::pem;
 use fastrand::Rng;
 use rayon::prelude::*;
@@ -123,7 +123,7 @@ fn mutate_pem(text: &str, other: &str, rng: &mut Rng) -> String {
 
 /// An input with up to three changes: to its DER if the number is even, or else to its text.
 fn input(number: usize, seeds: &[pem::Block<'_>]) -> String {
-    let rng = &mut Rng::with_seed(sweep::seed() + number as u64);
+    let rng = &mut Rng::with_seed(test_sampling::seed() + number as u64);
     let seed = rng.choice(seeds).unwrap();
     let changes = rng.choice([1, 1, 2, 3]).unwrap();
     if number.is_multiple_of(2) {

@@ -31,10 +31,10 @@ pub(crate) fn replace_certificates(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::crypto::x509::issue;
-    use crate::crypto::x509::key::signer;
-    use crate::crypto::x509::profile::{CertProfile, Usage};
-    use fabkube_model::network::{KeyAlgorithm, sample};
+    use crate::x509::issue;
+    use crate::x509::key::signer;
+    use crate::x509::profile::{CertProfile, Usage};
+    use fabkube_network::{KeyAlgorithm, sample};
 
     fn certificate() -> String {
         let key = signer::new_key(KeyAlgorithm::Ecdsa).unwrap();
@@ -48,7 +48,7 @@ mod tests {
     #[test]
     fn only_the_matching_certificate_is_replaced() {
         let [leaf, ca, new] = [certificate(), certificate(), certificate()];
-        let fingerprint = crate::crypto::key_fingerprint(leaf.as_bytes()).unwrap();
+        let fingerprint = crate::key_fingerprint(leaf.as_bytes()).unwrap();
         let is_meant = |certificate: &Certificate| certificate.key_fingerprint == fingerprint;
         assert!(
             contains_certificate(format!("{ca}{leaf}").as_bytes(), is_meant)

@@ -2,12 +2,12 @@
 
 use super::certificate::{Certificate, fingerprint};
 use super::revocation_list::RevocationList;
-use fabkube_model::guard;
+use fabkube_fs::key_detection;
 use fabric_proto::pem;
 
 /// A description of each certificate, revocation list or other block of a PEM file, as lines of
 /// text for reviewers. `None` if the bytes are not PEM.
-pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
+pub fn describe(bytes: &[u8]) -> Option<String> {
     let text = str::from_utf8(bytes).ok()?;
     let blocks = pem::read(bytes).ok().filter(|blocks| !blocks.is_empty())?;
 
@@ -47,7 +47,7 @@ pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
 
 /// Marks the text around blocks, so that it cannot pose as their description.
 fn comment_lines(text: &str) -> Vec<String> {
-    let text = guard::redact(text.trim());
+    let text = key_detection::redact(text.trim());
     text.lines()
         .map(|line| format!("comment: {line}"))
         .collect()

@@ -1,17 +1,17 @@
 //! Certificates and private keys: parsing, verifying and issuing them. It reads no files.
 
-pub(super) mod der;
+pub(crate) mod der;
 mod canonical;
 mod name;
-pub(super) mod certificate;
-pub(super) mod revocation_list;
-pub(super) mod secret;
-pub(super) mod key;
-pub(super) mod profile;
-pub(super) mod issue;
-pub(super) mod reissue;
-pub(super) mod bundle;
-pub(super) mod describe;
+pub(crate) mod certificate;
+pub(crate) mod revocation_list;
+pub(crate) mod secret;
+pub(crate) mod key;
+pub(crate) mod profile;
+pub(crate) mod issue;
+pub(crate) mod reissue;
+pub(crate) mod bundle;
+pub(crate) mod describe;
 
 #[cfg(test)]
 mod agreement;

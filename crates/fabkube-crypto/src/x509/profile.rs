@@ -1,6 +1,6 @@
 //! Defines which certificates a network has, and their contents, as in cryptogen 2.5.
 
-use fabkube_model::network::{
+use fabkube_network::{
     ChaincodeTls, FabricCa, KeyAlgorithm, NamedUser, Node, NodeOus, Org, Role, User,
 };
 use rcgen::DnType;

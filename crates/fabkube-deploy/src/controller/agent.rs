@@ -2,20 +2,19 @@
 
 use super::metrics::Metrics;
 use super::{ClusterDriver, Deployment, Journal, Live, Route, Run, RunEvent, outcome_and_reason};
-use crate::cluster::{self, Cluster, EventKind, Manifests, OutdatedJobs};
-use crate::reconcile::action::{Step, Wait};
-use crate::reconcile::history::{RunKind, RunOutcome};
-use crate::reconcile::progress::{Consent, Ending, RunState};
-use crate::reconcile::retry::RETRY_TIME_LIMIT;
-use crate::reconcile::{AgentRun, AgentTask, Plan, PlanInput};
-use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{AgentBundle, DesiredOrg, Key, OrgCertificates, digest};
-use fabkube_model::diag::{Code, Problem, Problems};
-use fabkube_model::fs::UserPath;
-use fabkube_model::network::agent::KEYS_MOUNT_PATH;
-use fabkube_model::store::Store;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use fabkube_crypto::{Credentials, SigningIdentity, Wallet};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
+use fabkube_fs::UserPath;
+use fabkube_kubernetes::{Cluster, EventKind, Manifests, OutdatedJobs};
+use fabkube_network::agent::KEYS_MOUNT_PATH;
+use fabkube_pipeline::desired::{AgentBundle, DesiredOrg, Key, OrgCertificates, digest};
+use fabkube_project::store::Store;
+use fabkube_reconcile::action::{Step, Wait};
+use fabkube_reconcile::history::{RunKind, RunOutcome};
+use fabkube_reconcile::progress::{Consent, Ending, RunState};
+use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
+use fabkube_reconcile::{AgentRun, AgentTask, Plan, PlanInput};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -353,7 +352,7 @@ impl AgentLoop {
         let mut forbidden_since: Option<Instant> = None;
         while !run.time_left(&state).is_zero() {
             let result = run.converge(&mut state).await;
-            if matches!(result, Err(cluster::Error::Forbidden(_))) {
+            if matches!(result, Err(fabkube_kubernetes::Error::Forbidden(_))) {
                 forbidden_since.get_or_insert_with(Instant::now);
             } else {
                 forbidden_since = None;
@@ -377,7 +376,7 @@ impl AgentLoop {
                     None => return ending,
                 },
                 // A Role may be applied just after the pod starts, but by now it must be missing.
-                Err(cluster::Error::Forbidden(reason)) if is_forbidden_too_long => {
+                Err(fabkube_kubernetes::Error::Forbidden(reason)) if is_forbidden_too_long => {
                     let help = "apply the manifests again, which contain this pod's Role";
                     let problem = Problem::new(Code::ObjectRejected, reason).help(help);
                     return Ending::Refused(Plan::from_refusals([problem]));

@@ -4,15 +4,14 @@ use super::driver::{Driver, ObjectStates};
 use super::execute::{self, Executor};
 use super::journal::Journal;
 use super::{Deployment, Live};
-use crate::cluster;
-use crate::reconcile::action::Step;
-use crate::reconcile::{Observed, PlanInput};
+use fabkube_reconcile::action::Step;
+use fabkube_reconcile::{Observed, PlanInput};
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
 /// The loop's [`Driver`] for a real cluster. It notes each successful change in the journal.
-pub(crate) struct ClusterDriver<'a> {
+pub struct ClusterDriver<'a> {
     pub input: &'a PlanInput,
     pub live: &'a Rc<Live>,
     pub deployment: &'a Deployment,
@@ -30,7 +29,7 @@ impl Driver for ClusterDriver<'_> {
     async fn observe(
         &self,
         cached_objects: Option<ObjectStates>,
-    ) -> Result<Observed, cluster::Error> {
+    ) -> Result<Observed, fabkube_kubernetes::Error> {
         let observed = self
             .live
             .observe_for_plan_reusing_objects(self.deployment, cached_objects)
@@ -66,7 +65,7 @@ impl Driver for ClusterDriver<'_> {
         if is_first_change {
             // The results of finished Jobs will no longer describe the network.
             self.live
-                .delete_jobs(cluster::OutdatedJobs::Finished)
+                .delete_jobs(fabkube_kubernetes::OutdatedJobs::Finished)
                 .await?;
         }
         executor.run(step).await?;
@@ -78,8 +77,8 @@ impl Driver for ClusterDriver<'_> {
         &self,
         wait_limit: Duration,
         on_wait: impl Fn(&str),
-        work: impl Future<Output = Result<T, cluster::Error>>,
-    ) -> Result<T, cluster::Error> {
+        work: impl Future<Output = Result<T, fabkube_kubernetes::Error>>,
+    ) -> Result<T, fabkube_kubernetes::Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = self.live.lease_namespaces();

@@ -6,13 +6,12 @@
 
 use super::driver::{Driver, ObjectStates};
 use super::running::{EndedStep, RunningSteps};
-use crate::cluster;
-use crate::reconcile::action::{Action, Effect, Step};
-use crate::reconcile::observed::ObjectState;
-use crate::reconcile::progress::{Attempt, Consent, Ending, RunState};
-use crate::reconcile::status::{Finding, Status};
-use crate::reconcile::{Observed, Plan, plan, retry};
-use fabkube_model::clock;
+use fabkube_project::clock;
+use fabkube_reconcile::action::{Action, Effect, Step};
+use fabkube_reconcile::observed::ObjectState;
+use fabkube_reconcile::progress::{Attempt, Consent, Ending, RunState};
+use fabkube_reconcile::status::{Finding, Status};
+use fabkube_reconcile::{Observed, Plan, plan, retry};
 use std::rc::Rc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -42,7 +41,7 @@ pub enum RunEvent<'a> {
 
 /// One run of the loop that observes, plans and executes. An agent continues the same run after an
 /// ending that may resolve with time.
-pub(crate) struct Run<'a, D> {
+pub struct Run<'a, D> {
     pub driver: &'a D,
     /// The user's consent, against which each new plan is checked.
     pub consent: &'a Consent,
@@ -74,7 +73,10 @@ impl<D: Driver> Run<'_, D> {
     ///
     /// The Lease is taken when the first step is ready. A person's run then keeps it to the end. An
     /// agent releases it when it cannot continue, because it may wait for other agents.
-    pub(crate) async fn converge(&self, state: &mut RunState) -> Result<Ending, cluster::Error> {
+    pub async fn converge(
+        &self,
+        state: &mut RunState,
+    ) -> Result<Ending, fabkube_kubernetes::Error> {
         if let Some(failure) = self.create_namespaces(&state.plan).await {
             return Ok(failure);
         }
@@ -130,7 +132,7 @@ impl<D: Driver> Run<'_, D> {
         &self,
         state: &mut RunState,
         lease: LeaseState,
-    ) -> Result<Transition, cluster::Error> {
+    ) -> Result<Transition, fabkube_kubernetes::Error> {
         loop {
             match timeout(self.time_left(state), self.run_rounds(state, lease)).await {
                 Ok(result) => return result,
@@ -151,7 +153,7 @@ impl<D: Driver> Run<'_, D> {
         &self,
         state: &mut RunState,
         lease: LeaseState,
-    ) -> Result<Transition, cluster::Error> {
+    ) -> Result<Transition, fabkube_kubernetes::Error> {
         let input = self.driver.input();
         let mut running_steps = RunningSteps::new(self.driver);
         let mut cached_objects = None;

@@ -1,11 +1,13 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use crate::cluster::{ComponentLabel, Error, FoundObjects, SearchedNamespaces, run_concurrently};
-use crate::reconcile::observed::Inventory;
-use crate::reconcile::{self, Observed};
-use fabkube_generate::desired::{Desired, Key, ObjectKey};
-use fabkube_model::diag::{Code, Problem};
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_kubernetes::{
+    ComponentLabel, Error, FoundObjects, SearchedNamespaces, run_concurrently,
+};
+use fabkube_pipeline::desired::{Desired, Key, ObjectKey};
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::observed::Inventory;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -79,7 +81,7 @@ impl Live {
         let observed = self.observe_without_nodes().await?;
         let desired_with_all_cas = observed.desired_with_cas_from_marks(desired);
         let other_network_problem =
-            reconcile::other_network_problem(&desired_with_all_cas, &observed);
+            fabkube_reconcile::other_network_problem(&desired_with_all_cas, &observed);
         let refusal = match volume_fate {
             VolumeFate::Keep => other_network_problem.clone(),
             // The user confirms a deletion by the network's name, so only the name must match.

@@ -1,9 +1,9 @@
 //! Asks more questions after a call of a chaincode has failed. They change no ledger.
 
 use super::ledger::Caller;
-use crate::cluster::run_concurrently;
-use crate::ledger::{Disagreement, PeerAnswer};
-use fabkube_model::network::Role;
+use crate::world_state::{Disagreement, PeerAnswer};
+use fabkube_kubernetes::run_concurrently;
+use fabkube_network::Role;
 use fabric_client::proposal::Invocation;
 use serde_json::Value;
 use std::time::Duration;

@@ -1,25 +1,28 @@
 //! The interface through which the loop observes and changes a network.
 
 use super::execute;
-use crate::cluster;
-use crate::reconcile::action::Step;
-use crate::reconcile::observed::ObjectState;
-use crate::reconcile::{Observed, PlanInput};
-use fabkube_generate::desired::ObjectKey;
+use fabkube_pipeline::desired::ObjectKey;
+use fabkube_reconcile::action::Step;
+use fabkube_reconcile::observed::ObjectState;
+use fabkube_reconcile::{Observed, PlanInput};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The state of each desired Kubernetes object, and of all others with the network's labels.
-pub(crate) type ObjectStates = BTreeMap<ObjectKey, ObjectState>;
+pub type ObjectStates = BTreeMap<ObjectKey, ObjectState>;
 
 /// The loop's access to a cluster and its network, or to a simulation of them.
-pub(crate) trait Driver {
+#[expect(async_fn_in_trait, reason = "the loop runs on one thread")]
+pub trait Driver {
     /// The input that plans compare with each observation.
     fn input(&self) -> &PlanInput;
 
     /// Observes everything that a plan needs. If `objects` has the object states of an earlier
     /// observation, it may reuse them instead of comparing the objects again.
-    async fn observe(&self, objects: Option<ObjectStates>) -> Result<Observed, cluster::Error>;
+    async fn observe(
+        &self,
+        objects: Option<ObjectStates>,
+    ) -> Result<Observed, fabkube_kubernetes::Error>;
 
     /// Carries out a step that was planned from `observed`.
     async fn execute(&self, step: &Step, observed: &Observed) -> Result<(), execute::Error>;
@@ -30,6 +33,6 @@ pub(crate) trait Driver {
         &self,
         limit: Duration,
         on_wait: impl Fn(&str),
-        work: impl Future<Output = Result<T, cluster::Error>>,
-    ) -> Result<T, cluster::Error>;
+        work: impl Future<Output = Result<T, fabkube_kubernetes::Error>>,
+    ) -> Result<T, fabkube_kubernetes::Error>;
 }

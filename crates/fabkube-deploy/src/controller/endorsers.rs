@@ -2,10 +2,10 @@
 
 use super::ledger::{Caller, at_node};
 use super::transactions::Gateway;
-use crate::ledger::NodeFailure;
-use fabkube_generate::channel::{commit_policy, endorsement_rule};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::network::{Role, Rule};
+use crate::controller::NodeFailure;
+use fabkube_channel::{commit_policy, endorsement_rule};
+use fabkube_network::{Role, Rule};
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::peer::{EndorserGroup, PeerClient};
 use fabric_client::proposal::{EndorsedTransaction, EndorserResponse, Invocation, Proposal};
@@ -72,7 +72,7 @@ impl Caller {
     }
 
     /// Fails if a gateway has chosen endorsers that would make a transaction invalid.
-    pub(super) async fn check_endorsers(
+    pub async fn check_endorsers(
         &self,
         peer: &PeerClient,
         chaincode: &str,

@@ -1,10 +1,10 @@
 //! Writes the entry of one run into the history.
 
 use super::Live;
-use crate::reconcile::action::{ActionKind, Step};
-use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
-use crate::reconcile::progress::Ending;
-use fabkube_model::words::list_at_most;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_reconcile::action::{ActionKind, Step};
+use fabkube_reconcile::history::{HistoryEntry, RunKind, RunOutcome};
+use fabkube_reconcile::progress::Ending;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const MAX_CHANGE_LINES: usize = 30;
 const MAX_REASON_CHARS: usize = 1000;
 
 /// Collects the changes of one run, and writes them as an entry of the network's history.
-pub(crate) struct Journal {
+pub struct Journal {
     command: RunKind,
     git_commit: Option<String>,
     /// The subjects of the steps that have succeeded, by their title, in order.
@@ -33,7 +33,7 @@ pub(crate) struct Journal {
 impl Journal {
     /// An empty journal for a run of `command` with the files of this git commit. Writes nothing
     /// yet.
-    pub(crate) fn new(command: RunKind, commit: Option<String>) -> Self {
+    pub fn new(command: RunKind, commit: Option<String>) -> Self {
         Self {
             command,
             git_commit: commit,
@@ -43,7 +43,7 @@ impl Journal {
     }
 
     /// Notes a change for the next write. `title` says what was done, and `subject` to what.
-    pub(crate) fn add(&self, title: &str, subject: &str) {
+    pub fn add(&self, title: &str, subject: &str) {
         let mut changes = self.changes.borrow_mut();
         let Some((_, subjects)) = changes
             .iter_mut()
@@ -94,14 +94,14 @@ impl Journal {
     }
 
     /// Writes the entry before the first change, so that even a killed run has one.
-    pub(super) async fn begin(&self, live: &Live) {
+    pub async fn begin(&self, live: &Live) {
         if matches!(self.last_outcome(), None | Some(RunOutcome::Done)) {
             self.write(live, RunOutcome::Unfinished, None).await;
         }
     }
 
     /// Writes how the run has ended, if it has ever held the Lease.
-    pub(crate) async fn end(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
+    pub async fn end(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
         if self.last_entry.borrow().is_some() {
             self.write(live, outcome, reason).await;
         }

@@ -1,11 +1,11 @@
 //! Reads a channel as one user, from whichever node of the user's org answers.
 
 use super::Live;
-use crate::ledger::NodeFailure;
-use fabkube_generate::commands::SelectedCaller;
-use fabkube_generate::crypto::Credentials;
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::network::Role;
+use crate::controller::NodeFailure;
+use fabkube_crypto::Credentials;
+use fabkube_network::Role;
+use fabkube_pipeline::commands::SelectedCaller;
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::{BlockPosition, BlockStream};
 use fabric_client::peer::PeerClient;
@@ -24,10 +24,10 @@ const LATE_ANSWER_TIMEOUT: Duration = Duration::from_millis(300);
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The pause before a node is asked again.
-pub(super) const POLL_PERIOD: Duration = Duration::from_secs(1);
+pub const POLL_PERIOD: Duration = Duration::from_secs(1);
 
 /// Returns a function for `map_err` that adds the node's name to an error.
-pub(super) fn at_node(node: &DesiredNode) -> impl Fn(Error) -> NodeFailure {
+pub fn at_node(node: &DesiredNode) -> impl Fn(Error) -> NodeFailure {
     |error| NodeFailure::new(node, error)
 }
 
@@ -43,7 +43,7 @@ pub struct Caller {
 }
 
 /// A node from which a channel can be read, with an open connection.
-pub(super) struct SourceNode<'a> {
+pub struct SourceNode<'a> {
     pub node: &'a DesiredNode,
     /// The number of blocks in the node's ledger of the channel.
     pub height: u64,
@@ -156,7 +156,7 @@ impl Caller {
 
     /// The org's node with the highest ledger, among those that answer promptly and have the
     /// `needed_block`. A peer that has started from a snapshot lacks older blocks.
-    pub(super) async fn node_with_highest_ledger(
+    pub async fn node_with_highest_ledger(
         &self,
         needed_block: Option<BlockPosition>,
     ) -> Result<SourceNode<'_>, NodeFailure> {

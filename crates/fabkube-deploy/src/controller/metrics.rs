@@ -1,7 +1,7 @@
 //! The operator's port: its probes, and its metrics in Prometheus' text format.
 
-use crate::reconcile::action::Effect;
-use crate::reconcile::{Observed, Plan, RunScope};
+use fabkube_reconcile::action::Effect;
+use fabkube_reconcile::{Observed, Plan, RunScope};
 use http::StatusCode;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;

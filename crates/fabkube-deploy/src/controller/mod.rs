@@ -2,8 +2,6 @@
 //! calls its chaincodes.
 
 mod agent;
-pub mod backup;
-mod bench;
 mod converge;
 mod destroy;
 mod diagnosis;
@@ -14,42 +12,35 @@ mod journal;
 mod ledger;
 mod metrics;
 mod node_failure;
-mod observe;
+pub mod observe;
 mod driver;
-mod peers;
 mod running;
 mod transactions;
 
 pub use agent::{AgentLoop, LoadedAgent, load_agent};
-pub use bench::Bench;
-pub(crate) use cluster_driver::ClusterDriver;
-pub(crate) use converge::Run;
-pub use converge::RunEvent;
+pub use cluster_driver::ClusterDriver;
+pub use converge::{Run, RunEvent};
 pub use destroy::{Teardown, VolumeFate};
-#[cfg(test)]
-pub(crate) use driver::Driver;
-pub(crate) use driver::ObjectStates;
-pub(crate) use execute::Error as StepError;
-pub(crate) use execute::{Executor, ProposalHandler};
-pub(crate) use journal::Journal;
-pub use journal::outcome_and_reason;
-pub use ledger::Caller;
+pub use driver::{Driver, ObjectStates};
+pub use execute::Error as StepError;
+pub use execute::{Executor, ProposalHandler};
+pub use journal::{Journal, outcome_and_reason};
+pub use ledger::{Caller, POLL_PERIOD, at_node};
 pub use node_failure::NodeFailure;
-pub use peers::Peers;
-pub use transactions::{Reply, TransactionOutcome};
+pub use transactions::{DISCOVERY_TIMEOUT, Reply, TransactionOutcome, is_refusal};
 
-use crate::cluster::{self, Cluster, Manifests, REQUEST_TIMEOUT};
-use crate::reconcile::action::Step;
-use crate::reconcile::record::Record;
-use crate::reconcile::{Observed, PlanInput, RunLimits, RunScope};
-use fabkube_generate::channel::WantedConfig;
-use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{
+use fabkube_channel::WantedConfig;
+use fabkube_crypto::{Credentials, SigningIdentity, Wallet};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_kubernetes::{Cluster, Manifests, REQUEST_TIMEOUT};
+use fabkube_network::{Listener, Role, addresses};
+use fabkube_pipeline::desired::{
     Desired, DesiredNode, DesiredOrg, Key, Payload, ProjectFacts, Security,
 };
-use fabkube_model::clock;
-use fabkube_model::network::{Listener, Role, addresses};
-use fabkube_model::words::list_at_most;
+use fabkube_project::clock;
+use fabkube_reconcile::action::Step;
+use fabkube_reconcile::record::Record;
+use fabkube_reconcile::{Observed, PlanInput, RunLimits, RunScope};
 use fabric_client::deliver::{BlockPosition, BlockStream};
 use fabric_client::endpoint::{ClientTls, Endpoint};
 use fabric_client::orderer::OrdererClient;
@@ -75,7 +66,7 @@ pub struct Live {
     /// plan needs. `None` if the command only inspects or destroys the network.
     plan_input: Option<Rc<PlanInput>>,
     /// The nodes whose databases this run has emptied so far.
-    pub(crate) emptied_databases: BTreeSet<Key>,
+    pub emptied_databases: BTreeSet<Key>,
     /// The credentials of each org, in the order of [`Desired::orgs`].
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
@@ -250,7 +241,9 @@ impl Live {
     }
 
     /// Fails if a restore is unfinished in a namespace that this run may change.
-    pub async fn check_no_unfinished_restore(&self) -> std::result::Result<(), cluster::Error> {
+    pub async fn check_no_unfinished_restore(
+        &self,
+    ) -> std::result::Result<(), fabkube_kubernetes::Error> {
         let namespaces = self.scope().managed_namespaces();
         self.cluster
             .check_no_unfinished_restore(&self.desired.name, &namespaces)
@@ -260,7 +253,10 @@ impl Live {
     /// Writes a channel's record into the home namespace, and into that of each org that this run
     /// may change. The agent of each namespace has its own record, and must know what this run has
     /// done.
-    async fn write_record(&self, record: &Record) -> std::result::Result<(), cluster::Error> {
+    pub async fn write_record(
+        &self,
+        record: &Record,
+    ) -> std::result::Result<(), fabkube_kubernetes::Error> {
         let desired = &self.desired;
         let scope = self.scope();
         let managed_namespaces = scope.managed_namespaces();
@@ -283,8 +279,8 @@ impl Live {
     /// Deletes Jobs in the namespaces that this run may change, so that kubectl runs them again.
     pub async fn delete_jobs(
         &self,
-        outdated: cluster::OutdatedJobs,
-    ) -> std::result::Result<(), cluster::Error> {
+        outdated: fabkube_kubernetes::OutdatedJobs,
+    ) -> std::result::Result<(), fabkube_kubernetes::Error> {
         let namespaces = self.scope().managed_namespaces();
         self.cluster
             .delete_outdated_jobs(&self.desired.name, &namespaces, outdated)
@@ -330,7 +326,7 @@ impl Live {
     }
 
     /// A node's blocks of a channel, as an administrator reads them.
-    fn block_stream(&self, node: &DesiredNode, channel: &str) -> Result<BlockStream> {
+    pub fn block_stream(&self, node: &DesiredNode, channel: &str) -> Result<BlockStream> {
         match node.role {
             Role::Peer => Ok(self.peer_as_admin(node)?.blocks(channel)),
             Role::Orderer => Ok(self.orderer_client_as_admin(node, channel)?.blocks(channel)),
@@ -361,7 +357,7 @@ impl Live {
 
     /// The credentials of an org's administrator. Fails with a message if the private key is
     /// missing or the certificate has expired.
-    fn admin(&self, org: &str) -> std::result::Result<&Arc<Credentials>, String> {
+    pub fn admin(&self, org: &str) -> std::result::Result<&Arc<Credentials>, String> {
         let (org, wallet) = self.org_with_wallet(org)?;
         let name = &org.admin;
         match wallet.users.get(name) {
@@ -386,7 +382,7 @@ impl Live {
     /// The route and TLS settings for one listener of a node. `user` supplies the client
     /// certificate for mutual TLS. Fails with [`Error::Unsupported`] if the node does not have this
     /// listener.
-    fn endpoint(
+    pub fn endpoint(
         &self,
         node: &DesiredNode,
         listener: Listener,
@@ -438,7 +434,7 @@ impl Live {
 }
 
 /// Whether a question to a node has got no answer at all.
-fn is_unanswered(error: &Error) -> bool {
+pub fn is_unanswered(error: &Error) -> bool {
     matches!(
         error,
         Error::NoRoute(_) | Error::Connection(_) | Error::Timeout(_)

@@ -1,6 +1,6 @@
 //! The error of a call to a peer or an orderer.
 
-use fabkube_generate::desired::DesiredNode;
+use fabkube_pipeline::desired::DesiredNode;
 
 /// A failed call, with the node that was called.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -11,7 +11,7 @@ pub struct NodeFailure {
 }
 
 impl NodeFailure {
-    pub(crate) fn new(node: &DesiredNode, error: fabric_client::Error) -> Self {
+    pub fn new(node: &DesiredNode, error: fabric_client::Error) -> Self {
         Self {
             node: node.key.name.clone(),
             error,

@@ -3,9 +3,9 @@
 
 use super::driver::Driver;
 use super::execute::Error;
-use crate::cluster::CONCURRENCY;
-use crate::reconcile::Observed;
-use crate::reconcile::action::{ActionKind, Step, StepId};
+use fabkube_kubernetes::CONCURRENCY;
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::action::{ActionKind, Step, StepId};
 use futures_util::StreamExt;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;

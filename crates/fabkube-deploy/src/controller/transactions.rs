@@ -1,9 +1,9 @@
 //! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
 
 use super::ledger::{Caller, POLL_PERIOD, SourceNode, at_node};
-use crate::ledger::NodeFailure;
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::network::Role;
+use crate::controller::NodeFailure;
+use fabkube_network::Role;
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::Commit;
 use fabric_client::peer::PeerClient;
@@ -11,7 +11,7 @@ use fabric_client::proposal::{EndorsedTransaction, Invocation, Proposal};
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.
-pub(super) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
+pub const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A transaction that was sent to the orderers.
 pub struct TransactionOutcome {
@@ -32,7 +32,7 @@ pub struct Reply {
 }
 
 /// The peer through which a chaincode is called, with an open connection.
-pub(super) struct Gateway<'a> {
+pub struct Gateway<'a> {
     pub node: &'a DesiredNode,
     pub peer: PeerClient,
     /// The height of the peer's ledger when the peer was chosen.
@@ -148,10 +148,7 @@ impl Caller {
 
     /// Connects anew to the org's peer with the highest ledger. Fails if no node of the org answers
     /// for the channel, or if the chosen node is an orderer.
-    pub(super) async fn connect_gateway(
-        &self,
-        timeout: Duration,
-    ) -> Result<Gateway<'_>, NodeFailure> {
+    pub async fn connect_gateway(&self, timeout: Duration) -> Result<Gateway<'_>, NodeFailure> {
         let no_needed_block = None;
         let SourceNode {
             node, height, peer, ..
@@ -181,7 +178,7 @@ impl Caller {
         let timeout = gateway.timeout;
         loop {
             let time_left = deadline.saturating_duration_since(Instant::now());
-            let request_timeout = time_left.clamp(POLL_PERIOD, crate::cluster::REQUEST_TIMEOUT);
+            let request_timeout = time_left.clamp(POLL_PERIOD, fabkube_kubernetes::REQUEST_TIMEOUT);
             let peer = gateway.peer.clone().with_timeout(request_timeout);
             // After a reconnect, the gateway may be a peer that is behind the first one.
             let start_block = initial_height.min(gateway.height);
@@ -245,7 +242,7 @@ impl Caller {
     }
 
     /// The project's nodes that have this role and are in the caller's channel, of all orgs.
-    pub(super) fn channel_nodes(&self, role: Role) -> Vec<&DesiredNode> {
+    pub fn channel_nodes(&self, role: Role) -> Vec<&DesiredNode> {
         self.live
             .desired
             .nodes
@@ -256,7 +253,7 @@ impl Caller {
 }
 
 /// Whether an error from submitting a transaction proves that it will not be committed.
-pub(super) fn is_refusal(error: &Error) -> bool {
+pub fn is_refusal(error: &Error) -> bool {
     matches!(
         error,
         Error::Denied(_) | Error::NotFound(_) | Error::Refused(_) | Error::Unsupported(_)

@@ -2,8 +2,8 @@
 
 use super::key::LedgerKey;
 use super::value::{Value, policy_text};
-use fabkube_model::advice::Advice;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
 use fabric_proto::effects::{Effects, ValueUpdate};
 use std::collections::{BTreeMap, BTreeSet};
 

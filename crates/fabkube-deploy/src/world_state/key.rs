@@ -49,7 +49,7 @@ impl LedgerKey {
     }
 
     /// The key as blocks and the index store it: the reverse of [`Self::new`].
-    pub(super) fn to_state_key(&self) -> StateKey {
+    pub fn to_state_key(&self) -> StateKey {
         StateKey {
             chaincode: self.chaincode.clone(),
             collection: self.collection.clone().unwrap_or_default(),
@@ -82,7 +82,7 @@ impl fmt::Display for LedgerKey {
 }
 
 /// Describes a range query in words, such as ``the keys from `a` to `c` ``.
-pub(super) fn describe_range(range: &RangeRead) -> String {
+pub fn describe_range(range: &RangeRead) -> String {
     let start = describe_bound(&range.start);
     let end = describe_bound(&range.end);
     match (&*start, &*end) {
@@ -115,7 +115,7 @@ pub struct KeySelection {
 
 impl KeySelection {
     /// The prefixes of stored keys that the text can mean, sorted. None is the prefix of another.
-    pub(super) fn prefixes(&self) -> Vec<Vec<u8>> {
+    pub fn prefixes(&self) -> Vec<Vec<u8>> {
         if self.key_text.is_empty() {
             let empty_prefix = Vec::new();
             return vec![empty_prefix];
@@ -141,7 +141,7 @@ impl KeySelection {
     }
 
     /// The whole public keys that the text can mean, the literal one first.
-    pub(super) fn public_state_keys(&self) -> [Vec<u8>; 2] {
+    pub fn public_state_keys(&self) -> [Vec<u8>; 2] {
         [
             self.key_text.clone().into(),
             [self.composite_prefix(), vec![0]].concat(),

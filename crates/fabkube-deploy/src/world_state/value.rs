@@ -1,7 +1,7 @@
 //! Bytes in the form that people can read best.
 
-use fabkube_generate::channel::signature_rule;
-use fabkube_model::guard;
+use fabkube_channel::signature_rule;
+use fabkube_fs::key_detection;
 use fabric_proto::effects::StateKey;
 use fabric_proto::effects::decode_key_policy;
 use serde::Serialize;
@@ -75,7 +75,7 @@ impl Value {
         };
         format!(
             "{prefix}{}",
-            guard::truncate_redacted(&self.text, max_chars)
+            key_detection::truncate_redacted(&self.text, max_chars)
         )
     }
 }
@@ -86,7 +86,7 @@ fn is_unprintable(c: char) -> bool {
 
 /// An encoded key-level endorsement policy as text. Empty if `bytes` is empty, and the shortened
 /// bytes if they cannot be decoded.
-pub(crate) fn policy_text(bytes: &[u8]) -> String {
+pub fn policy_text(bytes: &[u8]) -> String {
     match decode_key_policy(bytes).as_ref().and_then(signature_rule) {
         Some(rule) => rule.to_string(),
         None if bytes.is_empty() => String::new(),

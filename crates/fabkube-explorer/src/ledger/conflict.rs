@@ -5,9 +5,9 @@
 //! endorsement, so the newest change of anything that it has read is such a write.
 
 use super::explanation::Explanation;
-use super::key::{LedgerKey, describe_range};
 use super::summary::Summary;
-use fabkube_model::{advice, command};
+use fabkube_deploy::world_state::{LedgerKey, describe_range};
+use fabkube_diagnostics::{advice, command};
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::effects::{Height, RangeRead, StateKey, ValueUpdate, Write};
 use std::collections::BTreeMap;

@@ -1,8 +1,8 @@
 //! Why a transaction is invalid.
 
-use super::key::LedgerKey;
 use super::summary::Summary;
-use fabkube_model::advice::Advice;
+use fabkube_deploy::world_state::LedgerKey;
+use fabkube_diagnostics::advice::Advice;
 use fabric_proto::block::ValidationCode;
 use serde::Serialize;
 

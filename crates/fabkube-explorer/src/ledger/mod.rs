@@ -7,27 +7,22 @@
 mod activity;
 mod browser;
 mod conflict;
-mod disagreement;
 mod explanation;
 mod index;
-mod key;
+mod peers;
 mod policy;
 mod source;
 mod summary;
 mod transaction;
-mod value;
 
-pub use crate::engine::NodeFailure;
 pub use activity::{BlockActivity, ChannelActivity, Count};
 pub use browser::{LedgerBrowser, TX_ID_LENGTH, parse_tx_height};
-pub use disagreement::{Disagreement, PeerAnswer};
 pub use explanation::Explanation;
 pub use index::{KeyChange, LedgerIndex, StateEntry};
-pub use key::{KeySelection, LedgerKey};
+pub use peers::Peers;
 pub use source::{BlockSource, Error};
 pub use summary::{BlockSummary, LedgerIdentity, Summary};
 pub use transaction::TransactionDetails;
-pub use value::{Value, ValueFormat};
 
 /// Runs `work` on a blocking thread, and returns its result. Use it for work whose size another
 /// company controls, such as decoding a block, so that `ui` keeps answering.

@@ -1,8 +1,8 @@
 //! The peers of one org, as the source of a ledger's blocks.
 
-use super::ledger::{Caller, at_node};
-use crate::ledger::{self, BlockSource, NodeFailure};
-use fabkube_generate::desired::DesiredNode;
+use crate::ledger::{self, BlockSource};
+use fabkube_deploy::controller::{Caller, NodeFailure, at_node};
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::BlockPosition;
 use fabric_client::peer::PeerClient;

@@ -3,14 +3,14 @@
 
 use super::explanation::Explanation;
 use super::index::LedgerIndex;
-use super::key::LedgerKey;
 use super::source::Error;
 use super::transaction::TransactionDetails;
-use fabkube_generate::channel::{
+use fabkube_channel::{
     Verdict, commit_policy, endorsement_rule, implicit_collection_policies, signature_rule,
 };
-use fabkube_model::network::{PrincipalRole, Rule};
-use fabkube_model::words::list_at_most;
+use fabkube_deploy::world_state::LedgerKey;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_network::{PrincipalRole, Rule};
 use fabric_proto::block::BlockTransaction;
 use fabric_proto::configtx::Config;
 use fabric_proto::effects::{StateKey, decode_key_policy};

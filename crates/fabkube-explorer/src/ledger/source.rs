@@ -1,6 +1,6 @@
 //! Where blocks come from, and what can go wrong.
 
-use crate::engine::NodeFailure;
+use fabkube_deploy::controller::NodeFailure;
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use std::ops::Range;
@@ -26,7 +26,7 @@ pub enum Error {
     DamagedIndex,
     /// The folder of the indexes cannot be used.
     #[error(transparent)]
-    Cache(#[from] fabkube_model::fs::Error),
+    Cache(#[from] fabkube_fs::Error),
 }
 
 /// A source of one channel's blocks: its peers, or recorded blocks.

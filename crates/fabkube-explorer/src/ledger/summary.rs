@@ -1,8 +1,8 @@
 //! The main facts of transactions and blocks, as lists show them.
 
-use super::value::Value;
-use fabkube_generate::channel::{Verdict, certificate_of};
-use fabkube_model::guard::truncate_redacted;
+use fabkube_channel::{Verdict, certificate_of};
+use fabkube_deploy::world_state::Value;
+use fabkube_fs::key_detection::truncate_redacted;
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::common::Block;
 use fabric_proto::effects::Height;

@@ -1,10 +1,9 @@
 //! The details of a transaction, as commands and pages show them.
 
 use super::explanation::Explanation;
-use super::key::{LedgerKey, describe_range};
 use super::summary::{LedgerIdentity, Summary};
-use super::value::{Value, policy_text};
-use fabkube_generate::channel::{Verdict, verify_signatures};
+use fabkube_channel::{Verdict, verify_signatures};
+use fabkube_deploy::world_state::{LedgerKey, Value, describe_range, policy_text};
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::configtx::Config;
 use fabric_proto::effects::{Height, ValueUpdate, Write};

@@ -1,6 +1,6 @@
 //! Fills in the templates. Everything that they insert is escaped.
 
-use fabkube_model::guard;
+use fabkube_fs::key_detection;
 use http::StatusCode;
 use minijinja::value::{Serde, Value};
 use minijinja::{AutoEscape, Environment, Error, Output, State, context};
@@ -60,7 +60,7 @@ impl Html {
         environment.set_formatter(write_value);
 
         environment.add_filter("url", url_encode);
-        environment.add_filter("cut", guard::truncate_redacted);
+        environment.add_filter("cut", key_detection::truncate_redacted);
         environment.add_filter("indented", indent_json);
         environment.add_filter("number", format_number);
         environment.add_filter("pieces", split_at_backticks);
@@ -80,7 +80,7 @@ impl Html {
 fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
     match value.as_str() {
         Some(text) if !value.is_safe() => {
-            minijinja::escape_formatter(out, state, &guard::printable(text).into())
+            minijinja::escape_formatter(out, state, &key_detection::printable(text).into())
         }
         _ => minijinja::escape_formatter(out, state, value),
     }

@@ -14,10 +14,10 @@ mod watch;
 pub use server::Server;
 
 use crate::ledger::LedgerBrowser;
-use crate::reconcile::history::HistoryEntry;
-use crate::reconcile::status::Status;
-use fabkube_generate::crypto::Usage;
-use fabkube_generate::graph::Graph;
+use fabkube_crypto::Usage;
+use fabkube_reconcile::history::HistoryEntry;
+use fabkube_reconcile::status::Status;
+use fabkube_render::graph::Graph;
 use serde::Serialize;
 use time::OffsetDateTime;
 
@@ -76,7 +76,7 @@ pub struct CertificateRow {
 
 impl CertificateRow {
     /// The row for an entry of the certificate list; `None` if its certificate does not exist.
-    pub fn new(entry: &fabkube_generate::crypto::CertificateEntry) -> Option<Self> {
+    pub fn new(entry: &fabkube_crypto::CertificateEntry) -> Option<Self> {
         Some(Self {
             holder: entry.name.clone(),
             org: entry.org.clone(),

@@ -4,12 +4,13 @@ use super::Site;
 use super::html::View;
 use super::watch::{IndexRead, Watcher};
 use crate::ledger::{
-    BlockSource, BlockSummary, Error, KeySelection, LedgerBrowser, LedgerIndex, LedgerKey, Summary,
-    TransactionDetails, parse_tx_height, run_blocking,
+    BlockSource, BlockSummary, Error, LedgerBrowser, LedgerIndex, Summary, TransactionDetails,
+    parse_tx_height, run_blocking,
 };
-use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
-use fabkube_model::clock;
-use fabkube_model::diag::NoProgress;
+use fabkube_channel::{Outline, endorsement_rule, signature_rule};
+use fabkube_deploy::world_state::{KeySelection, LedgerKey};
+use fabkube_diagnostics::NoProgress;
+use fabkube_project::clock;
 use fabric_proto::effects::Height;
 use futures_util::future::join_all;
 use http::{StatusCode, Uri};

@@ -3,9 +3,8 @@
 use super::html::url_encode;
 use super::pages::{Page, Pages, html_page};
 use super::watch::IndexRead;
-use crate::ledger::{
-    BlockSource, Error, KeySelection, LedgerBrowser, LedgerIndex, LedgerKey, Summary,
-};
+use crate::ledger::{BlockSource, Error, LedgerBrowser, LedgerIndex, Summary};
+use fabkube_deploy::world_state::{KeySelection, LedgerKey};
 use serde::Serialize;
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 
 use super::{NetworkMonitor, Site};
 use crate::ledger::{BlockSource, Error, LedgerBrowser, LedgerIndex};
-use fabkube_model::diag::{NoProgress, Progress};
+use fabkube_diagnostics::{NoProgress, Progress};
 use futures_util::future::join_all;
 use serde::Serialize;
 use serde_json::{Value, json};

@@ -5,11 +5,10 @@ mod rights;
 
 pub use rights::{Grant, RoleRule};
 
-use super::backup::{BackupConfig, BackupLocation, overdue_after};
-use super::monitoring::ServiceMonitor;
-use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
-use crate::diag::{Code, Problem};
-use crate::{advice, command};
+use crate::backup::{BackupConfig, BackupLocation, overdue_after};
+use crate::monitoring::ServiceMonitor;
+use crate::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
+use fabkube_diagnostics::{Code, Problem, advice, command};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 

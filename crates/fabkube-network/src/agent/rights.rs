@@ -1,8 +1,8 @@
 //! The Roles of agents, with only the requests that they send.
 
 use super::{Agent, AgentKind};
-use crate::network::backup::BackupLocation;
-use crate::network::{Network, Org, names};
+use crate::backup::BackupLocation;
+use crate::{Network, Org, names};
 use serde::Serialize;
 
 /// A Role for an agent, and its RoleBinding.

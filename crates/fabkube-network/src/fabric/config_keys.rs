@@ -7,7 +7,7 @@
 //! name that no line before has.
 
 use super::versions::ReleaseRange;
-use crate::network::{FabricVersion, Role};
+use crate::{FabricVersion, Role};
 
 const CORE_KEYS: &str = include_str!("core-keys.txt");
 const ORDERER_KEYS: &str = include_str!("orderer-keys.txt");

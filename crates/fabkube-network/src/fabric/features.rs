@@ -1,7 +1,7 @@
 //! Differences between the peers and orderers of Fabric's releases: data, each line with its
 //! source. `versions` has the differences in channel configuration.
 
-use crate::network::FabricVersion;
+use crate::FabricVersion;
 use serde::Serialize;
 
 /// The features of one release. Templates read them as `network.features`.

@@ -1,8 +1,8 @@
 //! Reads Fabric's logging specification, such as `info:gossip=debug`, to find out whether it is
 //! valid, and whether passwords are logged.
 
-use crate::diag::{Code, Place, Problems};
-use crate::network::FabricVersion;
+use crate::FabricVersion;
+use fabkube_diagnostics::{Code, Place, Problems};
 
 /// The environment variable with the specification.
 pub(crate) const ENV_VARIABLE: &str = "FABRIC_LOGGING_SPEC";

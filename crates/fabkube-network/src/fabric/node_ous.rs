@@ -1,6 +1,6 @@
 //! Roles in certificates (NodeOUs), and which of them a channel reads.
 
-use crate::network::OrgKind;
+use crate::OrgKind;
 use serde::Serialize;
 
 /// How the members of an org get their roles (`EnableNodeOUs`).

@@ -2,7 +2,7 @@
 
 /// The listeners of Fabric's containers.
 pub mod port {
-    use crate::network::Role;
+    use crate::Role;
 
     pub const PEER_GRPC: u16 = 7051;
     pub const PEER_CHAINCODE: u16 = 7052;
@@ -12,7 +12,7 @@ pub mod port {
     pub const ORDERER_CLUSTER: u16 = 7059;
     pub const FABRIC_CA: u16 = 7054;
     /// The default port of chaincodes that run as services.
-    pub const CHAINCODE: u16 = crate::input::sources::PORT;
+    pub const CHAINCODE: u16 = fabkube_project::sources::PORT;
     pub const OPERATIONS: u16 = 9443;
     /// The port of a Docker that peers share, without TLS.
     pub const DOCKER: u16 = 2375;

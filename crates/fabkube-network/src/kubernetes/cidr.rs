@@ -1,7 +1,7 @@
 //! Address ranges, such as `192.0.2.0/24`.
 
-use crate::diag::{Code, Problems};
-use crate::yaml::Spanned;
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_yaml::Spanned;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// Reports an address range that Kubernetes refuses, always or since version 1.36.

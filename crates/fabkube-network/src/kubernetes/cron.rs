@@ -1,6 +1,6 @@
 //! The schedules of CronJobs, as Kubernetes reads them (github.com/robfig/cron, `ParseStandard`).
 
-use crate::network::fabric::units;
+use crate::fabric::units;
 use std::collections::BTreeSet;
 use std::iter;
 use time::{Date, Duration, OffsetDateTime};

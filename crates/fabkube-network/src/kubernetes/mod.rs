@@ -2,9 +2,9 @@
 
 pub mod addresses;
 pub(crate) mod cidr;
-pub(super) mod cron;
-pub(super) mod image_reference;
+pub(crate) mod cron;
+pub(crate) mod image_reference;
 pub mod names;
 pub(crate) mod pod_security;
-pub(super) mod quantity;
+pub(crate) mod quantity;
 pub(crate) mod structures;

@@ -2,8 +2,8 @@
 //! (kubernetes.io/docs/concepts/security/pod-security-standards): finds what each level does not
 //! allow in a pod.
 
-use crate::network::PodSecurity;
-use crate::yaml::{FreeForm, FreeMap};
+use crate::PodSecurity;
+use fabkube_yaml::{FreeForm, FreeMap};
 
 /// Volumes that `restricted` allows.
 const VOLUMES_ALLOWED_BY_RESTRICTED: &[&str] = &[
@@ -388,16 +388,15 @@ pub(crate) fn name_field(fields: &FreeMap) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::diag::Problems;
-    use crate::network::PodSecurity::{Baseline, Privileged, Restricted};
-    use crate::yaml;
+    use crate::PodSecurity::{Baseline, Privileged, Restricted};
+    use fabkube_diagnostics::Problems;
     use indoc::formatdoc;
     use std::path::Path;
 
     fn map(text: &str) -> FreeMap {
         let mut problems = Problems::new();
-        let tree = yaml::parse(Path::new("pod.yaml"), text, &mut problems).unwrap();
-        yaml::read(&tree, crate::input::STRICT, &mut problems).unwrap()
+        let tree = fabkube_yaml::parse(Path::new("pod.yaml"), text, &mut problems).unwrap();
+        fabkube_yaml::read(&tree, fabkube_project::STRICT, &mut problems).unwrap()
     }
 
     #[test]

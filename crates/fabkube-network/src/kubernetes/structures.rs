@@ -4,9 +4,9 @@
 use super::cidr::check_cidr;
 use super::names::check_qualified_name;
 use super::quantity::parse_quantity;
-use crate::diag::{Code, Problems, closest_match};
-use crate::network::fabric::log_spec;
-use crate::yaml::{FreeForm, FreeMap, Spanned};
+use crate::fabric::log_spec;
+use fabkube_diagnostics::{Code, Problems, closest_match};
+use fabkube_yaml::{FreeForm, FreeMap, Spanned};
 
 const STRUCTURES: &str = include_str!("structures.txt");
 const RESOURCES: [&str; 4] = ["cpu", "ephemeral-storage", "memory", "storage"];

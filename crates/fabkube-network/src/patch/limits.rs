@@ -1,7 +1,7 @@
 //! What a patch must not change, because fabkube finds, restarts and protects nodes by it.
 
-use crate::network::names;
-use crate::yaml::Value;
+use crate::names;
+use fabkube_yaml::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 

@@ -1,7 +1,7 @@
 //! The strategic merge, as Kustomize does it (kyaml `yaml/merge2`). Maps are merged, and a null
 //! removes a field. Lists are replaced, unless Kubernetes identifies their items by a field.
 
-use crate::yaml::{Mapping, Value};
+use fabkube_yaml::{Mapping, Value};
 
 const PATCH_DIRECTIVE_KEY: &str = "$patch";
 

@@ -7,11 +7,11 @@ mod result;
 mod target;
 mod variables;
 
-use super::PodSecurity;
-use super::kubernetes::{pod_security, structures};
-use crate::diag::{Code, Place, Problem, Problems};
-use crate::input::values::PatchSettings;
-use crate::yaml::{self, FreeForm, Spanned, Value};
+use crate::PodSecurity;
+use crate::kubernetes::{pod_security, structures};
+use fabkube_diagnostics::{Code, Place, Problem, Problems};
+use fabkube_project::values::PatchSettings;
+use fabkube_yaml::{FreeForm, Spanned, Value};
 use json_patch::PatchOperation;
 use std::collections::BTreeSet;
 use target::PatchTarget;
@@ -42,7 +42,7 @@ enum Body {
 
 impl Patch {
     /// Parses an entry of `patches`. Fails for mistakes that do not depend on the patched object.
-    pub(super) fn new(
+    pub(crate) fn new(
         settings: &Spanned<PatchSettings>,
         managed_variables: BTreeSet<String>,
     ) -> Result<Self, Problem> {
@@ -57,7 +57,7 @@ impl Patch {
                            path: /metadata/labels/team, value: ledger}`, under `patch`";
 
         let mut document = match &settings.patch.value {
-            FreeForm::Text(text) => yaml::parse_handwritten_document(text)
+            FreeForm::Text(text) => fabkube_yaml::parse_handwritten_document(text)
                 .map_err(|(_line, reason)| invalid_patch(&reason, syntax_help))?,
             inline_patch => inline_patch.to_value_with_nulls(),
         };
@@ -69,7 +69,7 @@ impl Patch {
                 invalid_patch("it has no `target`", help)
             })?,
         };
-        let may_set_images = yaml::to_text(&document)
+        let may_set_images = fabkube_yaml::to_text(&document)
             .split(|c: char| !c.is_ascii_alphanumeric())
             .any(|word| word == "image");
 
@@ -117,7 +117,7 @@ impl Patch {
         if object["kind"] == "Secret" {
             for field in ["data", "stringData"] {
                 if let Some(values) = object.get_mut(field) {
-                    let empty = yaml::Mapping::new().into();
+                    let empty = fabkube_yaml::Mapping::new().into();
                     redacted_fields.push((field, std::mem::replace(values, empty)));
                 }
             }
@@ -202,7 +202,7 @@ impl Patch {
                 return Err("it becomes too large".to_owned());
             }
         }
-        yaml::to_value(&json)
+        fabkube_yaml::to_value(&json)
     }
 
     /// Checks a patched pod as if it had these fields from settings.
@@ -245,7 +245,7 @@ impl Patch {
 }
 
 /// Removes the fields of a strategic merge patch that only identify its target.
-fn remove_identifying_fields(patch: &mut yaml::Mapping) {
+fn remove_identifying_fields(patch: &mut fabkube_yaml::Mapping) {
     patch.shift_remove("apiVersion");
     patch.shift_remove("kind");
     if let Some(Value::Mapping(metadata)) = patch.get_mut("metadata") {

@@ -1,8 +1,8 @@
 //! Checks a patched object for mistakes that patches easily cause, and that Kubernetes refuses.
 
 use super::limits::{list_items, pod_template, pod_template_path};
-use crate::network::names;
-use crate::yaml::Value;
+use crate::names;
+use fabkube_yaml::Value;
 
 /// Returns a patched object with all its labels and annotations as text, as Kustomize writes them,
 /// or why it cannot be deployed.

@@ -1,8 +1,8 @@
 //! Selects the objects of a patch (kustomize `api/types/selector.go`).
 
-use crate::diag::{Code, Problem};
-use crate::input::values::TargetSettings;
-use crate::yaml::{Spanned, Value};
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_project::values::TargetSettings;
+use fabkube_yaml::{Spanned, Value};
 use regex::bytes::{Regex, RegexBuilder};
 
 /// The conditions that select the objects of a patch. An object must meet all of them.
@@ -224,11 +224,10 @@ fn split_operator(condition: &str) -> Option<(&str, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::yaml;
 
     #[test]
     fn selectors_work_as_in_kubectl() {
-        let labels = yaml::parse_documents("{org: a, example.com/b: c}")
+        let labels = fabkube_yaml::parse_documents("{org: a, example.com/b: c}")
             .unwrap()
             .remove(0);
         let holds = |text: &str| {

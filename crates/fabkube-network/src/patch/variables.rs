@@ -1,8 +1,8 @@
 //! Applies the rules of `extraEnv` to the variables that a patch changes.
 
 use super::limits::{list_items, pod_template};
-use crate::network::{EnvVar, Role, managed, names};
-use crate::yaml::Value;
+use crate::{EnvVar, Role, managed, names};
+use fabkube_yaml::Value;
 use std::collections::BTreeSet;
 
 /// A change of a container's environment that `extraEnv` would refuse.

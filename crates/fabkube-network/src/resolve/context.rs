@@ -1,18 +1,17 @@
 //! The input of every step of `resolve`: the user's files, the lock file, facts about the whole
 //! network, and the problems.
 
-use crate::advice::Advice;
-use crate::diag::{Code, Place, Problem, Problems, Severity, Stop};
-use crate::input::Inputs;
-use crate::input::values::{Values, is_default};
-use crate::lock::Lock;
-use crate::network::fabric::log_spec;
-use crate::network::kubernetes::structures;
-use crate::network::resolve::others::PartnerNodes;
-use crate::network::resolve::wanted::{self, WantedChannels};
-use crate::network::{Addressing, FabricVersion, Period, Stage, Tls, addresses, names};
-use crate::project::AddressForm;
-use crate::yaml::{FreeMap, Spanned};
+use crate::fabric::log_spec;
+use crate::kubernetes::structures;
+use crate::resolve::channel_selection::{self, WantedChannels};
+use crate::resolve::others::PartnerNodes;
+use crate::{Addressing, FabricVersion, Period, Stage, Tls, addresses, names};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Severity, Stop};
+use fabkube_project::lock::Lock;
+use fabkube_project::values::{Values, is_default};
+use fabkube_project::{AddressForm, Inputs};
+use fabkube_yaml::{FreeMap, Spanned};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use time::Duration;
@@ -66,7 +65,7 @@ impl<'a> Context<'a> {
             lock,
             stage,
             network_name: name.value.clone(),
-            version: wanted::choose_version(inputs, &wanted_channels, &mut problems),
+            version: channel_selection::choose_version(inputs, &wanted_channels, &mut problems),
             wanted_channels,
             certificate_lifetime: certificate_lifetime(&inputs.values, &mut problems),
             cluster_domain: cluster_domain(&inputs.values, &mut problems),

@@ -3,11 +3,11 @@
 //! none uses this module.
 
 mod others;
-mod wanted;
+mod channel_selection;
 mod context;
 mod pod;
-mod roster;
-mod reach;
+mod topology;
+mod endpoints;
 mod channels;
 mod chaincodes;
 mod kafka;
@@ -16,24 +16,24 @@ mod workloads;
 mod cluster;
 mod checks;
 
-pub(super) mod testing;
+pub(crate) mod testing;
 
 #[cfg(test)]
-pub(super) mod tests;
+pub(crate) mod tests;
 
-use super::{Network, Patch, Stage, StandaloneOrg};
-use crate::diag::{Problems, Stop};
-use crate::input::Inputs;
-use crate::lock::Lock;
+use crate::{Network, Patch, Stage, StandaloneOrg};
+pub use channel_selection::parse_fabric_version;
 use cluster::{external_secrets, namespaces};
 use context::Context;
 pub use context::cluster_domain;
+use endpoints::exposure::Exposures;
+use endpoints::ordering::OrderingService;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_project::Inputs;
+use fabkube_project::lock::Lock;
 use plan::NetworkLayout;
 use pod::metadata;
-use reach::exposure::Exposures;
-use reach::ordering::OrderingService;
-use roster::Roster;
-pub use wanted::parse_fabric_version;
+use topology::Roster;
 use workloads::{agents, monitoring, orgs};
 
 /// Resolves the user's files into a [`Network`], as far as `stage` needs it. Adds all problems to
@@ -62,7 +62,10 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     let network = Network {
         name: cx.network_name.clone(),
         fabric_version: cx.version,
-        inferred_version_reason: wanted::inferred_version_reason(cx.inputs, &cx.wanted_channels),
+        inferred_version_reason: channel_selection::inferred_version_reason(
+            cx.inputs,
+            &cx.wanted_channels,
+        ),
         tls: cx.tls,
         has_mutual_tls: cx.has_mutual_tls(),
         addressing: cx.addressing,

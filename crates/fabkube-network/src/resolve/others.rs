@@ -1,9 +1,9 @@
 //! Addresses of external nodes, from the files of other parties. The lock file stores them, and
-//! `reach::external_nodes` uses them.
+//! `endpoints::external_nodes` uses them.
 
-use crate::lock::Lock;
-use crate::network::addresses::{self, port};
-use crate::network::{HostPort, OrgKind, Role};
+use crate::addresses::{self, port};
+use crate::{HostPort, OrgKind, Role};
+use fabkube_project::lock::Lock;
 use std::path::Path;
 
 /// The declared addresses of external nodes.
@@ -111,7 +111,7 @@ fn role_of_nodes_in(org_dir: &Path) -> Role {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lock::ExternalNodeLock;
+    use fabkube_project::lock::ExternalNodeLock;
 
     #[test]
     fn external_nodes_are_matched_by_name_or_unique_host() {

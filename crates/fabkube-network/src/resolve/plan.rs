@@ -2,13 +2,13 @@
 
 use super::chaincodes::{Chaincodes, runtime::Runtimes};
 use super::context::Context;
-use super::reach::exposure::Exposures;
-use super::reach::external_nodes::ExternalNodes;
-use super::reach::ordering::OrderingService;
-use super::reach::ports::Endpoints;
-use super::roster::Roster;
+use super::endpoints::exposure::Exposures;
+use super::endpoints::external_nodes::ExternalNodes;
+use super::endpoints::ordering::OrderingService;
+use super::endpoints::ports::Endpoints;
+use super::topology::Roster;
 use super::{chaincodes, channels, kafka};
-use crate::network::{Channel, Kafka, Stage};
+use crate::{Channel, Kafka, Stage};
 
 /// The decisions that pods are built from. It is never changed after [`NetworkLayout::new`].
 pub(super) struct NetworkLayout<'a> {

@@ -1,13 +1,13 @@
-//! Runs single steps, for tests. See [`crate::network::sample`].
+//! Runs single steps, for tests. See [`crate::sample`].
 
 use super::cluster::namespaces;
 use super::context::Context;
 use super::kafka;
-use super::roster::Roster;
-use crate::diag::Problems;
-use crate::input::Inputs;
-use crate::network::{Consensus, Network, Stage};
-use crate::yaml::Spanned;
+use super::topology::Roster;
+use crate::{Consensus, Network, Stage};
+use fabkube_diagnostics::Problems;
+use fabkube_project::Inputs;
+use fabkube_yaml::Spanned;
 
 /// Runs a step on inputs. Returns its result and the reported problems.
 pub(crate) fn in_context<T>(
@@ -16,7 +16,7 @@ pub(crate) fn in_context<T>(
 ) -> (T, Problems) {
     let cx = Context::new(
         inputs,
-        crate::network::sample::NO_LOCK,
+        crate::sample::NO_LOCK,
         Stage::Deployment,
         Problems::new(),
     );
@@ -42,7 +42,7 @@ pub(crate) fn with_kafka_brokers(cx: &Context<'_>, network: Network, brokers: &[
     network.kafka = kafka::resolve(cx, &network.channels, &roster.orgs);
     network.topic_replicas = Some(kafka::topic_replicas(network.kafka.as_ref()));
     if let Some(kafka) = &network.kafka {
-        let has_one = |of: &crate::network::Namespace| of.name == kafka.pods.namespace;
+        let has_one = |of: &crate::Namespace| of.name == kafka.pods.namespace;
         if !network.namespaces.iter().any(has_one) {
             network
                 .namespaces

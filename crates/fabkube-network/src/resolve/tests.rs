@@ -1,12 +1,9 @@
 //! Tests how names, hosts and ports in the files are read, with small networks. `tests/diagnostics`
 //! has tests of wrong files.
 
-use crate::diag::{Code, Problems, Stop};
-use crate::input;
-use crate::network::{
-    Address, Addressing, MemberOrg, Network, Node, OrgKind, Stage, resolve, sample,
-};
-use crate::project::Project;
+use crate::{Address, Addressing, MemberOrg, Network, Node, OrgKind, Stage, resolve, sample};
+use fabkube_diagnostics::{Code, Problems, Stop};
+use fabkube_project::Project;
 use indoc::{formatdoc, indoc};
 
 const ORGS: &str = r#"
@@ -101,10 +98,10 @@ fn try_beside(network: &str, configtx: &str, values: &str) -> (Result<Network, S
         ("values.yaml", values),
     ];
     for (name, text) in files {
-        crate::fs::testing::write(&dir.path().join(name), text.as_bytes()).unwrap();
+        fabkube_fs::testing::write(&dir.path().join(name), text.as_bytes()).unwrap();
     }
     let mut problems = Problems::new();
-    let network = input::load(&Project::in_dir(dir.path()), &mut problems)
+    let network = fabkube_project::load(&Project::in_dir(dir.path()), &mut problems)
         .and_then(|inputs| resolve(&inputs, sample::NO_LOCK, Stage::Deployment, &mut problems));
     (network, problems)
 }

@@ -1,8 +1,7 @@
 //! crypto-config.yaml and configtx.yaml of a new project.
 
 use super::{Choices, ConsensusChoice, NewChannel};
-use crate::fs;
-use crate::network::{Org, OrgKind};
+use crate::{Org, OrgKind};
 use std::fmt::Write;
 
 const COMMON_POLICIES: &str = "    Readers: {Type: ImplicitMeta, Rule: \"ANY Readers\"}
@@ -88,7 +87,7 @@ impl From<&Org> for ConfigTxOrg {
                 .chars()
                 .filter(|&c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-'))
                 .collect(),
-            dir: fs::to_slash_path(&org.dir()),
+            dir: fabkube_fs::to_slash_path(&org.dir()),
             has_node_ou_roles: org.node_ous.has_roles(org.kind),
             node_hosts: org
                 .nodes
@@ -111,7 +110,7 @@ pub(super) fn configtx_orgs(choices: &Choices) -> Vec<ConfigTxOrg> {
             name: name.to_owned(),
             yaml_anchor: name.to_owned(),
             msp_id: format!("{name}MSP"),
-            dir: fs::to_slash_path(&kind.dir(domain)),
+            dir: fabkube_fs::to_slash_path(&kind.dir(domain)),
             has_node_ou_roles: true,
             node_hosts: (0..node_count)
                 .map(|i| format!("{host_prefix}{i}.{domain}"))

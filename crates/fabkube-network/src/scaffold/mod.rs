@@ -3,13 +3,13 @@
 mod fabric;
 pub mod sample;
 
-use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::input::choices::DatabaseKind;
-use crate::network::{
+use crate::{
     DEFAULT_FABRIC_3_VERSION, DEFAULT_VERSION, FabricVersion, Network, OrgKind, names,
     parse_fabric_version,
 };
-use crate::yaml::Spanned;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_project::choices::DatabaseKind;
+use fabkube_yaml::Spanned;
 use fabric::ConfigTxOrg;
 use sample::Sample;
 use serde_json::json;

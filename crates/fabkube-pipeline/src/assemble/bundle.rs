@@ -1,19 +1,19 @@
 //! Builds the bundle, which the loop needs in `apply` and in agents: the desired network, its
 //! facts, and its channels and chaincodes in Fabric's formats.
 
-use crate::chaincode::{self, Package};
-use crate::channel::{
-    self, AddressForm, ChannelBlock, EncodingInput, Faults, SignableUpdate, WantedConfig,
-};
-use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
+use crate::Generated;
 use crate::desired::{
     AgentBundle, Bundle, Desired, Key, OrgCertificates, Payload, PlanFacts, SettingDigests, digest,
 };
-use crate::pipeline::Generated;
-use crate::render::Object;
-use fabkube_model::diag::{Problem, Problems, Severity, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::{CreatedBy, Network, OrgId};
+use fabkube_chaincode::Package;
+use fabkube_channel::{
+    AddressForm, ChannelBlock, EncodingInput, Faults, SignableUpdate, WantedConfig,
+};
+use fabkube_crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
+use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
+use fabkube_fs::key_detection;
+use fabkube_network::{CreatedBy, Network, OrgId};
+use fabkube_render::Object;
 use std::collections::BTreeMap;
 
 /// The channels and chaincodes of a network, in Fabric's formats.
@@ -143,7 +143,8 @@ fn pack_chaincodes(
     let mut packages = Vec::new();
     for chaincode in generated.network.installed_chaincodes() {
         for install in &chaincode.installs {
-            let package = chaincode::pack(chaincode, install, &generated.tls_chains, problems)?;
+            let package =
+                fabkube_chaincode::pack(chaincode, install, &generated.tls_chains, problems)?;
             let Some(package) = package else { continue };
             packages.push(OrgPackage {
                 chaincode: chaincode.name.clone(),
@@ -164,7 +165,7 @@ fn contains_private_key(agent_bundle: &AgentBundle) -> bool {
     configs
         .chain(genesis_artifacts)
         .chain([network_json])
-        .any(|bytes| guard::contains_private_key(&bytes))
+        .any(|bytes| key_detection::contains_private_key(&bytes))
 }
 
 fn build_desired(generated: &Generated, wallets: &[Wallet]) -> Desired {
@@ -304,9 +305,9 @@ fn encode_configs(
 ) -> Result<BTreeMap<String, WantedConfig>, Stop> {
     let no_running_config = None;
     let channels = network.channels_with_default_anchors_added();
-    let local_channels = channel::local_parts(channels, no_running_config, problems)?;
+    let local_channels = fabkube_channel::local_parts(channels, no_running_config, problems)?;
     let encoding = EncodingInput::new(network, material.public(), AddressForm::Deployed);
-    let mut configs = channel::wanted_configs(encoding, local_channels, problems)?;
+    let mut configs = fabkube_channel::wanted_configs(encoding, local_channels, problems)?;
 
     // `configs` has the same order as `network.channels`, so an index applies to both.
     let system_channel_index = network
@@ -340,7 +341,7 @@ fn genesis_artifacts(
         let bytes = if let Some(block) = block {
             block.bytes.clone()
         } else {
-            let creation_tx = channel::creation_transaction(channel)?;
+            let creation_tx = fabkube_channel::creation_transaction(channel)?;
             SignableUpdate::from_bytes(&creation_tx, channel.place.clone(), problems)?
                 .into_update_bytes()
         };

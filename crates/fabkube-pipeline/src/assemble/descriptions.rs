@@ -2,16 +2,15 @@
 //! edit into the diff of the manifests.
 
 use super::bundle::{BundleContent, OrgPackage};
-use crate::channel::{ChannelBlock, read_genesis_block};
-use crate::desired;
-use crate::pipeline::Generated;
-use crate::render::Descriptions;
-use fabkube_model::diag::Stop;
-use fabkube_model::input::choices::JoinBy;
-use fabkube_model::network::{
+use crate::{Generated, desired};
+use fabkube_channel::{ChannelBlock, read_genesis_block};
+use fabkube_diagnostics::Stop;
+use fabkube_network::{
     ChaincodeInChannel, Endorsement, Network, Role, chaincodes_in_channels, names,
 };
-use fabkube_model::yaml::{self, Mapping, Value};
+use fabkube_project::choices::JoinBy;
+use fabkube_render::Descriptions;
+use fabkube_yaml::{Mapping, Value};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +23,7 @@ impl BundleContent {
         let mut add_description = |kind: &str, name: &str, suffix: &str, content: Value| {
             // Names that differ only in a dot or in case share a ConfigMap.
             let config_map_name = format!("{}-{kind}-{}-{suffix}", network.name, names::slug(name));
-            let text = escape_non_ascii(&yaml::to_text(&content));
+            let text = escape_non_ascii(&fabkube_yaml::to_text(&content));
             let files = config_maps.entry(config_map_name).or_default();
             files.insert(format!("{name}.yaml"), text);
         };
@@ -200,7 +199,7 @@ fn describe_fabric_cas(network: &Network) -> BTreeMap<String, String> {
             hide_passwords(&mut config);
             files.insert(
                 format!("{}.{}.yaml", ca.name, ca.namespace),
-                yaml::to_text(&config),
+                fabkube_yaml::to_text(&config),
             );
         }
     }

@@ -4,15 +4,14 @@
 
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
-use crate::channel::{self, Comparison, Faults, RunningConfig, Setting};
+use crate::Generated;
 use crate::desired::{digest, sanitize_subject};
-use crate::pipeline::Generated;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, help_with_new_network_hint};
-use fabkube_model::lock::{ChannelEdits, Lock};
-use fabkube_model::network::{Channel, CreatedBy, Network};
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, Problems, advice, command, help_with_new_network_hint};
+use fabkube_network::{Channel, CreatedBy, Network};
+use fabkube_project::lock::{ChannelEdits, Lock};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The [`part_name`] of Fabric's value `ConsensusType`.
@@ -109,7 +108,7 @@ impl Remedy {
         let Some((old, new)) = comparison.consensus_change() else {
             return Self::Apply;
         };
-        match channel::migration_count(old, new) {
+        match fabkube_channel::migration_count(old, new) {
             Some(1) => Self::Migrate,
             _ => Self::MigrateTwice,
         }
@@ -235,7 +234,8 @@ fn unreported_edits(edits: &ChannelEdits, old_edits: Option<&ChannelEdits>) -> C
 
 fn edit_help(network: &Network, edited_channels: &[&Channel], remedy: Advice) -> Advice {
     // Shared channels need other commands, because `render --new-network` keeps their blocks.
-    let is_shared = |channel: &&Channel| channel::first_external_participant(channel).is_some();
+    let is_shared =
+        |channel: &&Channel| fabkube_channel::first_external_participant(channel).is_some();
     let mut help = if edited_channels.iter().all(is_shared) {
         advice!(
             "if no company has run the channel, start again: {}, and as the founder, then {}\n\

@@ -14,15 +14,15 @@ mod genesis_edits;
 mod jobs;
 mod removals;
 
-use crate::channel::Faults;
-use crate::crypto::{self, Wallet};
 use crate::desired::{Bundle, digest};
-use crate::pipeline::save::{ignored, input_files, lock_file};
-use crate::pipeline::{BuildOptions, Generated, generate};
-use crate::render::{self, Manifest, Object, Renderer, SecretsMode, Templates};
+use crate::save::{ignored, input_files, lock_file};
+use crate::{BuildOptions, Generated, generate};
 use bundle::BundleContent;
-use fabkube_model::diag::{Problem, Problems, Severity, Stop};
-use fabkube_model::network::Network;
+use fabkube_channel::Faults;
+use fabkube_crypto::Wallet;
+use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
+use fabkube_network::Network;
+use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The keys, blocks and rendered objects of a network, in memory: the result of [`build`]. To keep
@@ -74,8 +74,8 @@ pub fn build(
 
     problems.extend(network.source_warnings());
     ignored::warn_of_gitignored_files(options.project, network, templates, problems)?;
-    crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
-    crypto::note_orphaned_folders(network, &stores.keys, problems)?;
+    fabkube_crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
+    fabkube_crypto::note_orphaned_folders(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;
     Ok(build)
 }
@@ -216,7 +216,7 @@ impl Build {
 
         self.objects
             .retain(|object| network.agents.has_jobs || !object.is_for_jobs);
-        let manifests = render::into_manifests(self.objects, secrets, network, problems)?;
+        let manifests = fabkube_render::into_manifests(self.objects, secrets, network, problems)?;
         Ok((self.generated, manifests))
     }
 
@@ -240,7 +240,7 @@ impl Build {
             .filter(|object| !object.is_for_jobs)
             .cloned()
             .collect();
-        render::into_manifests(objects, secrets, &self.generated.network, problems)
+        fabkube_render::into_manifests(objects, secrets, &self.generated.network, problems)
     }
 
     /// The desired network, the facts for its plans, and everything that actions send. `wallets`

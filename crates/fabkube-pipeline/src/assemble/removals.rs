@@ -1,13 +1,12 @@
 //! Notices the nodes, channels and chaincodes that have left the files since the last render.
 //! kubectl deletes nothing, so they keep running.
 
-use crate::pipeline::Stores;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::lock::{Lock, folder_key};
-use fabkube_model::network::Network;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::Stores;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::Network;
+use fabkube_project::lock::{Lock, folder_key};
 use std::collections::BTreeSet;
 
 const MAX_LISTED_PARTS: usize = 4;

@@ -1,14 +1,13 @@
 //! Prepares commands that talk to the running network. Generates nothing.
 
-use crate::crypto::{self, Credentials, Wallet};
 use crate::desired::org_joins_channel;
-use crate::pipeline::load_network;
-use crate::pipeline::save::lock_file;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
-use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or_fallback;
-use fabkube_model::{advice, command};
+use crate::load_network;
+use crate::save::lock_file;
+use fabkube_crypto::{Credentials, Wallet};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
+use fabkube_project::Project;
 use std::sync::Arc;
 
 /// Reads the network of a project and the wallets of its orgs, which are in the order of the orgs.
@@ -17,10 +16,12 @@ pub fn load_wallets(
     problems: &mut Problems,
 ) -> Result<(Network, Vec<Wallet>), Stop> {
     let network = load_network(project, problems)?;
-    let store = crypto::open_key_store(&project.crypto_dir())?;
+    let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
     let lock = lock_file::load(project, problems)?;
-    let wallets =
-        crypto::read_wallets(&crypto::KeyRequest::new(&network, &store, &lock), problems)?;
+    let wallets = fabkube_crypto::read_wallets(
+        &fabkube_crypto::KeyRequest::new(&network, &store, &lock),
+        problems,
+    )?;
     Ok((network, wallets))
 }
 

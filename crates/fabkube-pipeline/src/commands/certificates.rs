@@ -1,20 +1,18 @@
 //! Lists, checks, renews and revokes the certificates of a network, and seals their keys.
 
-use crate::channel;
-use crate::crypto::{self, BackupKey, KeyRequirement};
-use crate::pipeline::save::lock_file;
-use crate::pipeline::{BuildOptions, Saved, generate, load};
-use fabkube_model::diag::{NoProgress, Problems, Progress, Stop};
-use fabkube_model::fs;
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Network, Org, Stage};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use crate::save::lock_file;
+use crate::{BuildOptions, Saved, generate, load};
+use fabkube_crypto::{BackupKey, KeyRequirement};
+use fabkube_diagnostics::{NoProgress, Problems, Progress, Stop};
+use fabkube_network::{Network, Org, Stage};
+use fabkube_project::Project;
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
 
 /// The administrators who can sign on this machine, and the orgs that the project knows.
 pub struct Signers {
     /// The administrators of the project's orgs whose keys exist.
-    pub identities: Vec<crypto::SigningIdentity>,
+    pub identities: Vec<fabkube_crypto::SigningIdentity>,
     /// The MSP IDs of all orgs in the files, including those of other companies.
     pub msp_ids: Vec<String>,
 }
@@ -22,12 +20,12 @@ pub struct Signers {
 /// Reads the keys of the project's administrators.
 pub fn load_administrators(project: &Project, problems: &mut Problems) -> Result<Signers, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
-    let store = crypto::open_key_store(&project.crypto_dir())?;
+    let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
     let lock = lock_file::load(project, problems)?;
-    crypto::warn_of_committable_keys(&store, problems);
-    let request = crypto::KeyRequest::new(&network, &store, &lock);
+    fabkube_crypto::warn_of_committable_keys(&store, problems);
+    let request = fabkube_crypto::KeyRequest::new(&network, &store, &lock);
     Ok(Signers {
-        identities: crypto::read_administrators(&request, problems)?,
+        identities: fabkube_crypto::read_administrators(&request, problems)?,
         msp_ids: network.msp_ids().map(str::to_owned).collect(),
     })
 }
@@ -45,7 +43,7 @@ pub fn generate_keys(
         problems,
     )?;
     let (_material, stores) = generate::provision_keys(options, &network, Stage::Keys, problems)?;
-    crypto::note_orphaned_folders(&network, &stores.keys, problems)?;
+    fabkube_crypto::note_orphaned_folders(&network, &stores.keys, problems)?;
     let saved = stores.save(problems)?;
     Ok((network.orgs, saved))
 }
@@ -54,10 +52,10 @@ pub fn generate_keys(
 pub fn list_certificates(
     project: &Project,
     problems: &mut Problems,
-) -> Result<Vec<crypto::CertificateEntry>, Stop> {
+) -> Result<Vec<fabkube_crypto::CertificateEntry>, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     let store = Store::open(&project.crypto_dir())?;
-    crypto::list_certificates(&network, &store, problems)
+    fabkube_crypto::list_certificates(&network, &store, problems)
 }
 
 /// Checks the stored keys. Reads stored blocks to find the keys that they need; an unreadable block
@@ -70,31 +68,32 @@ pub fn verify_keys(
     let network = load::network_for(project, Stage::Keys, problems)?;
     let lock = lock_file::load(project, problems)?;
     let block_store = Store::open(&project.blocks_dir())?;
-    let stored_channels = channel::read_stored_channels(&network, &block_store, &lock, problems)?;
+    let stored_channels =
+        fabkube_channel::read_stored_channels(&network, &block_store, &lock, problems)?;
 
-    let key_store = crypto::open_key_store(&project.crypto_dir())?;
-    let request = crypto::KeyRequest {
+    let key_store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
+    let request = fabkube_crypto::KeyRequest {
         consenter_keys_in_blocks: &stored_channels.consenter_keys,
         orgs_in_blocks: &stored_channels.orgs_in_blocks,
         private_keys,
-        ..crypto::KeyRequest::new(&network, &key_store, &lock)
+        ..fabkube_crypto::KeyRequest::new(&network, &key_store, &lock)
     };
 
-    crypto::warn_of_committable_keys(&key_store, problems);
-    crypto::warn_of_unsealed_keys(&key_store, problems)?;
-    crypto::verify(&request, problems)
+    fabkube_crypto::warn_of_committable_keys(&key_store, problems);
+    fabkube_crypto::warn_of_unsealed_keys(&key_store, problems)?;
+    fabkube_crypto::verify(&request, problems)
 }
 
 /// Renews certificates with their existing keys. The lock file stays unchanged, because it lists
 /// keys.
 pub fn renew(
     project: &Project,
-    selection: &crypto::RenewalSelection<'_>,
+    selection: &fabkube_crypto::RenewalSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<crypto::Renewed>, Stop> {
+) -> Result<Vec<fabkube_crypto::Renewed>, Stop> {
     let renewed = change_project_keys(project, problems, progress, |request, problems| {
-        crypto::renew(request, selection, problems, progress)
+        fabkube_crypto::renew(request, selection, problems, progress)
     })?;
 
     // With its old and its renewed certificate, one key can sign twice for a channel's policy. The
@@ -102,7 +101,7 @@ pub fn renew(
     let mut ignored_problems = Problems::new();
     if let Ok(network) = load::network_for(project, Stage::Deployment, &mut ignored_problems) {
         let store = Store::open(&project.crypto_dir())?;
-        crypto::warn_of_keys_counted_twice(&network, &store, problems)?;
+        fabkube_crypto::warn_of_keys_counted_twice(&network, &store, problems)?;
     }
     Ok(renewed)
 }
@@ -111,10 +110,10 @@ pub fn renew(
 /// new keys that this CA has certified.
 pub fn replace_keys(
     project: &Project,
-    new_keys: crypto::KeyReplacementSelection<'_>,
+    new_keys: fabkube_crypto::KeyReplacementSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<crypto::ReplacedKeys>, Stop> {
+) -> Result<Vec<fabkube_crypto::ReplacedKeys>, Stop> {
     let save_lock = |lock: &Lock| lock.save(&project.lock_file());
     change_project_keys(project, problems, progress, |request, problems| {
         new_keys.replace(request, problems, save_lock)
@@ -124,10 +123,10 @@ pub fn replace_keys(
 /// Replaces CAs and all keys that they have certified, and updates the lock file.
 pub fn replace_cas(
     project: &Project,
-    new_cas: crypto::CaReplacementSelection<'_>,
+    new_cas: fabkube_crypto::CaReplacementSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<crypto::ReplacedCa>, Stop> {
+) -> Result<Vec<fabkube_crypto::ReplacedCa>, Stop> {
     let save_lock = |lock: &Lock| lock.save(&project.lock_file());
     change_project_keys(project, problems, progress, |request, problems| {
         new_cas.replace(request, problems, save_lock)
@@ -138,16 +137,16 @@ pub fn replace_cas(
 /// backups need no further commit.
 pub fn seal(
     project: &Project,
-    audience: crypto::Audience<'_>,
+    audience: fabkube_crypto::Audience<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<crypto::SealCounts, Stop> {
+) -> Result<fabkube_crypto::SealCounts, Stop> {
     change_project_keys(project, problems, progress, |request, _| {
-        let crypto::KeyRequest { network, store, .. } = *request;
-        if crypto::backup_key(network, store)?.is_none() {
-            crypto::generate_backup_key(network, store)?;
+        let fabkube_crypto::KeyRequest { network, store, .. } = *request;
+        if fabkube_crypto::backup_key(network, store)?.is_none() {
+            fabkube_crypto::generate_backup_key(network, store)?;
         }
-        crypto::seal(store, audience)
+        fabkube_crypto::seal(store, audience)
     })
 }
 
@@ -155,25 +154,27 @@ pub fn seal(
 /// all against their certificates before it writes the first.
 pub fn unseal(
     project: &Project,
-    identities: &crypto::Identities,
+    identities: &fabkube_crypto::Identities,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<crypto::UnsealCounts, Stop> {
+) -> Result<fabkube_crypto::UnsealCounts, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     with_locked_store(
         project,
         &network,
         problems,
         progress,
-        |request, problems| crypto::unseal(request.network, request.store, identities, problems),
+        |request, problems| {
+            fabkube_crypto::unseal(request.network, request.store, identities, problems)
+        },
     )
 }
 
 /// Reads the project's key for backups; `None` if it has never had one. Fails if the key is
 /// missing, or if the administrators' keys do not confirm it.
 pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
-    let store = crypto::open_key_store(&project.crypto_dir())?;
-    crypto::backup_key(network, &store)
+    let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
+    fabkube_crypto::backup_key(network, &store)
 }
 
 /// Gives a project a key for backups, unless another run has just done so.
@@ -183,9 +184,9 @@ pub fn generate_backup_key(
     problems: &mut Problems,
 ) -> Result<BackupKey, Stop> {
     change_network_keys(project, network, problems, &NoProgress, |request, _| {
-        match crypto::backup_key(request.network, request.store)? {
+        match fabkube_crypto::backup_key(request.network, request.store)? {
             Some(existing_key) => Ok(existing_key),
-            None => crypto::generate_backup_key(request.network, request.store),
+            None => fabkube_crypto::generate_backup_key(request.network, request.store),
         }
     })
 }
@@ -194,12 +195,12 @@ pub fn generate_backup_key(
 /// `backup.pub`. Fails if the stored key for backups is another one.
 pub fn trust_backup_key(
     project: &Project,
-    key: &crypto::Recipient,
+    key: &fabkube_crypto::Recipient,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     with_locked_store(project, &network, problems, &NoProgress, |request, _| {
-        crypto::trust_backup_key(request.network, request.store, key)
+        fabkube_crypto::trust_backup_key(request.network, request.store, key)
     })
 }
 
@@ -210,9 +211,9 @@ pub fn revoke(
     names: &[String],
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<crypto::Revoked>, Stop> {
+) -> Result<Vec<fabkube_crypto::Revoked>, Stop> {
     change_project_keys(project, problems, progress, |request, problems| {
-        crypto::revoke(request, names, problems)
+        fabkube_crypto::revoke(request, names, problems)
     })
 }
 
@@ -221,7 +222,7 @@ fn change_project_keys<T>(
     project: &Project,
     problems: &mut Problems,
     progress: &dyn Progress,
-    change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
+    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     change_network_keys(project, &network, problems, progress, change)
@@ -234,13 +235,14 @@ fn change_network_keys<T>(
     network: &Network,
     problems: &mut Problems,
     progress: &dyn Progress,
-    change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
+    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     with_locked_store(project, network, problems, progress, |request, problems| {
-        let outcome = crypto::with_backup_proofs_updated(request.network, request.store, || {
-            change(request, problems)
-        })?;
-        crypto::warn_of_unsealed_keys(request.store, problems)?;
+        let outcome =
+            fabkube_crypto::with_backup_proofs_updated(request.network, request.store, || {
+                change(request, problems)
+            })?;
+        fabkube_crypto::warn_of_unsealed_keys(request.store, problems)?;
         Ok(outcome)
     })
 }
@@ -251,18 +253,18 @@ fn with_locked_store<T>(
     network: &Network,
     problems: &mut Problems,
     progress: &dyn Progress,
-    change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
+    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let store = crypto::open_key_store(&project.crypto_dir())?;
+    let store = fabkube_crypto::open_key_store(&project.crypto_dir())?;
     let _store_guard = store.lock_exclusive(progress)?;
     let project_lock = lock_file::load(project, problems)?;
-    fs::named::check_writable(&project.lock_file())?;
+    fabkube_fs::named::check_writable(&project.lock_file())?;
 
-    let request = crypto::KeyRequest::new(network, &store, &project_lock);
+    let request = fabkube_crypto::KeyRequest::new(network, &store, &project_lock);
     let result = change(&request, problems);
     if result.is_ok() {
-        crypto::gitignore_existing_keys(&store);
+        fabkube_crypto::gitignore_existing_keys(&store);
     }
-    crypto::warn_of_committable_keys(&store, problems);
+    fabkube_crypto::warn_of_committable_keys(&store, problems);
     result
 }

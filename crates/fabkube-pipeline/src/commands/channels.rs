@@ -1,19 +1,18 @@
 //! Compares running channels with the files, and prints organizations as channels have them.
 
-use crate::channel::{self, AddressForm, EncodingInput, LocalParts};
-use crate::crypto::Material;
-use crate::pipeline::load::{self, resolve};
-use crate::pipeline::save::lock_file::{self, require_recorded_node_ports};
-use crate::pipeline::{BuildOptions, Stores, generate};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::{Network, Stage, StandaloneOrg};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::load::{self, resolve};
+use crate::save::lock_file::{self, require_recorded_node_ports};
+use crate::{BuildOptions, Stores, generate};
+use fabkube_channel::{AddressForm, EncodingInput, LocalParts};
+use fabkube_crypto::Material;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_network::{Network, Stage, StandaloneOrg};
+use fabkube_project::Project;
 
 /// The updates of one channel, in the order of sending, and the unsaved keys in them.
 pub struct ChannelUpdates {
     /// The configuration updates, in the order in which they must be sent.
-    pub updates: Vec<channel::ChannelUpdate>,
+    pub updates: Vec<fabkube_channel::ChannelUpdate>,
     /// The new keys that the updates contain, which the caller must save.
     pub stores: Stores,
 }
@@ -34,13 +33,13 @@ pub fn organization_json(
     selector: OrgSelector<'_>,
     problems: &mut Problems,
 ) -> Result<String, Stop> {
-    let mut inputs = fabkube_model::input::load(project, problems)?;
+    let mut inputs = fabkube_project::load(project, problems)?;
     let mut lock = lock_file::load(project, problems)?;
     let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
 
     // Keep addresses as written: without a channel, the org's deployed hosts cannot be inferred.
     inputs.address_form = AddressForm::AsWritten;
-    let org = fabkube_model::network::resolve_standalone_org(
+    let org = fabkube_network::resolve_standalone_org(
         &inputs,
         &lock,
         selector.name,
@@ -57,7 +56,7 @@ pub fn organization_json(
         require_recorded_node_ports(project, &network, problems)?;
     }
 
-    channel::org_group_json(
+    fabkube_channel::org_group_json(
         &network,
         &project.crypto_dir(),
         org,
@@ -70,13 +69,14 @@ pub fn organization_json(
 /// Orgs and consenters that are defined elsewhere stay unchanged.
 pub fn channel_updates(
     options: BuildOptions<'_>,
-    running_config: &channel::RunningConfig,
-    format: channel::UpdateFormat,
+    running_config: &fabkube_channel::RunningConfig,
+    format: fabkube_channel::UpdateFormat,
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
     let network = load::network_for(options.project, Stage::Channels, problems)?;
     // Orgs and consenters that are defined elsewhere are taken from the running channel instead.
-    let local_parts = channel::local_parts(network.channels, Some(running_config), problems)?;
+    let local_parts =
+        fabkube_channel::local_parts(network.channels, Some(running_config), problems)?;
     let network = Network {
         channels: local_parts.channels.clone(),
         ..network
@@ -98,7 +98,7 @@ pub fn channel_updates(
 pub fn try_load_channel_config(
     project: &Project,
     problems: &mut Problems,
-) -> Option<channel::WantedConfig> {
+) -> Option<fabkube_channel::WantedConfig> {
     let wanted_config = channel_config_from_files(project);
     let channel_choice = project.channel.as_ref()?;
     let channel_name = &channel_choice.name;
@@ -125,10 +125,11 @@ fn may_be_project_channel(project: &Project, channel_name: &str) -> bool {
     }
 }
 
-fn channel_config_from_files(project: &Project) -> Option<channel::WantedConfig> {
+fn channel_config_from_files(project: &Project) -> Option<fabkube_channel::WantedConfig> {
     let problems = &mut Problems::new();
     let network = load::network_for(project, Stage::Channels, problems).ok()?;
-    let local_parts = channel::local_parts(network.channels.clone(), None, problems).ok()?;
+    let local_parts =
+        fabkube_channel::local_parts(network.channels.clone(), None, problems).ok()?;
     let material = generate::stored_material(project, &network, problems).ok()?;
     build_wanted_config(project, &network, &material, local_parts, problems).ok()
 }
@@ -139,9 +140,9 @@ fn build_wanted_config(
     material: &Material,
     local_parts: LocalParts,
     problems: &mut Problems,
-) -> Result<channel::WantedConfig, Stop> {
+) -> Result<fabkube_channel::WantedConfig, Stop> {
     let encoding = EncodingInput::new(network, material.public(), project.address_form);
-    channel::wanted_configs(encoding, local_parts, problems)?
+    fabkube_channel::wanted_configs(encoding, local_parts, problems)?
         .pop()
         .ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))
 }

@@ -1,11 +1,10 @@
 //! Prepares `connect`: whose keys the programs on the user's machine get. Generates nothing.
 
 use super::caller::invalid_option_error;
-use crate::crypto;
-use crate::pipeline::generate::stored_material;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{LOCALHOST, Network, Org, OrgId, Role};
-use fabkube_model::project::Project;
+use crate::generate::stored_material;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::{LOCALHOST, Network, Org, OrgId, Role};
+use fabkube_project::Project;
 use std::path::PathBuf;
 
 /// The options `--org` and `--user` of `connect`. `None` selects the default.
@@ -33,7 +32,7 @@ impl UserOptions<'_> {
     /// Chooses the org and the user. The defaults are the first org with peers, and its first user
     /// who is not revoked. Fails if a name is unknown, or if keys are missing.
     pub fn select(self, project: &Project, problems: &mut Problems) -> Result<LocalUser, Stop> {
-        let network = crate::pipeline::load_network(project, problems)?;
+        let network = crate::load_network(project, problems)?;
         let material = stored_material(project, &network, problems)?;
         let org = self.select_org(&network)?;
 
@@ -67,11 +66,11 @@ impl UserOptions<'_> {
         let first_orderer = network.nodes().find(|node| node.role == Role::Orderer);
         let orderer_tls_roots = first_orderer.map(|orderer| {
             let orderer_org = network.org(orderer.id.org());
-            store_dir.join(crypto::tls_root_path(orderer_org, orderer))
+            store_dir.join(fabkube_crypto::tls_root_path(orderer_org, orderer))
         });
         Ok(LocalUser {
             org: org.id,
-            dir: store_dir.join(crypto::user_dir(org, user)),
+            dir: store_dir.join(fabkube_crypto::user_dir(org, user)),
             peer_tls_host,
             orderer_tls_roots,
             network,

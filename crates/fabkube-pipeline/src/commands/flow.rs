@@ -1,16 +1,15 @@
 //! The objects of a flow: a pod that runs fabkube once.
 
-use crate::crypto::KeyRequirement;
 use crate::desired::digest;
-use crate::pipeline::save::lock_file;
-use crate::pipeline::{Build, BuildMode, BuildOptions, build_without_deploy_checks, load_network};
-use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
-use fabkube_model::command;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::network::Network;
-use fabkube_model::network::agent::{Flow, missing_image_problem};
-use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or_fallback;
+use crate::save::lock_file;
+use crate::{Build, BuildMode, BuildOptions, build_without_deploy_checks, load_network};
+use fabkube_crypto::KeyRequirement;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, command};
+use fabkube_network::Network;
+use fabkube_network::agent::{Flow, missing_image_problem};
+use fabkube_project::Project;
+use fabkube_render::{Manifest, Renderer, SecretsMode, Templates};
 
 /// Returns the network and the manifests of a flow, with the administrators' Secrets unless `apply`
 /// creates these anyway. Generates no keys and no blocks, because the network already has them.
@@ -62,8 +61,9 @@ pub fn render_flow(
         objects.extend(renderer.render_scope(&scope, problems));
     }
 
-    render::check_unique(&objects, problems);
-    let manifests = render::into_manifests(objects, SecretsMode::Include, &network, problems)?;
+    fabkube_render::check_unique(&objects, problems);
+    let manifests =
+        fabkube_render::into_manifests(objects, SecretsMode::Include, &network, problems)?;
     Ok((network, manifests))
 }
 

@@ -1,15 +1,14 @@
 //! Creates genesis blocks without manifests, as configtxgen does.
 
-use crate::channel::{self, EncodingInput};
-use crate::pipeline::assemble::bundle;
-use crate::pipeline::save::lock_file;
-use crate::pipeline::{BuildOptions, Saved, Stores, generate, load};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::FileMode;
-use fabkube_model::lock::ChannelLock;
-use fabkube_model::network::{Channel, Network, Stage};
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::assemble::bundle;
+use crate::save::lock_file;
+use crate::{BuildOptions, Saved, Stores, generate, load};
+use fabkube_channel::EncodingInput;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_fs::FileMode;
+use fabkube_network::{Channel, Network, Stage};
+use fabkube_project::lock::ChannelLock;
+use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 
 /// Generates and saves the missing blocks of all channels, or of the one that the project selects.
@@ -63,7 +62,7 @@ pub fn new_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<N
     let (material, stores) =
         generate::provision_keys(options, &network, Stage::Channels, problems)?;
     let encoding = EncodingInput::new(&network, material.public(), options.project.address_form);
-    let bytes = channel::genesis_block(&channel, encoding, problems)?;
+    let bytes = fabkube_channel::genesis_block(&channel, encoding, problems)?;
     Ok(NewBlock {
         channel,
         bytes,
@@ -107,7 +106,7 @@ pub(super) fn require_one_channel<'a>(
         }
     };
     if channel.belongs_to_other_party() {
-        problems.push(channel::missing_followed_block_problem(channel));
+        problems.push(fabkube_channel::missing_followed_block_problem(channel));
         return Err(Stop::Reported);
     }
     Ok(channel)
@@ -127,7 +126,7 @@ fn report_no_candidate(
         return;
     };
     if channel.belongs_to_other_party() {
-        problems.push(channel::missing_followed_block_problem(channel));
+        problems.push(fabkube_channel::missing_followed_block_problem(channel));
         return;
     }
 
@@ -165,7 +164,7 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
         mut stores,
     } = new_block(options, problems)?;
     if !options.may_create_shared_channels {
-        channel::report_if_shared(&channel, problems);
+        fabkube_channel::report_if_shared(&channel, problems);
         problems.stop_on_errors()?;
     }
 
@@ -179,7 +178,7 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
         .push(block_store.path(&block_file).display().to_string());
 
     let lock_entry = ChannelLock {
-        block_hash: channel::sha256(&bytes),
+        block_hash: fabkube_channel::sha256(&bytes),
         has_unchecked_rights: false,
     };
     if let Some(old_entry) = stores.new_lock.channels.insert(channel.name, lock_entry) {

@@ -1,6 +1,6 @@
 //! The work of the offline commands other than `render`, and the offline preparation of live
 //! commands, with a file for each command or group of commands. Each runs the stages of
-//! [`crate::pipeline`] that it needs, and prints nothing.
+//! [`crate`] that it needs, and prints nothing.
 
 mod caller;
 mod certificates;

@@ -1,14 +1,14 @@
 //! Packs chaincodes into install packages. Generates no keys. If peers use TLS with a chaincode,
 //! the org's TLS CA must exist, because the package contains its certificate.
 
-use crate::chaincode::{self, Package};
-use crate::crypto::TlsChains;
-use crate::pipeline::generate::stored_material;
-use crate::pipeline::load_network;
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::network::{Chaincode, Install, Network, names};
-use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or_fallback;
+use crate::generate::stored_material;
+use crate::load_network;
+use fabkube_chaincode::Package;
+use fabkube_crypto::TlsChains;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problems, Stop};
+use fabkube_network::{Chaincode, Install, Network, names};
+use fabkube_project::Project;
 
 /// The options that select a chaincode, and the orgs whose install packages are wanted.
 #[derive(Clone, Copy, Debug)]
@@ -50,7 +50,7 @@ pub fn build_packages(
     let mut packages = Vec::new();
     for install in installs {
         let org = network.org(install.org);
-        if let Some(package) = chaincode::pack(chaincode, install, &tls_chains, problems)? {
+        if let Some(package) = fabkube_chaincode::pack(chaincode, install, &tls_chains, problems)? {
             packages.push(OrgPackage {
                 msp_id: org.msp_id.clone(),
                 package,

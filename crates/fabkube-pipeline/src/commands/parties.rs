@@ -1,20 +1,16 @@
 //! Exchanges files between the members of a consortium: exports what others need, and imports what
 //! they send.
 
-use crate::channel;
-use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
-use crate::pipeline::save::lock_file;
-use crate::pipeline::{BuildOptions, generate, load};
-use fabkube_model::diag::{NoProgress, Place, Problem, Problems, Progress, Stop};
-use fabkube_model::fs;
-use fabkube_model::input::Inputs;
-use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{
+use crate::save::lock_file;
+use crate::{BuildOptions, generate, load};
+use fabkube_consortium::{Export, ExportOptions, Import, LocalState, PartyFile};
+use fabkube_diagnostics::{NoProgress, Place, Problem, Problems, Progress, Stop};
+use fabkube_network::{
     CreatedBy, MemberOrg, Network, Stage, StandaloneOrg, resolve_standalone_org,
 };
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
-use fabkube_model::yaml;
+use fabkube_project::lock::{Lock, LockPolicy};
+use fabkube_project::store::Store;
+use fabkube_project::{Inputs, Project};
 use std::collections::BTreeMap;
 
 /// Builds the export that other members need about the project's orgs, or about one org. Generates
@@ -29,8 +25,8 @@ pub fn export(
     let build_options = BuildOptions::generating(project, &NoProgress);
     let (material, mut stores) =
         generate::provision_keys(build_options, &network, Stage::Keys, problems)?;
-    let blocks = channel::stored_blocks(&network, &stores.blocks)?;
-    let export = party::export(
+    let blocks = fabkube_channel::stored_blocks(&network, &stores.blocks)?;
+    let export = fabkube_consortium::export(
         &network,
         material.public(),
         &blocks,
@@ -71,7 +67,7 @@ pub fn import(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Imported, Stop> {
-    let inputs = fabkube_model::input::load(project, problems)?;
+    let inputs = fabkube_project::load(project, problems)?;
     let key_store = Store::open(&project.crypto_dir())?;
     let block_store = Store::open(&project.blocks_dir())?;
     // The store is locked before the lock file is read, because another run may be writing it.
@@ -79,7 +75,7 @@ pub fn import(
     let mut lock = lock_file::load(project, problems)?;
 
     let resolve_network = |candidate_lock: &Lock, problems: &mut Problems| {
-        fabkube_model::network::resolve(&inputs, candidate_lock, Stage::Keys, problems)
+        fabkube_network::resolve(&inputs, candidate_lock, Stage::Keys, problems)
     };
     // The known external nodes are left out, because the imported files may correct them.
     let lock_without_external_nodes = Lock {
@@ -96,7 +92,7 @@ pub fn import(
         block_store: &block_store,
         trusted_fingerprints,
     };
-    let mut import = party::read(files, local_state, problems)?;
+    let mut import = fabkube_consortium::read(files, local_state, problems)?;
 
     let old_lock = lock.clone();
     import.record_in_lock(&mut lock);
@@ -118,10 +114,10 @@ pub fn import(
     )?;
     problems.stop_on_errors()?;
 
-    fs::named::check_writable(&project.lock_file())?;
+    fabkube_fs::named::check_writable(&project.lock_file())?;
     let configtx_entries = import.configtx_entries(&read_configtx_text(project, &inputs)?);
     let written_paths = import.save(&key_store, &block_store)?;
-    crate::crypto::gitignore_existing_keys(&key_store);
+    fabkube_crypto::gitignore_existing_keys(&key_store);
     if lock != old_lock {
         lock.save(&project.lock_file())?;
     }
@@ -141,13 +137,13 @@ fn read_configtx_text(project: &Project, inputs: &Inputs) -> Result<String, Stop
     let Some(configtx) = &inputs.configtx else {
         return Ok(String::new());
     };
-    let bytes = fs::named::read(&project.user_path(&configtx.file))?.unwrap_or_default();
+    let bytes = fabkube_fs::named::read(&project.user_path(&configtx.file))?.unwrap_or_default();
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Moves a problem in the lock file to the imported files, which supplied its new entries.
 fn attribute_to_imported_files(mut problem: Problem, files: &[PartyFile]) -> Problem {
-    let is_in_lock_file = problem.places == [fabkube_model::lock::place()];
+    let is_in_lock_file = problem.places == [fabkube_project::lock::place()];
     if is_in_lock_file {
         problem.places = files
             .iter()
@@ -161,7 +157,7 @@ fn attribute_to_imported_files(mut problem: Problem, files: &[PartyFile]) -> Pro
 /// come from the profiles, so a new one must contain those too.
 fn network_yaml_hint(import: &Import, inputs: &Inputs, network: &Network) -> Option<String> {
     // Quote names such as `null` and `on`, which YAML would not read as strings.
-    let yaml_scalar = |name: &str| yaml::to_text(&name.into()).trim_end().to_owned();
+    let yaml_scalar = |name: &str| fabkube_yaml::to_text(&name.into()).trim_end().to_owned();
     let unlisted_channels: Vec<_> = import
         .unlisted_channels()
         .map(|name| yaml_scalar(name))

@@ -1,10 +1,10 @@
 //! `crypto restore`: goes back to the network that `--new-network` has replaced.
 
-use crate::crypto::{self, NetworkArchive};
-use fabkube_model::diag::{Progress, Stop};
-use fabkube_model::fs::{self, Dir, FileMode};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use fabkube_crypto::NetworkArchive;
+use fabkube_diagnostics::{Progress, Stop};
+use fabkube_fs::{Dir, FileMode};
+use fabkube_project::Project;
+use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 
 /// Brings back the keys, blocks and lock file of a replaced network. Returns the name of the folder
@@ -19,7 +19,7 @@ pub fn restore(
     key_store.dir().check_keys_are_not_linked()?;
     let store_guard = key_store.lock_exclusive(progress)?;
     let lock_file_path = project.lock_file();
-    fs::named::check_writable(&lock_file_path)?;
+    fabkube_fs::named::check_writable(&lock_file_path)?;
     block_store.dir().check_can_create_files()?;
 
     let archive_to_restore = NetworkArchive::open(&key_store, archive_dir)?;
@@ -30,14 +30,14 @@ pub fn restore(
     let current_network_archive = NetworkArchive::create(
         &key_store,
         &block_store,
-        fs::named::read(&lock_file_path)?.as_deref(),
+        fabkube_fs::named::read(&lock_file_path)?.as_deref(),
     )?;
 
     key_store.commit()?;
     archive_to_restore.restore_private_files(&key_store)?;
     block_store.commit()?;
     match archive_to_restore.read_lock_file()? {
-        Some(bytes) => fs::named::write(&lock_file_path, &bytes, FileMode::Public)?,
+        Some(bytes) => fabkube_fs::named::write(&lock_file_path, &bytes, FileMode::Public)?,
         None => {
             Dir::from_user_path(&lock_file_path.parent_dir())?.remove(Path::new("fabkube.lock"))?;
         }
@@ -47,6 +47,6 @@ pub fn restore(
     // Private keys that were replaced after archiving are in other archives. Reopening the store
     // puts each key back beside its certificate.
     drop(store_guard);
-    crypto::open_key_store(&project.crypto_dir())?;
+    fabkube_crypto::open_key_store(&project.crypto_dir())?;
     Ok(current_network_archive.dir_name)
 }

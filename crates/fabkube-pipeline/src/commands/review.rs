@@ -1,13 +1,11 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
-use crate::pipeline::{BuildOptions, Generated, build, build_without_deploy_checks, load_network};
-use crate::render::{Manifest, SecretsMode, Templates};
-use crate::{crypto, output};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs;
-use fabkube_model::network::PackageContent;
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use crate::{BuildOptions, Generated, build, build_without_deploy_checks, load_network};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::PackageContent;
+use fabkube_project::Project;
+use fabkube_project::store::Store;
+use fabkube_render::{Manifest, SecretsMode, Templates, output};
 use std::collections::BTreeSet;
 
 /// Reports the problems that `render` would, and warns if a clone lacks the sealed keys to deploy.
@@ -31,8 +29,8 @@ pub fn check(
         .keys
         .staged_paths()
         .iter()
-        .filter(|path| fs::is_in_key_tree(path))
-        .map(|path| fs::to_slash_path(path))
+        .filter(|path| fabkube_fs::is_in_key_tree(path))
+        .map(|path| fabkube_fs::to_slash_path(path))
         .collect();
     let additions = stores.additions;
     let unsaved_additions = [
@@ -44,8 +42,8 @@ pub fn check(
     .concat();
 
     let saved_store = Store::open(&project.crypto_dir())?;
-    crypto::warn_if_undeployable(&network, &saved_store, &unsaved_additions, problems)?;
-    crypto::warn_of_current_keys_in_archives(&saved_store, problems)?;
+    fabkube_crypto::warn_if_undeployable(&network, &saved_store, &unsaved_additions, problems)?;
+    fabkube_crypto::warn_of_current_keys_in_archives(&saved_store, problems)?;
     problems.stop_on_errors()?;
     Ok(manifests)
 }

@@ -1,14 +1,14 @@
 //! Transactions that create channels or set anchor peers. They need no keys.
 
 use super::genesis::require_one_channel;
-use crate::channel::{self, ArtifactFile};
-use crate::pipeline::load;
-use crate::pipeline::save::lock_file::require_recorded_node_ports;
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::FileMode;
-use fabkube_model::network::{Channel, CreatedBy, Network, Stage};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use crate::load;
+use crate::save::lock_file::require_recorded_node_ports;
+use fabkube_channel::ArtifactFile;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_fs::FileMode;
+use fabkube_network::{Channel, CreatedBy, Network, Stage};
+use fabkube_project::Project;
+use fabkube_project::store::Store;
 use std::path::Path;
 
 /// Builds the transaction that creates a channel. Fails unless exactly one selected channel is
@@ -41,7 +41,7 @@ fn require_one_transaction_channel<'a>(
 fn creation_transaction(channel: &Channel) -> Result<ArtifactFile, Stop> {
     Ok(ArtifactFile {
         file_name: channel.transaction_file(),
-        bytes: channel::creation_transaction(channel)?,
+        bytes: fabkube_channel::creation_transaction(channel)?,
     })
 }
 
@@ -111,9 +111,9 @@ pub fn anchor_peers_transaction(
 
     let is_created_by_transaction = channel.created_by == CreatedBy::Transaction
         || store.exists(Path::new(&channel.transaction_file()))?;
-    channel::anchor_peers_transaction(
+    fabkube_channel::anchor_peers_transaction(
         channel,
-        &channel::AnchorPeersRequest {
+        &fabkube_channel::AnchorPeersRequest {
             network: &network,
             org_name,
             address_form: project.address_form,

@@ -5,8 +5,8 @@ use super::{
     CouchDbLocation, Desired, DesiredChaincode, DesiredChannel, DesiredNode, DesiredOrg,
     DesiredPort, DesiredVolume, DesiredWorkload, Key, RetiredCaFacts, Security,
 };
-use crate::crypto::{self, Usage, Wallet};
-use fabkube_model::network::{
+use fabkube_crypto::{Usage, Wallet};
+use fabkube_network::{
     ChaincodeInChannel, Channel, Consensus, CreatedBy, Listener, Network, Node, Org, OrgId,
     OrgKind, PackageContent, Port, ServicePort, StateDatabase, Tls, Workload,
     chaincodes_in_channels, names,
@@ -224,7 +224,7 @@ fn desired_channel(
     }
 }
 
-fn retired_ca_entry(ca: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
+fn retired_ca_entry(ca: &fabkube_crypto::RetiredCa) -> (String, RetiredCaFacts) {
     let facts = RetiredCaFacts {
         successor: ca
             .successor_cert
@@ -346,7 +346,7 @@ fn desired_chaincode(
         .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
     DesiredChaincode {
         name: chaincode.name.clone(),
-        definition: crate::channel::chaincode_definition(chaincode, channel_settings),
+        definition: fabkube_channel::chaincode_definition(chaincode, channel_settings),
         lifecycle: chaincode.lifecycle,
         language: chaincode
             .installs

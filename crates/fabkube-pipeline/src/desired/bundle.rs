@@ -2,9 +2,9 @@
 //! ConfigMaps, and contains no secrets.
 
 use super::{Desired, PlanFacts, SettingDigests};
-use crate::channel::WantedConfig;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::Place;
+use fabkube_channel::WantedConfig;
+use fabkube_diagnostics::Place;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -1,9 +1,9 @@
 //! The facts that a plan needs about each channel, computed from a bundle.
 
 use super::{Bundle, Digests};
-use crate::channel::{ChannelSettings, Comparison, RunningConfig, WantedConfig};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::CreatedBy;
+use fabkube_channel::{ChannelSettings, Comparison, RunningConfig, WantedConfig};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::CreatedBy;
 use fabric_proto::common::Block;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,8 +4,8 @@
 //! same digests to the cluster: the scripts, the operator or `apply`.
 
 use super::{Bundle, Desired, DesiredChaincode, DesiredChannel, OrgPackages, digest};
-use crate::channel::{WantedConfig, consenter_identities, definition_digest, definition_json};
-use fabkube_model::network::{CreatedBy, Role};
+use fabkube_channel::{WantedConfig, consenter_identities, definition_digest, definition_json};
+use fabkube_network::{CreatedBy, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

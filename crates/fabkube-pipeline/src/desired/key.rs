@@ -68,8 +68,8 @@ impl Key {
     }
 }
 
-impl From<&fabkube_model::network::Workload> for Key {
-    fn from(workload: &fabkube_model::network::Workload) -> Self {
+impl From<&fabkube_network::Workload> for Key {
+    fn from(workload: &fabkube_network::Workload) -> Self {
         Self::new(&workload.namespace, &workload.name)
     }
 }

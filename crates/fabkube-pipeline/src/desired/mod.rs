@@ -6,7 +6,7 @@
 //! - [`ProjectFacts`] adds what only the user's machine knows.
 //! - [`Bundle`] joins [`Desired`] and [`PlanFacts`] with the data that actions send to nodes.
 //!
-//! `fabkube-live` combines them with the `RunLimits` of one run into a `PlanInput`.
+//! `fabkube-reconcile` combines them with the `RunLimits` of one run into a `PlanInput`.
 
 mod build;
 mod bundle;
@@ -30,8 +30,8 @@ pub use build::org_joins_channel;
 pub use key::{Key, ObjectKey};
 pub use mark::VolumeMark;
 
-use fabkube_model::diag::Place;
-use fabkube_model::network::{
+use fabkube_diagnostics::Place;
+use fabkube_network::{
     CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, names,
 };
 use fabric_proto::rpc::lifecycle::Definition;
@@ -86,13 +86,13 @@ pub struct DesiredOrg {
     #[serde(rename = "users")]
     pub users_of_retired_cas: Vec<String>,
     /// The certificates that the org's present CAs have revoked, as
-    /// [`crate::crypto::Revocations::revoked_cert_names`] names them. [`PlanFacts::revocations`]
+    /// [`fabkube_crypto::Revocations::revoked_cert_names`] names them. [`PlanFacts::revocations`]
     /// also has those of retired CAs.
     pub current_revocations: BTreeSet<String>,
 }
 
 /// The facts that the loop needs about a CA that an org has replaced: a summary of a
-/// `crate::crypto::RetiredCa`.
+/// `fabkube_crypto::RetiredCa`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RetiredCaFacts {
@@ -273,7 +273,7 @@ pub struct DesiredChannel {
 pub struct DesiredChaincode {
     pub name: String,
     /// The chaincode definition in the files. Its sequence is 0 if fabkube chooses the number.
-    #[serde(with = "crate::channel::as_base64")]
+    #[serde(with = "fabkube_channel::as_base64")]
     pub definition: Definition,
     pub lifecycle: Lifecycle,
     /// The language of the chaincode's sources; `None` unless peers build it.

@@ -1,9 +1,9 @@
 //! What only the user's machine knows about a network.
 
 use super::{Desired, Key};
-use crate::channel::OwnOrg;
-use crate::crypto::{EntryRole, Wallet};
-use fabkube_model::network::{Channel, Network, Storage, Workload, backup, names};
+use fabkube_channel::OwnOrg;
+use fabkube_crypto::{EntryRole, Wallet};
+use fabkube_network::{Channel, Network, Storage, Workload, backup, names};
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 

@@ -1,9 +1,9 @@
 //! Shows whether the manifest of a workload was applied, even if other tools have added to it.
 
 use super::{Desired, Key};
-use crate::render::Manifest;
-use fabkube_model::network::names;
-use fabkube_model::yaml::Value;
+use fabkube_network::names;
+use fabkube_render::Manifest;
+use fabkube_yaml::Value;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};

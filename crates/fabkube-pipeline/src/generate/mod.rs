@@ -7,16 +7,16 @@
 mod namespace;
 mod new_network;
 
-use crate::chaincode::{self, PackageIds};
-use crate::channel::{self, AddressForm, Artifacts, StoredChannels};
-use crate::crypto::{self, Material, TlsChains};
-use crate::pipeline::save::{input_files, lock_file};
-use crate::pipeline::{BuildMode, BuildOptions, KeyLifetime, Stores};
-use fabkube_model::diag::{Code, NoProgress, Problem, Problems, Stop};
-use fabkube_model::lock::LockPolicy;
-use fabkube_model::network::{Network, Stage};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
+use crate::save::{input_files, lock_file};
+use crate::{BuildMode, BuildOptions, KeyLifetime, Stores};
+use fabkube_chaincode::PackageIds;
+use fabkube_channel::{AddressForm, Artifacts, StoredChannels};
+use fabkube_crypto::{Material, TlsChains};
+use fabkube_diagnostics::{Code, NoProgress, Problem, Problems, Stop};
+use fabkube_network::{Network, Stage};
+use fabkube_project::Project;
+use fabkube_project::lock::LockPolicy;
+use fabkube_project::store::Store;
 
 /// A network with its keys, genesis blocks and package IDs: the result of [`generate()`].
 pub struct Generated {
@@ -41,7 +41,7 @@ pub fn generate(
 ) -> Result<Generated, Stop> {
     let mut stores = Stores::open(options, problems)?;
     input_files::warn_of_missing(options.project, &stores.old_lock, problems)?;
-    chaincode::check_indexes(&network, problems)?;
+    fabkube_chaincode::check_indexes(&network, problems)?;
     new_network::discard_unusable_files(options, &network, Stage::Deployment, &mut stores)?;
 
     namespace::check_orderers_have_not_moved(
@@ -55,7 +55,7 @@ pub fn generate(
         .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
 
     let tls_chains = material.public().tls_chains(&network);
-    let package_ids = chaincode::compute_package_ids(&network, &tls_chains, problems)?;
+    let package_ids = fabkube_chaincode::compute_package_ids(&network, &tls_chains, problems)?;
     network.check_renamed_nodes(&stores.old_lock, problems);
 
     network.record_deployed_nodes(&mut stores.new_lock);
@@ -82,15 +82,15 @@ pub(crate) fn provision_keys_and_blocks(
     stores: &mut Stores,
     problems: &mut Problems,
 ) -> Result<(Material, Artifacts), Stop> {
-    channel::preflight(
+    fabkube_channel::preflight(
         network,
         &stores.keys,
         options.project.address_form,
         problems,
     )?;
     let stored_channels =
-        channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
-    channel::check_migration(
+        fabkube_channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
+    fabkube_channel::check_migration(
         network,
         &stored_channels,
         &stores.blocks,
@@ -105,7 +105,7 @@ pub(crate) fn provision_keys_and_blocks(
     let is_about_missing_certs =
         |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
     if !options.may_create_shared_channels && !problems.iter().any(is_about_missing_certs) {
-        channel::check_founders(network, &stored_channels, problems);
+        fabkube_channel::check_founders(network, &stored_channels, problems);
     }
 
     let request = ProvisionRequest {
@@ -116,7 +116,7 @@ pub(crate) fn provision_keys_and_blocks(
     let material = provision_material(request, &stored_channels, stores, problems)?;
     let channels_getting_new_block: Vec<_> =
         stored_channels.channels_without_block(network).collect();
-    let artifacts = channel::ensure_genesis_blocks(
+    let artifacts = fabkube_channel::ensure_genesis_blocks(
         network,
         material.public(),
         stored_channels,
@@ -127,7 +127,7 @@ pub(crate) fn provision_keys_and_blocks(
         && network_may_run_elsewhere(request, &material, stores)?
     {
         for channel in channels_getting_new_block {
-            problems.push(channel::new_block_for_existing_keys_note(
+            problems.push(fabkube_channel::new_block_for_existing_keys_note(
                 channel,
                 &stores.blocks,
             ));
@@ -150,7 +150,7 @@ fn network_may_run_elsewhere(
         return Ok(false);
     }
     let are_cas_adopted = stores.old_lock.orgs.is_empty() && !material.has_new_ca(request.network);
-    Ok(are_cas_adopted || crypto::lacks_service_sans(request.network, &stores.keys)?)
+    Ok(are_cas_adopted || fabkube_crypto::lacks_service_sans(request.network, &stores.keys)?)
 }
 
 /// Reads the keys of a network, and generates the missing ones in memory, but no genesis blocks.
@@ -166,7 +166,7 @@ pub(crate) fn provision_keys(
     // Keys need no channel checks: they can be generated before other members send their MSPs.
     let needs_channels = stage >= Stage::Channels;
     if needs_channels {
-        channel::preflight(
+        fabkube_channel::preflight(
             network,
             &stores.keys,
             options.project.address_form,
@@ -174,7 +174,7 @@ pub(crate) fn provision_keys(
         )?;
     }
     let stored_channels =
-        channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
+        fabkube_channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
 
     let request = ProvisionRequest {
         options,
@@ -224,7 +224,7 @@ fn provision_material(
             .retain(|_, rotation| !rotation.unfinished_ca_keys.is_empty());
     }
 
-    let key_request = crypto::KeyRequest {
+    let key_request = fabkube_crypto::KeyRequest {
         network,
         store: &stores.keys,
         lock: &lock_for_keys,
@@ -234,10 +234,10 @@ fn provision_material(
         private_keys: options.private_keys,
         checks_hosts: uses_deployed_addresses,
     };
-    let material = crypto::provision(&key_request, options.progress, problems)?;
+    let material = fabkube_crypto::provision(&key_request, options.progress, problems)?;
     // `Generate` mode warns later, once it has added the keys to `.gitignore`.
     if !matches!(options.mode, BuildMode::Generate(_)) {
-        crypto::warn_of_committable_keys(&stores.keys, problems);
+        fabkube_crypto::warn_of_committable_keys(&stores.keys, problems);
     }
 
     stores.key_lifetime = KeyLifetime::for_material(&material, options, network, &stores.old_lock);
@@ -265,9 +265,9 @@ pub fn imported_orderers(
     project: &Project,
     network: &Network,
     problems: &mut Problems,
-) -> Result<Vec<channel::ImportedOrderer>, Stop> {
+) -> Result<Vec<fabkube_channel::ImportedOrderer>, Stop> {
     let store = Store::open(&project.blocks_dir())?;
-    channel::imported_orderers(network, &store, problems)
+    fabkube_channel::imported_orderers(network, &store, problems)
 }
 
 /// Reads the existing keys of a network, and generates none. Does not check them against its
@@ -278,10 +278,10 @@ pub(crate) fn stored_material(
     problems: &mut Problems,
 ) -> Result<Material, Stop> {
     let stores = Stores::open(BuildOptions::new(project, BuildMode::Frozen), problems)?;
-    let request = crypto::KeyRequest {
+    let request = fabkube_crypto::KeyRequest {
         checks_hosts: false,
-        ..crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
+        ..fabkube_crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
     };
-    crypto::warn_of_committable_keys(&stores.keys, problems);
-    crypto::provision(&request, &NoProgress, problems)
+    fabkube_crypto::warn_of_committable_keys(&stores.keys, problems);
+    fabkube_crypto::provision(&request, &NoProgress, problems)
 }

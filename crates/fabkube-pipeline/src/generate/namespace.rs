@@ -1,12 +1,13 @@
 //! Refuses genesis blocks that lead to the orderers of another namespace.
 
-use crate::channel::{first_external_participant, read_genesis_block};
-use fabkube_model::diag::{Code, Place, Problem, Stop, help_with_new_network_hint};
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Channel, HostPort, Network, Node, Role, addresses};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use fabkube_channel::{first_external_participant, read_genesis_block};
+use fabkube_diagnostics::{
+    Code, Place, Problem, Stop, advice, command, help_with_new_network_hint,
+};
+use fabkube_network::{Channel, HostPort, Network, Node, Role, addresses};
+use fabkube_project::Project;
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
 use std::path::PathBuf;
 
 /// An orderer that a block expects in another namespace.

@@ -1,15 +1,13 @@
 //! Starts a network again (`--new-network`).
 
 use super::namespace;
-use crate::channel;
-use crate::crypto::{self, KeyRequirement};
-use crate::pipeline::load::environments::check_isolation;
-use crate::pipeline::{BuildOptions, Stores};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::lock::{self, Lock, LockPolicy};
-use fabkube_model::network::{Network, Stage};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::load::environments::check_isolation;
+use crate::{BuildOptions, Stores};
+use fabkube_crypto::KeyRequirement;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_network::{Network, Stage};
+use fabkube_project::Project;
+use fabkube_project::lock::{self, Lock, LockPolicy};
 use std::path::Path;
 
 /// With `--new-network`, takes the keys and blocks that the new network cannot use out of the
@@ -38,10 +36,10 @@ pub(crate) fn discard_unusable_files(
             stores.keys.treat_as_missing(&org.dir())?;
         }
     }
-    crypto::hide_unusable_keys(&crypto::KeyRequest {
+    fabkube_crypto::hide_unusable_keys(&fabkube_crypto::KeyRequest {
         // Always require keys, so that the same files are replaced whatever the output needs.
         private_keys: KeyRequirement::Required,
-        ..crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
+        ..fabkube_crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
     })?;
 
     for org in &network.orgs {
@@ -69,8 +67,8 @@ fn discard_old_blocks(
     discarded_lock: &Lock,
     stores: &mut Stores,
 ) -> Result<(), Stop> {
-    for (file, bytes) in crypto::artifact_files(stores.blocks.dir())? {
-        let hash = channel::sha256(&bytes);
+    for (file, bytes) in fabkube_crypto::artifact_files(stores.blocks.dir())? {
+        let hash = fabkube_channel::sha256(&bytes);
         let is_imported_config = discarded_lock
             .imported_channels
             .values()
@@ -110,7 +108,7 @@ fn keys_belong_to_other_network(
         let is_deployed_elsewhere = discarded_lock.deployed.iter().any(|(deployed_key, entry)| {
             entry.org_dir == org_dir && !deployed_key.starts_with(&namespace_prefix)
         });
-        if is_deployed_elsewhere || crypto::is_for_other_namespace(org, &stores.keys)? {
+        if is_deployed_elsewhere || fabkube_crypto::is_for_other_namespace(org, &stores.keys)? {
             return Ok(true);
         }
     }
@@ -136,13 +134,13 @@ fn keys_belong_to_other_network(
 
 /// The channel name in a genesis block, if other companies may have the same block.
 fn shared_channel_name(block: &[u8], network: &Network, discarded_lock: &Lock) -> Option<String> {
-    let block = channel::read_genesis_block(block).ok()?;
+    let block = fabkube_channel::read_genesis_block(block).ok()?;
     let is_ours = |id: &str| {
         network.orgs.iter().any(|org| org.msp_id == id)
             || discarded_lock.orgs.values().any(|org| org.msp_id == id)
     };
     let is_shared = match network.channel(&block.channel) {
-        Some(channel) => channel::first_external_participant(channel).is_some(),
+        Some(channel) => fabkube_channel::first_external_participant(channel).is_some(),
         None => !block.org_roots.iter().all(|org| is_ours(&org.msp_id)),
     };
     is_shared.then_some(block.channel)

@@ -1,16 +1,13 @@
 //! Keeps the environments of a project apart. It reads only public files, so it also works in a
 //! clone without keys.
 
-use crate::crypto;
-use crate::pipeline::save::lock_file;
-use crate::render::Manifest;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir};
-use fabkube_model::input::environments;
-use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{HostPort, Network, Stage, StateDatabase, addresses, backup};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::save::lock_file;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_fs::Dir;
+use fabkube_network::{HostPort, Network, Stage, StateDatabase, addresses, backup};
+use fabkube_project::lock::{Lock, LockPolicy};
+use fabkube_project::{Project, environments};
+use fabkube_render::Manifest;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
@@ -131,8 +128,8 @@ impl Footprint {
     fn read(project: &Project) -> Self {
         let lock = lock_file::load(project, &mut Problems::new()).unwrap_or_default();
         let ignored_problems = &mut Problems::new();
-        let network = fabkube_model::input::load(project, ignored_problems).and_then(|inputs| {
-            fabkube_model::network::resolve(&inputs, &lock, Stage::Keys, ignored_problems)
+        let network = fabkube_project::load(project, ignored_problems).and_then(|inputs| {
+            fabkube_network::resolve(&inputs, &lock, Stage::Keys, ignored_problems)
         });
         let mut footprint = Self::new(project, network.ok().as_ref(), &lock);
         footprint
@@ -159,7 +156,7 @@ impl Footprint {
         }
 
         let mut key_fingerprints = Dir::from_user_path(&project.crypto_dir())
-            .map(|dir| crypto::public_key_fingerprints(&dir, &org_dirs))
+            .map(|dir| fabkube_crypto::public_key_fingerprints(&dir, &org_dirs))
             .unwrap_or_default();
         for org_lock in lock.orgs.values() {
             key_fingerprints.extend([
@@ -347,7 +344,7 @@ fn backup_location(project: &Project, network: &Network) -> Option<String> {
         backup::BackupLocation::Folder { path } => {
             let dir =
                 Dir::from_user_path(&project.user_path(project.environment_path(path))).ok()?;
-            fs::to_slash_path(dir.real_path())
+            fabkube_fs::to_slash_path(dir.real_path())
         }
         backup::BackupLocation::S3 { url, .. } | backup::BackupLocation::Azure { url, .. } => {
             url.clone()

@@ -6,16 +6,14 @@
 
 pub(crate) mod environments;
 
-use crate::pipeline::BuildOptions;
-use crate::pipeline::load::environments::check_isolation;
-use crate::{chaincode, channel, crypto};
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::fs::Dir;
-use fabkube_model::input::Inputs;
-use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{Addressing, Network, Stage};
-use fabkube_model::project::{ChannelChoice, Project};
-use fabkube_model::store::Store;
+use crate::BuildOptions;
+use crate::load::environments::check_isolation;
+use fabkube_diagnostics::{Code, Place, Problems, Stop};
+use fabkube_fs::Dir;
+use fabkube_network::{Addressing, Network, Stage};
+use fabkube_project::lock::{Lock, LockPolicy};
+use fabkube_project::store::Store;
+use fabkube_project::{ChannelChoice, Inputs, Project};
 
 /// Reads a project, and resolves the whole network that it describes. Fails if the files have
 /// errors.
@@ -55,7 +53,7 @@ pub(crate) fn network_with_lock_policy(
 ) -> Result<Network, Stop> {
     let mut lock_problems = Problems::new();
     let (inputs, lock) = rayon::join(
-        || fabkube_model::input::load(project, problems),
+        || fabkube_project::load(project, problems),
         || Lock::load(&project.lock_file(), policy, &mut lock_problems),
     );
     let inputs = inputs?;
@@ -93,25 +91,24 @@ pub(crate) fn resolve(
 ) -> Result<Network, Stop> {
     let lock_records_network = !lock.orgs.is_empty();
     if lock_records_network {
-        return fabkube_model::network::resolve(inputs, lock, stage, problems);
+        return fabkube_network::resolve(inputs, lock, stage, problems);
     }
 
     // Without a lock file, the system channel and the addressing are inferred from the stored
     // blocks and certificates.
     let block_store = Store::open(&project.blocks_dir())?;
-    lock.system_channel = channel::stored_system_channel(&block_store)?.unwrap_or_default();
+    lock.system_channel = fabkube_channel::stored_system_channel(&block_store)?.unwrap_or_default();
     let mut first_attempt_problems = Problems::new();
-    let first_attempt =
-        fabkube_model::network::resolve(inputs, lock, stage, &mut first_attempt_problems);
+    let first_attempt = fabkube_network::resolve(inputs, lock, stage, &mut first_attempt_problems);
 
     let key_store = Store::open(&project.crypto_dir())?;
     if let Ok(network) = &first_attempt
         && network.addressing == Addressing::Service
-        && crypto::lacks_service_sans(network, &key_store)?
+        && fabkube_crypto::lacks_service_sans(network, &key_store)?
     {
         lock.addressing = "domain".into();
         // The second attempt finds the same problems again, so those of the first are dropped.
-        return fabkube_model::network::resolve(inputs, lock, stage, problems);
+        return fabkube_network::resolve(inputs, lock, stage, problems);
     }
 
     problems.append(first_attempt_problems);
@@ -134,8 +131,9 @@ fn revise_chaincode_servers(
     // Later stages report the same problems, if they matter for the command.
     let ignored_problems = &mut Problems::new();
     let key_store = Store::open(&project.crypto_dir())?;
-    let package_ids = crypto::stored_tls_chains(network, &key_store)
-        .and_then(|chains| chaincode::compute_package_ids(network, &chains, ignored_problems));
+    let package_ids = fabkube_crypto::stored_tls_chains(network, &key_store).and_then(|chains| {
+        fabkube_chaincode::compute_package_ids(network, &chains, ignored_problems)
+    });
     let has_new_revisions = match package_ids {
         Ok(package_ids) => package_ids.update_revisions(network, lock),
         Err(Stop::Reported) => false,

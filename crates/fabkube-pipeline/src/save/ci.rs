@@ -1,15 +1,14 @@
 //! Keeps a CI job from generating keys that it will lose. Each run would have other CAs, and would
 //! overwrite the Secrets that hold the only copy of a running network's keys.
 
-use crate::crypto::Material;
-use crate::pipeline::BuildOptions;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::fs::Dir;
-use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::Network;
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::BuildOptions;
+use fabkube_crypto::Material;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_fs::Dir;
+use fabkube_network::Network;
+use fabkube_project::Project;
+use fabkube_project::lock::{Lock, LockPolicy};
 use std::collections::BTreeSet;
 use std::path::Path;
 

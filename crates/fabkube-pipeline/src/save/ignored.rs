@@ -1,18 +1,15 @@
 //! Tells the user what to commit, and reports files that a clone needs, but that git ignores.
 
 use super::input_files;
-use crate::crypto;
-use crate::pipeline::Saved;
-use crate::render::Templates;
-use fabkube_model::advice;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir};
-use fabkube_model::input::sources;
-use fabkube_model::network::{CreatedBy, MspSource, Network};
-use fabkube_model::project::Project;
-use fabkube_model::store::Store;
-use fabkube_model::words::count;
+use crate::Saved;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice};
+use fabkube_fs::Dir;
+use fabkube_network::{CreatedBy, MspSource, Network};
+use fabkube_project::store::Store;
+use fabkube_project::{Project, sources};
+use fabkube_render::Templates;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -30,7 +27,7 @@ pub fn commit_advice(
     let committable_files = key_store
         .dir()
         .committable_files_after_git_init(&project_dir);
-    crypto::warn_of_keys_among(committable_files, &key_store, &mut key_problems);
+    fabkube_crypto::warn_of_keys_among(committable_files, &key_store, &mut key_problems);
     let git_ignores_keys = key_problems.is_empty();
     problems.append(key_problems);
 
@@ -102,7 +99,7 @@ fn ignored_files(
     project: &Project,
     network: &Network,
     templates: &Templates,
-) -> Result<Vec<PathBuf>, fs::GitError> {
+) -> Result<Vec<PathBuf>, fabkube_fs::GitError> {
     let is_entirely_ignored = |path: &Path| {
         let Ok(dir) = Dir::from_user_path(&project.user_path(path)) else {
             return false;
@@ -179,8 +176,8 @@ fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
 /// Whether a generated file is known to be public, such as a certificate or a block. Only known
 /// names count, because a private key can have any other, and must stay ignored.
 fn is_public(file: &Path) -> bool {
-    let path = fs::to_slash_path(file);
-    let folder = fs::to_slash_path(fs::parent(file));
+    let path = fabkube_fs::to_slash_path(file);
+    let folder = fabkube_fs::to_slash_path(fabkube_fs::parent(file));
     let public_suffixes = [
         "/fabkube.lock",
         "/backup.pub",
@@ -194,5 +191,5 @@ fn is_public(file: &Path) -> bool {
     // `certs` matches `cacerts`, `signcerts` and the like.
     let is_in_msp_folder = folder.ends_with("certs") || folder.ends_with("/crls");
     let is_msp_pem = is_in_msp_folder && has_suffix(".pem");
-    (is_msp_pem || has_public_suffix) && !fs::is_key_file(file)
+    (is_msp_pem || has_public_suffix) && !fabkube_fs::is_key_file(file)
 }

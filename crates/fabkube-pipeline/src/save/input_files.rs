@@ -1,14 +1,12 @@
 //! Notices that one of the user's files is gone. Most of them are optional, so their channels,
 //! chaincodes, settings or objects would otherwise leave the manifests without a message.
 
-use crate::pipeline::Stores;
-use crate::render::{TemplateOrigin, Templates};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs;
-use fabkube_model::lock::Lock;
-use fabkube_model::network::Network;
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::Stores;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_network::Network;
+use fabkube_project::Project;
+use fabkube_project::lock::Lock;
+use fabkube_render::{TemplateOrigin, Templates};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -90,7 +88,7 @@ pub(crate) fn record(
 
     let project_dir = project.open_dir()?;
     let recorded_files = &mut stores.new_lock.files;
-    recorded_files.extend(relative_paths.map(fs::to_slash_path));
+    recorded_files.extend(relative_paths.map(fabkube_fs::to_slash_path));
     recorded_files.retain(|name| project_dir.exists(Path::new(name)).unwrap_or(false));
     Ok(())
 }

@@ -1,14 +1,14 @@
 //! Reads and updates the lock file, which remembers the node ports and other choices of previous
 //! runs. The modules `crypto` and `channel` record the keys and blocks in it.
 
-use crate::channel::AddressForm;
-use crate::crypto;
-use crate::pipeline::{BuildMode, BuildOptions, Stores};
-use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
-use fabkube_model::lock::{Lock, LockPolicy, Replacements};
-use fabkube_model::network::{Addressing, CreatedBy, Network};
-use fabkube_model::project::Project;
-use fabkube_model::{advice, command};
+use crate::{BuildMode, BuildOptions, Stores};
+use fabkube_channel::AddressForm;
+use fabkube_diagnostics::{
+    Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
+};
+use fabkube_network::{Addressing, CreatedBy, Network};
+use fabkube_project::Project;
+use fabkube_project::lock::{Lock, LockPolicy, Replacements};
 use std::collections::BTreeSet;
 
 /// The lock file of a project; empty if it has none.
@@ -58,7 +58,7 @@ pub(crate) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {
         );
         problems.push(
             Problem::new(Code::CaBeingReplaced, message)
-                .at(&fabkube_model::lock::place())
+                .at(&fabkube_project::lock::place())
                 .help(help),
         );
     }
@@ -115,7 +115,8 @@ pub(crate) fn lost_ports_problem(
         return Ok(None);
     }
     // A certificate from fabkube shows that an earlier run has already chosen ports.
-    let Some(certificate_file) = crypto::find_fabkube_tls_certificate(network, &stores.keys)?
+    let Some(certificate_file) =
+        fabkube_crypto::find_fabkube_tls_certificate(network, &stores.keys)?
     else {
         return Ok(None);
     };

@@ -6,17 +6,17 @@
 //! - `input_files` lists the user's files in the lock file, and notices when one is gone.
 //! - `lock_file` reads the lock file, and records node ports and other choices in it.
 
-pub(super) mod ci;
-pub(super) mod ignored;
-pub(super) mod input_files;
+pub(crate) mod ci;
+pub(crate) mod ignored;
+pub(crate) mod input_files;
 pub(crate) mod lock_file;
 
-use crate::crypto::{self, KeyRequirement, NetworkArchive};
-use crate::pipeline::{BuildMode, BuildOptions, KeyLifetime};
-use fabkube_model::diag::{Code, NoProgress, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, DirLock, UserPath};
-use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::store::Store;
+use crate::{BuildMode, BuildOptions, KeyLifetime};
+use fabkube_crypto::{KeyRequirement, NetworkArchive};
+use fabkube_diagnostics::{Code, NoProgress, Place, Problem, Problems, Stop};
+use fabkube_fs::{Dir, DirLock, UserPath};
+use fabkube_project::lock::{Lock, LockPolicy};
+use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 
 /// A project's keys, blocks and lock file, with the unsaved changes of a build. [`Stores::save`]
@@ -83,7 +83,7 @@ impl Stores {
         let blocks = Store::open(&project.blocks_dir())?;
         let reads_private_keys = options.private_keys != KeyRequirement::NeverRead;
         let keys = if reads_private_keys {
-            crypto::open_key_store(&project.crypto_dir())?
+            fabkube_crypto::open_key_store(&project.crypto_dir())?
         } else {
             Store::open(&project.crypto_dir())?
         };
@@ -94,7 +94,7 @@ impl Stores {
 
         // Reload the lock file: another run may have written it since the network was resolved.
         let lock_file = project.lock_file();
-        let lock_bytes_at_open = fs::named::read(&lock_file)?;
+        let lock_bytes_at_open = fabkube_fs::named::read(&lock_file)?;
         let mut old_lock = Lock::load(&lock_file, options.lock_policy(), problems)?;
         if let Some(ca_rotations) = options.ca_rotations {
             old_lock.ca_rotations.clone_from(ca_rotations);
@@ -148,10 +148,10 @@ impl Stores {
         }
         problems.stop_on_errors()?;
 
-        crypto::gitignore_existing_keys(&self.keys);
+        fabkube_crypto::gitignore_existing_keys(&self.keys);
         // Earlier warnings may be about keys that git ignores now.
         problems.retain(|problem| problem.code != Code::KeysNotIgnored);
-        crypto::warn_of_committable_keys(&self.keys, problems);
+        fabkube_crypto::warn_of_committable_keys(&self.keys, problems);
         problems.stop_on_errors()
     }
 
@@ -206,8 +206,8 @@ impl Stores {
             problems.retain(|problem| {
                 !matches!(problem.code, Code::KeysNotIgnored | Code::UnsealedKeys)
             });
-            crypto::warn_of_committable_keys(&self.keys, problems);
-            crypto::warn_of_unsealed_keys(&self.keys, problems)?;
+            fabkube_crypto::warn_of_committable_keys(&self.keys, problems);
+            fabkube_crypto::warn_of_unsealed_keys(&self.keys, problems)?;
         }
         // After a replacement, the caller must first say how to restore the old network, even if
         // these warnings count as errors.
@@ -223,9 +223,9 @@ impl Stores {
     }
 
     fn check_lock_file_can_be_replaced(&self) -> Result<(), Stop> {
-        fs::named::check_writable(&self.lock_file)?;
+        fabkube_fs::named::check_writable(&self.lock_file)?;
         Dir::from_user_path(&self.lock_file.parent_dir())?.check_can_create_files()?;
-        if fs::named::read(&self.lock_file)? != self.lock_bytes_at_open {
+        if fabkube_fs::named::read(&self.lock_file)? != self.lock_bytes_at_open {
             return Err(concurrent_change_error(&self.lock_file));
         }
         Ok(())
@@ -248,7 +248,7 @@ impl Stores {
         }
         let is_first_network = self.lock_bytes_at_open.is_none()
             && self.keys.paths_treated_as_missing().is_empty()
-            && crypto::artifact_files(self.blocks.dir())?.is_empty();
+            && fabkube_crypto::artifact_files(self.blocks.dir())?.is_empty();
         if is_first_network {
             return Ok(None);
         }

@@ -2,10 +2,9 @@
 //! that are only neighbors, and none when a key or a node port ends up in two places.
 
 use super::Lock;
-use crate::conflict::{ConflictSide, MergeConflict};
-use crate::diag::{Code, Place, Problem, Problems};
-use crate::yaml::{OrderedMap, Spanned};
-use crate::{advice, command};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, advice, command};
+use fabkube_fs::conflict::{ConflictSide, MergeConflict};
+use fabkube_yaml::{OrderedMap, Spanned};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

@@ -6,10 +6,11 @@ mod merge;
 
 pub use holders::{CertificateLock, HolderLock};
 
-use crate::diag::{Code, Place, Problem, Problems, Stop, help_with_new_network_hint};
-use crate::fs::{self, Dir, FileMode, UserPath};
-use crate::yaml::{self, Dialect, Rules};
-use crate::{advice, command};
+use fabkube_diagnostics::{
+    Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
+};
+use fabkube_fs::{Dir, FileMode, UserPath};
+use fabkube_yaml::{Dialect, Rules};
 use merge::Merge;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -294,7 +295,7 @@ pub struct ImportedChannel {
 
 /// The key of an org in the lock file: its folder in `crypto-config`, with `/` on every system.
 pub fn folder_key(dir: &Path) -> String {
-    fs::to_slash_path(dir)
+    fabkube_fs::to_slash_path(dir)
 }
 
 /// The lock file as the place of a problem, for problems about recorded data.
@@ -422,7 +423,7 @@ impl Lock {
         policy: LockPolicy,
         problems: &mut Problems,
     ) -> Result<Option<Self>, Stop> {
-        let Some(bytes) = fs::named::read(file)? else {
+        let Some(bytes) = fabkube_fs::named::read(file)? else {
             return Ok(None);
         };
         let text = String::from_utf8_lossy(&bytes);
@@ -500,17 +501,17 @@ impl Lock {
     }
 
     fn parse(file: &Path, text: &str, problems: &mut Problems) -> Self {
-        yaml::parse(file, text, problems)
+        fabkube_yaml::parse(file, text, problems)
             .map(|tree| tree.apply_merges(Dialect::Strict, problems))
-            .and_then(|tree| yaml::read(&tree, Rules::STRICT, problems))
+            .and_then(|tree| fabkube_yaml::read(&tree, Rules::STRICT, problems))
             .unwrap_or_default()
     }
 
     /// Writes the lock file if it has changed.
     pub fn save(&self, file: &UserPath) -> Result<(), Stop> {
-        let value = yaml::to_value(self).map_err(Stop::Internal)?;
-        let text = format!("{HEADER}{}{END_MARKER}\n", yaml::to_text(&value));
-        fs::named::write(file, text.as_bytes(), FileMode::Public)?;
+        let value = fabkube_yaml::to_value(self).map_err(Stop::Internal)?;
+        let text = format!("{HEADER}{}{END_MARKER}\n", fabkube_yaml::to_text(&value));
+        fabkube_fs::named::write(file, text.as_bytes(), FileMode::Public)?;
         Ok(Dir::from_user_path(&file.parent_dir())?.sync_to_disk()?)
     }
 }

@@ -1,6 +1,6 @@
 //! The lines of a `.dockerignore` (moby/patternmatcher), translated into git's patterns.
 
-use crate::fs::gitignore;
+use fabkube_fs::gitignore;
 use ignore::gitignore::Gitignore;
 use std::path::{Path, PathBuf};
 

@@ -3,11 +3,10 @@
 
 use super::dockerignore::DockerRules;
 use super::{DOCKERIGNORE, SourceFolder};
-use crate::diag::{Code, Place, Problem, Stop};
-use crate::fs::gitignore::GitRules;
-use crate::fs::{self, Dir, PathRefusal, RefusalReason};
-use crate::guard;
-use crate::words::count;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem, Stop};
+use fabkube_fs::gitignore::GitRules;
+use fabkube_fs::{Dir, PathRefusal, RefusalReason, key_detection};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -29,7 +28,7 @@ pub struct Filter {
 impl Filter {
     /// Reads the ignore rules for `dir`, which is the opened `source` or its Go module. Fails if
     /// they cannot be read, or if the `.dockerignore` has an unsupported pattern.
-    pub fn new(dir: &Dir, source: &SourceFolder) -> Result<Self, fs::Error> {
+    pub fn new(dir: &Dir, source: &SourceFolder) -> Result<Self, fabkube_fs::Error> {
         let ignore_file = Path::new(DOCKERIGNORE);
         let dockerignore = dir.read(ignore_file)?.unwrap_or_default();
         let unsupported_pattern_error = |line| PathRefusal {
@@ -47,14 +46,14 @@ impl Filter {
 
     /// A filter for the CouchDB indexes in `META-INF`. It uses only the `!` lines of the
     /// `.dockerignore`, because peers need the indexes even if they are kept out of the image.
-    pub fn for_indexes(dir: &Dir, folder: &SourceFolder) -> Result<Self, fs::Error> {
+    pub fn for_indexes(dir: &Dir, folder: &SourceFolder) -> Result<Self, fabkube_fs::Error> {
         let mut filter = Self::new(dir, folder)?;
         filter.docker_rules.keep_only_exceptions();
         Ok(filter)
     }
 
     /// Whether to leave out a file, a link, or a whole folder.
-    pub fn skips(&mut self, path: &Path) -> Result<bool, fs::Error> {
+    pub fn skips(&mut self, path: &Path) -> Result<bool, fabkube_fs::Error> {
         // Skip `.git` even as a file, as in a submodule: its content differs between clones.
         if path.ends_with(".git") {
             return Ok(true);
@@ -162,7 +161,7 @@ impl Filter {
             .gitignored_paths
             .iter()
             .find(|path| covers_skipped_file(path) && is_safe_to_include(path))?;
-        let pattern = glob::Pattern::escape(&fs::to_slash_path(path));
+        let pattern = glob::Pattern::escape(&fabkube_fs::to_slash_path(path));
         let is_file = skipped_files.contains(path);
         Some(if is_file {
             format!("`!{pattern}`")
@@ -190,7 +189,7 @@ impl Filter {
             let Ok(content) = self.dir.read(file) else {
                 return false;
             };
-            !is_key_store && !guard::contains_private_key(&content.unwrap_or_default())
+            !is_key_store && !key_detection::contains_private_key(&content.unwrap_or_default())
         };
         files.is_ok_and(|files| files.iter().all(is_free_of_keys))
     }

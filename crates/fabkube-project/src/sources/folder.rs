@@ -2,9 +2,8 @@
 
 use super::DOCKERIGNORE;
 use super::dockerignore::DockerRules;
-use crate::diag::{Code, Place, Problem, Stop};
-use crate::fs::{self, Dir, UserPath};
-use crate::guard;
+use fabkube_diagnostics::{Code, Place, Problem, Stop};
+use fabkube_fs::{Dir, UserPath, key_detection};
 use serde::{Serialize, Serializer};
 use std::path::{Path, PathBuf};
 
@@ -36,7 +35,7 @@ impl SourceFolder {
     }
 
     /// Opens the folder of network.yaml.
-    pub fn open_project_dir(&self) -> Result<Dir, fs::Error> {
+    pub fn open_project_dir(&self) -> Result<Dir, fabkube_fs::Error> {
         Dir::from_user_path(&self.base_dir)
     }
 
@@ -52,7 +51,7 @@ impl SourceFolder {
     }
 
     /// Whether the chaincode's folder exists, and may be opened.
-    pub(crate) fn exists(&self) -> bool {
+    pub fn exists(&self) -> bool {
         self.open()
             .is_ok_and(|dir| dir.is_dir(Dir::itself()).unwrap_or(false))
     }
@@ -63,14 +62,16 @@ impl SourceFolder {
     }
 
     /// Whether a real path is in the folder of keys of any environment, or is a key or a Secret.
-    pub(super) fn is_among_keys(&self, real_path: &Path) -> Result<bool, fs::Error> {
+    pub(super) fn is_among_keys(&self, real_path: &Path) -> Result<bool, fabkube_fs::Error> {
         let project = self.open_project_dir()?;
         let crypto_dir = Dir::from_user_path(&self.crypto_dir)?;
         let enters_crypto_dir = real_path
             .ancestors()
             .take_while(|dir| !project.real_path().starts_with(dir))
             .any(|dir| dir == crypto_dir.real_path() || dir.ends_with("crypto-config"));
-        Ok(fs::is_in_key_tree(real_path) || fs::is_key_file(real_path) || enters_crypto_dir)
+        Ok(fabkube_fs::is_in_key_tree(real_path)
+            || fabkube_fs::is_key_file(real_path)
+            || enters_crypto_dir)
     }
 
     fn check_not_among_keys(&self, target: &Dir) -> Result<(), Stop> {
@@ -99,7 +100,7 @@ impl SourceFolder {
         self.check_not_among_keys(&resolved_file)?;
 
         let bytes = dir.read(file)?.unwrap_or_default();
-        if !guard::contains_private_key(&bytes) {
+        if !key_detection::contains_private_key(&bytes) {
             return Ok(bytes);
         }
 
@@ -115,7 +116,7 @@ impl SourceFolder {
         } else {
             let help = format!(
                 "remove the file, or write `{}` in `{}`",
-                glob::Pattern::escape(&fs::to_slash_path(file)),
+                glob::Pattern::escape(&fabkube_fs::to_slash_path(file)),
                 dir.display_path(Path::new(DOCKERIGNORE)).display()
             );
             ("a private key", help)
@@ -141,17 +142,17 @@ impl SourceFolder {
 
     /// Whether `source_bytes` has a private key that belongs to one of the network's certificates,
     /// and so was copied by mistake.
-    fn contains_network_key(&self, source_bytes: &[u8]) -> Result<bool, fs::Error> {
+    fn contains_network_key(&self, source_bytes: &[u8]) -> Result<bool, fabkube_fs::Error> {
         let crypto_dir = Dir::from_user_path(&self.crypto_dir)?;
         for file in crypto_dir.walk(Dir::itself())? {
             let certificate = match crypto_dir.read(&file) {
                 Ok(Some(certificate)) => certificate,
                 // `read` refuses private keys, which are not needed here. Other refused files are
                 // reported when the certificates are loaded.
-                Ok(None) | Err(fs::Error::Refused(_)) => continue,
+                Ok(None) | Err(fabkube_fs::Error::Refused(_)) => continue,
                 Err(error) => return Err(error),
             };
-            if guard::contains_key_for_certificate(source_bytes, &certificate) {
+            if key_detection::contains_key_for_certificate(source_bytes, &certificate) {
                 return Ok(true);
             }
         }
@@ -161,8 +162,8 @@ impl SourceFolder {
 
 /// Converts an error of [`Dir::dir_in_work_tree`] for a path in network.yaml. A refused path
 /// becomes a problem at `place`, which asks the user to move the files into the repository.
-pub fn outside_repository_error(error: fs::Error, place: &Place) -> Stop {
-    let fs::Error::Refused(refusal) = error else {
+pub fn outside_repository_error(error: fabkube_fs::Error, place: &Place) -> Stop {
+    let fabkube_fs::Error::Refused(refusal) = error else {
         return error.into();
     };
     let help = "move or copy it into the project's git repository (without git: into the project, \

@@ -2,7 +2,7 @@
 //! looks for a peer that has started it.
 
 use super::{BuildContext, DOCKERFILE, Error, PORT};
-use crate::diag::{Code, Place, Problem, Stop};
+use fabkube_diagnostics::{Code, Place, Problem, Stop};
 use regex::Regex;
 use std::path::Path;
 

@@ -12,9 +12,9 @@ pub use filter::Filter;
 pub use folder::{SourceFolder, outside_repository_error};
 pub use recipe::Dockerfile;
 
-use crate::diag::{Problem, Stop};
-use crate::fs::{self, Dir, to_slash_path};
 use dockerignore::DockerRules;
+use fabkube_diagnostics::{Problem, Stop};
+use fabkube_fs::{Dir, to_slash_path};
 use recipe::Recipe;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -67,8 +67,8 @@ impl From<io::Error> for Error {
     }
 }
 
-impl From<fs::Error> for Error {
-    fn from(error: fs::Error) -> Self {
+impl From<fabkube_fs::Error> for Error {
+    fn from(error: fabkube_fs::Error) -> Self {
         Stop::from(error).into()
     }
 }
@@ -226,7 +226,7 @@ impl BuildContext {
     /// which editors leave, do no harm.
     fn check_link_is_safe(&self, link: &Path) -> Result<(), Error> {
         // `exists` follows the link, and refuses an unsafe target.
-        if let Err(fs::Error::Refused(refusal)) = self.dir.exists(link) {
+        if let Err(fabkube_fs::Error::Refused(refusal)) = self.dir.exists(link) {
             let help = "replace the link with a copy of its target, or add it to the chaincode's \
                         `.dockerignore`";
             return Err(Error::Refused(Problem::from(refusal).help(help).into()));
@@ -239,7 +239,7 @@ fn is_project_or_key_dir(
     real_path: &Path,
     source: &SourceFolder,
     project_dir: &Dir,
-) -> Result<bool, fs::Error> {
+) -> Result<bool, fabkube_fs::Error> {
     if real_path == project_dir.real_path() || source.is_among_keys(real_path)? {
         return Ok(true);
     }

@@ -2,7 +2,7 @@
 //! its package manager.
 
 use super::{BuildContext, DOCKERFILE, Error, Filter, gradle};
-use crate::fs::Dir;
+use fabkube_fs::Dir;
 use std::path::Path;
 
 /// How the standard Dockerfiles begin the line that names a base image.

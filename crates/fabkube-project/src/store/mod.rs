@@ -7,9 +7,9 @@ mod staged;
 mod tests;
 
 use crate::clock;
-use crate::diag::{Code, Place, Problem, Progress, Stop};
-use crate::fs::{
-    self, Dir, DirLock, FileMode, IfExists, KeyDir, NewFile, RefusalReason, SecretBytes, Staging,
+use fabkube_diagnostics::{Code, Place, Problem, Progress, Stop};
+use fabkube_fs::{
+    Dir, DirLock, FileMode, IfExists, KeyDir, NewFile, RefusalReason, SecretBytes, Staging,
     UserPath,
 };
 use staged::Staged;
@@ -54,12 +54,12 @@ impl Drop for Store {
 impl Store {
     /// The store in a folder that the user has named, which may not exist yet. It cannot open
     /// private keys.
-    pub fn open(dir: &UserPath) -> Result<Self, fs::Error> {
+    pub fn open(dir: &UserPath) -> Result<Self, fabkube_fs::Error> {
         Ok(Self::new(Dir::from_user_path(dir)?.held_open()))
     }
 
     /// Like [`Store::open`], for a command that uses or generates private keys.
-    pub fn open_for_private_keys(dir: &UserPath) -> Result<Self, fs::Error> {
+    pub fn open_for_private_keys(dir: &UserPath) -> Result<Self, fabkube_fs::Error> {
         let mut store = Self::open(dir)?;
         store.key_dir = Some(KeyDir::new(&store.dir));
         Ok(store)
@@ -97,14 +97,14 @@ impl Store {
     }
 
     /// Whether a file or folder exists. Fails like [`Dir::exists`].
-    pub fn exists(&self, relative_path: &Path) -> Result<bool, fs::Error> {
+    pub fn exists(&self, relative_path: &Path) -> Result<bool, fabkube_fs::Error> {
         self.staged()
             .and_then(|staged| staged.exists(relative_path))
             .map_or_else(|| self.dir.exists(relative_path), Ok)
     }
 
     /// The bytes of a file, or `None` if it does not exist.
-    pub fn read(&self, relative_path: &Path) -> Result<Option<Vec<u8>>, fs::Error> {
+    pub fn read(&self, relative_path: &Path) -> Result<Option<Vec<u8>>, fabkube_fs::Error> {
         if let Some(staged) = self.staged()
             && let Some(file) = staged.files.get(relative_path)
         {
@@ -118,7 +118,10 @@ impl Store {
 
     /// The bytes of a file that may contain a private key. `None` if it does not exist, or if it is
     /// a private key and the store does not come from [`Store::open_for_private_keys`].
-    pub fn read_secret(&self, relative_path: &Path) -> Result<Option<SecretBytes>, fs::Error> {
+    pub fn read_secret(
+        &self,
+        relative_path: &Path,
+    ) -> Result<Option<SecretBytes>, fabkube_fs::Error> {
         if let Some(staged) = self.staged()
             && let Some(staged_file) = staged.files.get(relative_path)
         {
@@ -136,14 +139,14 @@ impl Store {
     fn read_secret_from_disk(
         &self,
         relative_path: &Path,
-    ) -> Result<Option<SecretBytes>, fs::Error> {
+    ) -> Result<Option<SecretBytes>, fabkube_fs::Error> {
         if let Some(key_dir) = &self.key_dir {
             return key_dir.read(relative_path);
         }
 
         // Without access to private keys, the store treats their files as missing.
         let content = match self.dir.read(relative_path) {
-            Err(fs::Error::Refused(refusal))
+            Err(fabkube_fs::Error::Refused(refusal))
                 if matches!(refusal.reason, RefusalReason::KeyFile) =>
             {
                 None
@@ -162,7 +165,7 @@ impl Store {
     }
 
     /// The names in a folder, sorted; empty if it does not exist. Fails like [`Dir::list`].
-    pub fn list(&self, relative_path: &Path) -> Result<Vec<String>, fs::Error> {
+    pub fn list(&self, relative_path: &Path) -> Result<Vec<String>, fabkube_fs::Error> {
         let mut names = self.dir.list(relative_path)?;
         if let Some(staged) = self.staged() {
             staged.update_list(relative_path, &mut names);
@@ -172,7 +175,7 @@ impl Store {
 
     /// An unused name for a new folder at the top of the store: the first of today's
     /// [`dated_name`] names for `stem`.
-    pub fn unused_dated_folder(&self, stem: &str) -> Result<PathBuf, fs::Error> {
+    pub fn unused_dated_folder(&self, stem: &str) -> Result<PathBuf, fabkube_fs::Error> {
         let today = clock::now().date();
         let mut number = 1;
         loop {
@@ -185,17 +188,17 @@ impl Store {
     }
 
     /// Adds a new file, atomically. Fails if it exists.
-    pub fn add(&self, path: &Path, bytes: &[u8], mode: FileMode) -> Result<(), fs::Error> {
+    pub fn add(&self, path: &Path, bytes: &[u8], mode: FileMode) -> Result<(), fabkube_fs::Error> {
         self.write(NewFile { path, bytes, mode }, IfExists::Fail)
     }
 
     /// Replaces a public file, atomically. The caller must keep a copy of the old one first.
-    pub fn replace(&self, path: &Path, bytes: &[u8]) -> Result<(), fs::Error> {
+    pub fn replace(&self, path: &Path, bytes: &[u8]) -> Result<(), fabkube_fs::Error> {
         let mode = FileMode::Public;
         self.write(NewFile { path, bytes, mode }, IfExists::Replace)
     }
 
-    fn write(&self, file: NewFile<'_>, if_exists: IfExists) -> Result<(), fs::Error> {
+    fn write(&self, file: NewFile<'_>, if_exists: IfExists) -> Result<(), fabkube_fs::Error> {
         if self.is_staging() {
             return self.stage_file(file, if_exists);
         }
@@ -205,7 +208,7 @@ impl Store {
 
     /// Removes a file or a folder, if it exists; after [`Store::begin_staging`], only a file. The
     /// caller must keep a copy first.
-    pub fn remove(&self, relative_path: &Path) -> Result<(), fs::Error> {
+    pub fn remove(&self, relative_path: &Path) -> Result<(), fabkube_fs::Error> {
         if self.is_staging() {
             return self.stage_removal(relative_path);
         }
@@ -214,7 +217,11 @@ impl Store {
 
     /// Adds files to a folder, in this order, or atomically if the folder is new. The paths of the
     /// files are relative to it.
-    pub fn add_all(&self, relative_path: &Path, files: &[NewFile<'_>]) -> Result<Added, fs::Error> {
+    pub fn add_all(
+        &self,
+        relative_path: &Path,
+        files: &[NewFile<'_>],
+    ) -> Result<Added, fabkube_fs::Error> {
         if !self.exists(relative_path)? {
             if let Some(mut staged) = self.staged_mut() {
                 staged.add_folder(relative_path, files);
@@ -268,7 +275,7 @@ impl Store {
     }
 
     /// Flushes the added files to disk. Does nothing while changes are staged.
-    pub fn sync_to_disk(&self) -> Result<(), fs::Error> {
+    pub fn sync_to_disk(&self) -> Result<(), fabkube_fs::Error> {
         if self.is_staging() {
             Ok(())
         } else {

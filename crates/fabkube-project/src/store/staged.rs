@@ -1,7 +1,7 @@
 //! Changes of a store that stay in memory until they are committed. Reads see them at once.
 
 use super::Store;
-use crate::fs::{self, FileMode, IfExists, NewFile, SecretBytes};
+use fabkube_fs::{FileMode, IfExists, NewFile, SecretBytes};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -63,7 +63,7 @@ impl Change {
             Self::Write(file, _) => &file.path,
             Self::AddFolder(path, _) | Self::Remove(path) => path,
         };
-        fs::is_in_key_tree(path).then(|| path.iter().take(2).collect())
+        fabkube_fs::is_in_key_tree(path).then(|| path.iter().take(2).collect())
     }
 }
 
@@ -139,7 +139,7 @@ impl Store {
 
     /// Treats a file or folder on disk as missing, so that others can be added in its place. The
     /// caller must move it away before [`Store::commit`].
-    pub fn treat_as_missing(&self, path: &Path) -> Result<(), fs::Error> {
+    pub fn treat_as_missing(&self, path: &Path) -> Result<(), fabkube_fs::Error> {
         self.dir.writable_path(path)?;
         if self.exists(path)?
             && let Some(mut staged) = self.staged_mut()
@@ -169,7 +169,7 @@ impl Store {
         &self,
         file: NewFile<'_>,
         if_exists: IfExists,
-    ) -> Result<(), fs::Error> {
+    ) -> Result<(), fabkube_fs::Error> {
         file.mode
             .check_no_key_leak(&self.path(file.path), file.bytes)?;
         let original_content = match if_exists {
@@ -190,7 +190,7 @@ impl Store {
         Ok(())
     }
 
-    pub(super) fn stage_removal(&self, path: &Path) -> Result<(), fs::Error> {
+    pub(super) fn stage_removal(&self, path: &Path) -> Result<(), fabkube_fs::Error> {
         let original_content = self.read_secret(path)?;
         if let Some(mut staged) = self.staged_mut() {
             staged
@@ -206,7 +206,7 @@ impl Store {
     /// The first staged path that has changed on disk since this run read it; `None` if a commit is
     /// safe. Fails if the changes cannot be written. Call it with the store's lock, before
     /// [`Store::commit`].
-    pub fn find_conflict(&self) -> Result<Option<PathBuf>, fs::Error> {
+    pub fn find_conflict(&self) -> Result<Option<PathBuf>, fabkube_fs::Error> {
         let Some(staged) = self.staged().filter(|staged| !staged.changes.is_empty()) else {
             return Ok(None);
         };
@@ -231,7 +231,7 @@ impl Store {
 
     /// Writes the staged changes in their order, those of different orgs in parallel, and flushes
     /// them to the disk.
-    pub fn commit(&mut self) -> Result<(), fs::Error> {
+    pub fn commit(&mut self) -> Result<(), fabkube_fs::Error> {
         let Some(staged) = self.staged.take() else {
             return Ok(());
         };
@@ -263,7 +263,7 @@ impl Store {
         Ok(())
     }
 
-    fn apply(&self, change: &Change) -> Result<(), fs::Error> {
+    fn apply(&self, change: &Change) -> Result<(), fabkube_fs::Error> {
         if let Change::Remove(_) | Change::Write(_, IfExists::Replace) = change {
             // The copy of the old file must survive a power failure.
             self.sync_to_disk()?;

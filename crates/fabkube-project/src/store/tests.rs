@@ -1,7 +1,7 @@
 //! Tests of the store.
 
 use super::*;
-use crate::fs::testing::plain_path;
+use fabkube_fs::testing::plain_path;
 
 #[test]
 fn an_existing_file_is_never_overwritten() {
@@ -35,7 +35,7 @@ fn staged_files_are_readable_and_only_written_by_a_commit() {
     store.add(key, b"one", FileMode::Secret).unwrap();
     assert_eq!(store.read(key).unwrap().unwrap(), b"one");
     assert_eq!(store.list(Path::new("ca")).unwrap(), ["key"]);
-    assert!(fs::testing::walk(dir.path()).unwrap().is_empty());
+    assert!(fabkube_fs::testing::walk(dir.path()).unwrap().is_empty());
     assert_eq!(store.find_conflict().unwrap(), None);
     store.commit().unwrap();
     assert!(dir.path().join("ca/key").exists());
@@ -74,12 +74,15 @@ fn add_all_creates_or_extends_a_folder() {
     add_all(&[file("c/f", b"3")]).unwrap();
     assert!(add_all(&[file("c/g", b"4"), file("e", b"5")]).is_err());
     drop(store);
-    let paths = fs::testing::walk(dir.path()).unwrap();
+    let paths = fabkube_fs::testing::walk(dir.path()).unwrap();
     assert_eq!(
         paths,
         ["a/b/c/d", "a/b/c/f", "a/b/c/g", "a/b/e"].map(PathBuf::from)
     );
-    assert_eq!(fs::testing::read(&dir.path().join("a/b/e")).unwrap(), b"2");
+    assert_eq!(
+        fabkube_fs::testing::read(&dir.path().join("a/b/e")).unwrap(),
+        b"2"
+    );
     assert!(!dir.path().join(".fabkube-new").exists());
 }
 
@@ -92,8 +95,10 @@ fn replacement_is_staged_in_the_scratch_folder() {
     store.replace(path, b"new").unwrap();
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
     // Without the scratch folder, nothing is written beside the file instead.
-    store.lock_exclusive(&crate::diag::NoProgress).unwrap();
-    fs::testing::write(&dir.path().join(".fabkube-new"), b"").unwrap();
+    store
+        .lock_exclusive(&fabkube_diagnostics::NoProgress)
+        .unwrap();
+    fabkube_fs::testing::write(&dir.path().join(".fabkube-new"), b"").unwrap();
     assert!(store.replace(path, b"newer").is_err());
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
 }

@@ -2,7 +2,7 @@
 
 use super::placement::pod_section;
 use super::{ImageSettings, ResourceSettings, ServiceAccountSettings};
-use crate::yaml::Spanned;
+use fabkube_yaml::Spanned;
 use serde::Deserialize;
 
 /// `backup` in values.yaml: where backups are stored, and when they are made.

@@ -4,8 +4,8 @@ use super::placement::pod_section;
 use super::{
     ExposureSettings, ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings,
 };
-use crate::input::choices::CaLogLevel;
-use crate::yaml::{FreeMap, Spanned, VariantName};
+use crate::choices::CaLogLevel;
+use fabkube_yaml::{FreeMap, Spanned, VariantName};
 
 pod_section! {
     /// `ca` in values.yaml: an org's Fabric CA server. `user` and `initial_password` belong to its

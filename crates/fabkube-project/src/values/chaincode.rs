@@ -4,8 +4,8 @@ use super::placement::pod_section;
 use super::{
     EnvSettings, ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings,
 };
-use crate::input::choices::{PodAntiAffinity, RuntimeKind, Sharing};
-use crate::yaml::{FreeMap, OrderedMap, Spanned, VariantName};
+use crate::choices::{PodAntiAffinity, RuntimeKind, Sharing};
+use fabkube_yaml::{FreeMap, OrderedMap, Spanned, VariantName};
 use serde::Deserialize;
 
 pod_section! {

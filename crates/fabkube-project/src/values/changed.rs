@@ -1,8 +1,8 @@
 //! Lists the values in which the user's settings differ from the defaults.
 
 use super::{DEFAULTS_SOURCE_NAME, defaults};
-use crate::diag::{Place, Problems};
-use crate::yaml::{YamlContent, YamlNode};
+use fabkube_diagnostics::{Place, Problems};
+use fabkube_yaml::{YamlContent, YamlNode};
 
 /// A scalar or a list that the user has set, and that is neither empty nor the default.
 #[derive(Debug)]

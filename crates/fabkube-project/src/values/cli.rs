@@ -2,7 +2,7 @@
 
 use super::placement::pod_section;
 use super::{ImageSettings, ResourceSettings, ServiceAccountSettings};
-use crate::yaml::{FreeMap, Spanned};
+use fabkube_yaml::{FreeMap, Spanned};
 
 pod_section! {
     /// `cli` in values.yaml: an org's pod with Fabric's command line tools.

@@ -1,7 +1,7 @@
 //! How nodes and gateways are exposed outside the cluster.
 
-use crate::input::choices::{ExposeType, TrafficPolicy};
-use crate::yaml::{OrderedMap, Spanned, VariantName};
+use crate::choices::{ExposeType, TrafficPolicy};
+use fabkube_yaml::{OrderedMap, Spanned, VariantName};
 use serde::Deserialize;
 
 /// `expose` in values.yaml: how a node, a gateway or a Fabric CA is reached from outside the

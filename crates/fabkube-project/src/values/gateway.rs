@@ -1,8 +1,8 @@
 //! The settings of the Service for all peers of an org.
 
 use super::ExposureSettings;
-use crate::input::choices::SessionAffinityKind;
-use crate::yaml::{Spanned, VariantName};
+use crate::choices::SessionAffinityKind;
+use fabkube_yaml::{Spanned, VariantName};
 use serde::Deserialize;
 
 /// `gateway` in values.yaml: the Service for all peers of an org, which clients connect to.

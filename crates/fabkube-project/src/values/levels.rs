@@ -6,15 +6,15 @@ use super::{
     CaSettings, ChaincodeSettings, CliSettings, CouchDbSettings, ExposureSettings, GatewaySettings,
     NodeSettings, Settings,
 };
-use crate::diag::{Place, Problems};
-use crate::input::{STRICT, STRICT_BUT_PARTIAL};
 use crate::memo::Memo;
-use crate::yaml::{self, Spanned, Style, YamlContent, YamlNode};
+use crate::{STRICT, STRICT_BUT_PARTIAL};
+use fabkube_diagnostics::{Place, Problems};
+use fabkube_yaml::{Spanned, Style, YamlContent, YamlNode};
 use serde::de::DeserializeOwned;
 
 /// Reports unknown keys and wrong values in the user's values.
 pub fn check(values: &YamlNode, problems: &mut Problems) {
-    let _: Option<Settings> = yaml::read(values, STRICT, problems);
+    let _: Option<Settings> = fabkube_yaml::read(values, STRICT, problems);
 }
 
 /// The user's values merged with the defaults. Its methods merge the levels (general, org, node)
@@ -43,7 +43,7 @@ impl Values {
     /// they cannot be read; [`check`] reports why.
     pub fn read(mut tree: YamlNode) -> Option<Self> {
         quote_env_values(&mut tree, &[]);
-        let settings = yaml::read_ignoring_problems(&tree.clone().without_nulls(), STRICT)?;
+        let settings = fabkube_yaml::read_ignoring_problems(&tree.clone().without_nulls(), STRICT)?;
         Some(Self {
             settings,
             tree,
@@ -347,7 +347,7 @@ fn merge_levels<T: DeserializeOwned + Default, const N: usize>(
         return T::default();
     };
     levels.for_each(|level| tree.overlay(level));
-    yaml::read_ignoring_problems(
+    fabkube_yaml::read_ignoring_problems(
         &without_nulls_outside_security_contexts(tree),
         STRICT_BUT_PARTIAL,
     )

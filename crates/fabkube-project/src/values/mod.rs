@@ -7,7 +7,7 @@ mod chaincode;
 mod changed;
 mod cli;
 mod exposure;
-pub(super) mod forms;
+pub(crate) mod forms;
 mod gateway;
 mod levels;
 mod network_policies;
@@ -35,19 +35,19 @@ pub use operations::{
 pub use patches::{PatchSettings, TargetSettings};
 pub use placement::PlacementSettings;
 
-use crate::diag::Problems;
-use crate::input::choices::{
+use crate::choices::{
     Addressing, CouchDbLogLevel, DatabaseKind, JoinBy, NamespaceMode, PodAntiAffinity, PullPolicy,
     Rollout, SecretStoreKind, UserRole,
 };
-use crate::yaml::{self, FreeMap, OrderedMap, Spanned, VariantName, YamlNode};
+use fabkube_diagnostics::Problems;
+use fabkube_yaml::{FreeMap, OrderedMap, Spanned, VariantName, YamlNode};
 use placement::pod_section;
 use serde::Deserialize;
 use std::path::Path;
 use std::sync::OnceLock;
 
 /// The text of fabkube's embedded values.yaml, which has the default of every setting.
-pub const DEFAULT_VALUES_YAML: &str = include_str!("../../../../../values.yaml");
+pub const DEFAULT_VALUES_YAML: &str = include_str!("../../../../values.yaml");
 
 /// The file name that problems show for a default value.
 pub const DEFAULTS_SOURCE_NAME: &str = "values.yaml (fabkube's defaults)";
@@ -67,7 +67,7 @@ pub fn defaults(problems: &mut Problems) -> Option<YamlNode> {
         .map(|line| if is_comment(line) { "" } else { line })
         .collect::<Vec<_>>()
         .join("\n");
-    let tree = yaml::parse(Path::new(DEFAULTS_SOURCE_NAME), &text, problems)?;
+    let tree = fabkube_yaml::parse(Path::new(DEFAULTS_SOURCE_NAME), &text, problems)?;
     Some(TREE.get_or_init(|| tree).clone())
 }
 

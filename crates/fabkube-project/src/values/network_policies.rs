@@ -1,6 +1,6 @@
 //! `networkPolicies` in values.yaml. Sources are NetworkPolicyPeers of Kubernetes.
 
-use crate::yaml::{FreeMap, Spanned};
+use fabkube_yaml::{FreeMap, Spanned};
 use serde::Deserialize;
 
 /// The connections to allow, in addition to those between the network's pods.

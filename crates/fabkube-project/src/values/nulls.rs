@@ -2,7 +2,7 @@
 //! resets any other setting.
 
 use super::Settings;
-use crate::yaml::{self, Shape, YamlContent, YamlNode};
+use fabkube_yaml::{Shape, YamlContent, YamlNode};
 
 /// The fields that `_pod.yaml.j2` sets in the security context of a pod.
 const POD_FIELDS: &[&str] = &[
@@ -26,7 +26,7 @@ const CONTAINER_FIELDS: &[&str] = &[
 /// keys, which are reported later. An error means a mistake in the `Settings` struct.
 pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
     if values.has_null() {
-        remove_nulls(values, &yaml::shape_of::<Settings>()?);
+        remove_nulls(values, &fabkube_yaml::shape_of::<Settings>()?);
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The settings of metrics, operations ports and monitoring. Names follow Fabric where possible.
 
-use crate::input::choices::MetricsProvider;
-use crate::yaml::{OrderedMap, Spanned, VariantName};
+use crate::choices::MetricsProvider;
+use fabkube_yaml::{OrderedMap, Spanned, VariantName};
 use serde::Deserialize;
 
 #[derive(Clone, Debug, Default, Deserialize)]

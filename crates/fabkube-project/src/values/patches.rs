@@ -1,6 +1,6 @@
 //! `patches`, with the keys of Kustomize.
 
-use crate::yaml::{FreeForm, Spanned};
+use fabkube_yaml::{FreeForm, Spanned};
 use serde::Deserialize;
 
 #[derive(Clone, Debug, Default, Deserialize)]

@@ -1,8 +1,8 @@
 //! The settings that all pods have: where they run, their labels and annotations.
 
 use super::HostAliasSettings;
-use crate::input::choices::PodAntiAffinity;
-use crate::yaml::{FreeMap, Spanned, VariantName};
+use crate::choices::PodAntiAffinity;
+use fabkube_yaml::{FreeMap, Spanned, VariantName};
 
 /// Declares a section with the settings of all pods, and additional ones.
 macro_rules! pod_section {
@@ -12,14 +12,14 @@ macro_rules! pod_section {
         #[serde(default, rename_all = "camelCase")]
         pub struct $name {
             $(pub $field: $type,)*
-            pub node_selector: $crate::yaml::OrderedMap<$crate::yaml::Spanned<String>>,
-            pub tolerations: Vec<$crate::yaml::Spanned<$crate::input::values::TolerationSettings>>,
-            pub affinity: $crate::yaml::FreeMap,
-            pub priority_class_name: $crate::yaml::Spanned<String>,
-            pub pod_security_context: $crate::yaml::FreeMap,
-            pub security_context: $crate::yaml::FreeMap,
-            pub pod_labels: $crate::yaml::OrderedMap<$crate::yaml::Spanned<String>>,
-            pub pod_annotations: $crate::yaml::OrderedMap<$crate::yaml::Spanned<String>>,
+            pub node_selector: fabkube_yaml::OrderedMap<fabkube_yaml::Spanned<String>>,
+            pub tolerations: Vec<fabkube_yaml::Spanned<$crate::values::TolerationSettings>>,
+            pub affinity: fabkube_yaml::FreeMap,
+            pub priority_class_name: fabkube_yaml::Spanned<String>,
+            pub pod_security_context: fabkube_yaml::FreeMap,
+            pub security_context: fabkube_yaml::FreeMap,
+            pub pod_labels: fabkube_yaml::OrderedMap<fabkube_yaml::Spanned<String>>,
+            pub pod_annotations: fabkube_yaml::OrderedMap<fabkube_yaml::Spanned<String>>,
         }
     };
 }

@@ -1,21 +1,20 @@
 //! Chooses the cure that destroys least.
 
 use super::{Damage, NodeFault, is_known_to_lack_ledger};
-use crate::reconcile::action::{Action, Effect, Step};
-use crate::reconcile::hazard::Harm;
-use crate::reconcile::quorum::Quorum;
-use crate::reconcile::{Observed, RunScope};
-use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::action::{Action, Effect, Step};
+use crate::hazard::Harm;
+use crate::quorum::Quorum;
+use crate::{Observed, RunScope};
+use fabkube_channel::Membership;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
 
 /// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
 /// work, or still show damage.
 #[derive(Clone, Debug)]
-pub(crate) enum Cure<'a> {
+pub enum Cure<'a> {
     /// Deletes the databases that a node can rebuild from its own blocks.
     RebuildDatabases(&'a DesiredNode),
     /// Deletes all ledgers of a node, unless it has the last copy of a block.
@@ -27,7 +26,7 @@ pub(crate) enum Cure<'a> {
 /// Gives all other consenters of a channel the ledger and the Raft log of one. Raft logs from
 /// different times could not be combined.
 #[derive(Clone, Debug)]
-pub(crate) struct QuorumRecovery<'a> {
+pub struct QuorumRecovery<'a> {
     pub channel: &'a str,
     /// The consenter whose ledger is copied.
     pub survivor: &'a DesiredNode,
@@ -64,7 +63,7 @@ impl NodeFault {
 
 /// The next cures for the damage of nodes that this run manages. A node that is still damaged after
 /// a cure in `applied_cures` gets the next stronger one. Fails if a node has had all.
-pub(crate) fn next_cures<'a>(
+pub fn next_cures<'a>(
     scope: RunScope<'a>,
     observed: &Observed,
     damages: &[Damage],
@@ -266,7 +265,7 @@ impl QuorumRecovery<'_> {
 
 impl<'a> Cure<'a> {
     /// The nodes that must stop during the cure. In a quorum recovery, the survivor comes first.
-    pub(crate) fn nodes_to_stop(&self) -> Vec<&'a DesiredNode> {
+    pub fn nodes_to_stop(&self) -> Vec<&'a DesiredNode> {
         match self {
             Self::RebuildDatabases(node) | Self::DeleteLedgers(node) => vec![node],
             Self::QuorumRecovery(recovery) => {
@@ -276,7 +275,7 @@ impl<'a> Cure<'a> {
     }
 
     /// The damaged node, or the survivor of a quorum recovery.
-    pub(crate) fn main_node(&self) -> &'a DesiredNode {
+    pub fn main_node(&self) -> &'a DesiredNode {
         match self {
             Self::RebuildDatabases(node) | Self::DeleteLedgers(node) => node,
             Self::QuorumRecovery(recovery) => recovery.survivor,
@@ -284,7 +283,7 @@ impl<'a> Cure<'a> {
     }
 
     /// Describes the cure as a step of a plan: what it does, and what it loses.
-    pub(crate) fn to_step(&self, desired: &Desired) -> Step {
+    pub fn to_step(&self, desired: &Desired) -> Step {
         let node = self.main_node();
         let mut step = match self {
             Self::RebuildDatabases(_) => {

@@ -1,10 +1,10 @@
 //! Compares the hashes of all nodes of a channel, and decides which nodes are wrong.
 
 use super::{Damage, NodeFault};
-use crate::reconcile::Observed;
-use crate::reconcile::observed::ObservedLedger;
-use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode};
-use fabkube_model::network::Role;
+use crate::Observed;
+use crate::observed::ObservedLedger;
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode};
 use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,7 +35,7 @@ pub(super) fn find(
 /// damage: if a transaction only changes a key's endorsement policy, the hash covers the value as
 /// the database returns it, and CouchDB reformats JSON (fabric
 /// `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
-pub(crate) fn first_block_with_differing_hash(
+pub fn first_block_with_differing_hash(
     desired: &Desired,
     observed: &Observed,
     channel: &DesiredChannel,

@@ -3,22 +3,18 @@
 
 mod cure;
 mod forks;
-#[cfg(test)]
-mod tests;
 
-pub(crate) use cure::{Cure, QuorumRecovery, next_cures};
-pub(crate) use forks::first_block_with_differing_hash;
+pub use cure::{Cure, QuorumRecovery, next_cures};
+pub use forks::first_block_with_differing_hash;
 
-use super::Observed;
-use super::observed::{ObservedLedger, PodState, QueryResult};
-use super::quorum::Quorum;
-use crate::reconcile::RunScope;
-use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::observed::{ObservedLedger, PodState, QueryResult};
+use crate::quorum::Quorum;
+use crate::{Observed, RunScope};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, Key};
 use fabric_client::symptom::Symptom;
 use std::collections::BTreeMap;
 
@@ -73,7 +69,7 @@ pub enum NodeFault {
 }
 
 /// All damage that an observation proves. Each cause is reported once.
-pub(crate) fn diagnose(scope: RunScope<'_>, observed: &Observed) -> Vec<Damage> {
+pub fn diagnose(scope: RunScope<'_>, observed: &Observed) -> Vec<Damage> {
     let desired = scope.desired;
     let mut damages: Vec<_> = desired
         .nodes

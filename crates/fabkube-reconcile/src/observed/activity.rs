@@ -1,9 +1,9 @@
 //! Jobs, other runs of fabkube, and whatever else only the status reads.
 
-use crate::reconcile::history;
-use fabkube_generate::crypto::Certificate;
-use fabkube_generate::desired::Key;
-use fabkube_model::advice::Advice;
+use crate::history;
+use fabkube_crypto::Certificate;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_pipeline::desired::Key;
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 

@@ -1,8 +1,8 @@
 //! The definitions of a chaincode that a channel has committed, or that orgs have approved.
 
 use super::QueryResult;
-use fabkube_generate::channel::definition_yaml;
-use fabkube_generate::desired;
+use fabkube_channel::definition_yaml;
+use fabkube_pipeline::desired;
 use fabric_client::peer::Approvals;
 use fabric_proto::rpc::lifecycle;
 use std::collections::BTreeMap;

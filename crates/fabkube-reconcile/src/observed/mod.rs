@@ -8,12 +8,12 @@ pub use activity::{ClusterActivity, JobState, ObservedCronJob, ObservedJob, Sche
 pub use chaincode::{ObservedChaincode, ObservedDefinition, OrgApprovals, collections_by_name};
 pub use secrets::{Controller, StaleSecret};
 
-use super::record::{PublishedSignature, Record};
-use crate::reconcile::RunScope;
-use fabkube_generate::channel::{Comparison, ForeignRight, Membership, RunningConfig};
-use fabkube_generate::desired::{self, Key, ObjectKey, ProjectFacts};
-use fabkube_model::diag::Problem;
-use fabkube_model::network::{FabricVersion, names, parse_quantity};
+use crate::RunScope;
+use crate::record::{PublishedSignature, Record};
+use fabkube_channel::{Comparison, ForeignRight, Membership, RunningConfig};
+use fabkube_diagnostics::Problem;
+use fabkube_network::{FabricVersion, names, parse_quantity};
+use fabkube_pipeline::desired::{self, Key, ObjectKey, ProjectFacts};
 use fabric_client::symptom::FailedDial;
 use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
@@ -181,7 +181,7 @@ pub struct Claim {
 
 impl Observed {
     /// The height of a channel; 0 if no node has shown it.
-    pub(crate) fn channel_height(&self, name: &str) -> u64 {
+    pub fn channel_height(&self, name: &str) -> u64 {
         self.channels.get(name).map_or(0, |channel| channel.height)
     }
 

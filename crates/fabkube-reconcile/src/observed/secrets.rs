@@ -1,7 +1,7 @@
 //! Secrets that another controller owns.
 
 use super::{ObjectState, Observed};
-use fabkube_generate::desired::Key;
+use fabkube_pipeline::desired::Key;
 use std::collections::BTreeSet;
 
 /// The object from which a controller creates a Secret, such as an ExternalSecret.

@@ -2,13 +2,12 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
-use crate::reconcile::{Observed, RunScope};
-use fabkube_generate::desired::Key;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::names;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::action::{Action, ActionKind, Effect, Step, Wait};
+use crate::{Observed, RunScope};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::names;
+use fabkube_pipeline::desired::Key;
 use std::collections::BTreeSet;
 
 /// The problem to report if a bundle in the cluster was rendered from other files, or if an agent

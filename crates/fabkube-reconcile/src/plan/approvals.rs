@@ -8,11 +8,11 @@ use super::draft::Draft;
 use super::planner::Planner;
 use super::rollout::Rollout;
 use super::view::ChannelView;
-use crate::reconcile::action::{Action, LifecycleCall, Step};
-use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::record::RecordedApprovals;
-use fabkube_generate::desired::{DesiredChaincode, DesiredNode, Digests, Key, NO_PACKAGE};
-use fabkube_model::network::names;
+use crate::action::{Action, LifecycleCall, Step};
+use crate::hazard::{Harm, Hazard};
+use crate::record::RecordedApprovals;
+use fabkube_network::names;
+use fabkube_pipeline::desired::{DesiredChaincode, DesiredNode, Digests, Key, NO_PACKAGE};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::BTreeMap;
 

@@ -3,11 +3,11 @@
 use super::draft::{Draft, Plan};
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
-use crate::reconcile::observed::{ObjectState, ObservedLedger};
-use crate::reconcile::record::Record;
-use fabkube_generate::desired::{DIGEST_FORMAT, DesiredNode, Key};
-use fabkube_model::network::{CreatedBy, Role};
+use crate::action::{Action, ActionKind, Effect, Step, Wait};
+use crate::observed::{ObjectState, ObservedLedger};
+use crate::record::Record;
+use fabkube_network::{CreatedBy, Role};
+use fabkube_pipeline::desired::{DIGEST_FORMAT, DesiredNode, Key};
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
 

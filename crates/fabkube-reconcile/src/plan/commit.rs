@@ -2,9 +2,9 @@
 
 use super::planner::Planner;
 use super::rollout::Rollout;
-use crate::reconcile::action::{LifecycleCall, Step, Wait};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::network::Rule;
+use crate::action::{LifecycleCall, Step, Wait};
+use fabkube_network::Rule;
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::BTreeSet;
 

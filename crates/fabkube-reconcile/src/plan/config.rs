@@ -5,17 +5,14 @@ use super::draft::Draft;
 use super::groups::DifferencesByGroup;
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::reconcile::action::{Effect, Step};
-use crate::reconcile::control::foreign_rights;
-use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::record::{DifferenceOrigin, Record};
-use fabkube_generate::channel::{
-    Comparison, ConsensusState, Edit, SettingKey, SettingPart, UpdateGroup,
-};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::action::{Effect, Step};
+use crate::control::foreign_rights;
+use crate::hazard::{Harm, Hazard};
+use crate::record::{DifferenceOrigin, Record};
+use fabkube_channel::{Comparison, ConsensusState, Edit, SettingKey, SettingPart, UpdateGroup};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_pipeline::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 /// A setting that differs between a channel and the files. A digest is `None` if the setting does

@@ -13,12 +13,12 @@ use super::difference::{Difference, is_consenter_entry_for, workload_at};
 use super::draft::Draft;
 use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
-use crate::reconcile::action::{Effect, Step, Wait};
-use crate::reconcile::quorum::Vote;
-use fabkube_generate::channel::{Operation, SettingKey, SettingPart};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::list_at_most;
+use crate::action::{Effect, Step, Wait};
+use crate::quorum::Vote;
+use fabkube_channel::{Operation, SettingKey, SettingPart};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_pipeline::desired::DesiredNode;
 
 /// When the update of a consenter runs, compared with the others of its channel.
 #[derive(Clone, Copy)]

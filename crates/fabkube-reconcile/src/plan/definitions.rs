@@ -3,13 +3,13 @@
 use super::difference::overwrite_harm;
 use super::draft::Draft;
 use super::view::ChannelView;
-use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::observed::{self, ObservedDefinition, collections_by_name};
-use crate::reconcile::record::DifferenceOrigin;
-use fabkube_generate::channel::{definition_digest, msp_ids};
-use fabkube_generate::desired::DesiredChaincode;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Lifecycle;
+use crate::hazard::{Harm, Hazard};
+use crate::observed::{self, ObservedDefinition, collections_by_name};
+use crate::record::DifferenceOrigin;
+use fabkube_channel::{definition_digest, msp_ids};
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_network::Lifecycle;
+use fabkube_pipeline::desired::DesiredChaincode;
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 

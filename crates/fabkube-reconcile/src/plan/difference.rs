@@ -1,13 +1,11 @@
 //! One setting that differs between a channel and the files.
 
-use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::record::DifferenceOrigin;
-use fabkube_generate::channel::{
-    MspPart, Operation, Setting, SettingHazard, SettingKey, SettingPart,
-};
-use fabkube_generate::desired::{DesiredNode, DesiredOrg, Key};
-use fabkube_model::network::Rule;
-use fabkube_model::words::list_at_most;
+use crate::hazard::{Harm, Hazard};
+use crate::record::DifferenceOrigin;
+use fabkube_channel::{MspPart, Operation, Setting, SettingHazard, SettingKey, SettingPart};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_network::Rule;
+use fabkube_pipeline::desired::{DesiredNode, DesiredOrg, Key};
 use std::collections::BTreeSet;
 
 /// A setting that differs between a channel's running configuration and the files.

@@ -3,9 +3,9 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
-use fabkube_generate::desired::{Digests, Key};
-use fabkube_model::network::names;
+use crate::action::{Action, ActionKind, Effect, Step, Wait};
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Digests, Key};
 use std::collections::BTreeMap;
 
 impl<'a> Planner<'a> {

@@ -1,11 +1,11 @@
 //! A plan, and its part for one channel while that is being planned.
 
-use crate::reconcile::action::{Step, Wait};
-use crate::reconcile::damage::Damage;
-use crate::reconcile::hazard::HazardId;
-use crate::reconcile::record::Record;
-use fabkube_generate::desired::{DesiredNode, Key};
-use fabkube_model::diag::Problem;
+use crate::action::{Step, Wait};
+use crate::damage::Damage;
+use crate::hazard::HazardId;
+use crate::record::Record;
+use fabkube_diagnostics::Problem;
+use fabkube_pipeline::desired::{DesiredNode, Key};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps that bring the network in line with the files, and the problems that are in the way.
@@ -50,7 +50,7 @@ impl Plan {
     }
 
     /// Whether any step can start now.
-    pub(crate) fn has_ready_steps(&self) -> bool {
+    pub fn has_ready_steps(&self) -> bool {
         self.ready_steps().next().is_some()
     }
 
@@ -85,7 +85,7 @@ impl Plan {
     }
 
     /// A plan without steps, and with these refusals.
-    pub(crate) fn from_refusals(refusals: impl IntoIterator<Item = Problem>) -> Self {
+    pub fn from_refusals(refusals: impl IntoIterator<Item = Problem>) -> Self {
         Self {
             refusals: refusals.into_iter().collect(),
             ..Self::default()

@@ -5,7 +5,7 @@
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::ChannelView;
-use fabkube_generate::channel::{ChannelSettings, SettingContent};
+use fabkube_channel::{ChannelSettings, SettingContent};
 use std::collections::BTreeSet;
 
 /// The orderers' addresses, each with the value that lists it.

@@ -1,20 +1,19 @@
 //! Reasons to change nothing at all: another network, missing keys, or a jump between versions.
 
 use super::planner::Planner;
-use crate::reconcile::observed::ObjectState;
-use crate::reconcile::owner::{LedgerVerdict, VolumeOwner, fetch_genesis_help, other_network_help};
-use crate::reconcile::{Observed, PlanInput};
-use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{Desired, DesiredNode};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{FabricVersion, Role};
-use fabkube_model::{advice, command};
+use crate::observed::ObjectState;
+use crate::owner::{LedgerVerdict, VolumeOwner, fetch_genesis_help, other_network_help};
+use crate::{Observed, PlanInput};
+use fabkube_channel::Membership;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::{FabricVersion, Role};
+use fabkube_pipeline::desired::{Desired, DesiredNode};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 
 /// The problem to report if the cluster has another network, or a node has another channel with the
 /// same name; otherwise `None`. The ledgers outweigh the genesis blocks in the marks.
-pub(crate) fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
+pub fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
     let desired = &input.desired;
     let VolumeOwner::OtherGenesisBlocks(volume) = observed.volume_owner(desired) else {
         return other_network_problem(desired, observed)

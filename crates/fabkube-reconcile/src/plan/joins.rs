@@ -3,15 +3,14 @@
 use super::draft::{Draft, Plan};
 use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
-use crate::reconcile::action::{Action, Effect, JoinSource, Step, Wait};
-use crate::reconcile::hazard::Harm;
-use crate::reconcile::owner::recreate_network_help;
-use crate::reconcile::unrecorded::{is_unrecorded, unrecorded_channel_problem};
-use fabkube_generate::channel::{Comparison, Setting, SettingPart};
-use fabkube_generate::desired::{DesiredNode, Key};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{CreatedBy, JoinBy, Role};
-use fabkube_model::{advice, command};
+use crate::action::{Action, Effect, JoinSource, Step, Wait};
+use crate::hazard::Harm;
+use crate::owner::recreate_network_help;
+use crate::unrecorded::{is_unrecorded, unrecorded_channel_problem};
+use fabkube_channel::{Comparison, Setting, SettingPart};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::{CreatedBy, JoinBy, Role};
+use fabkube_pipeline::desired::{DesiredNode, Key};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps by which orderers leave channels, and the channels that each peer has to leave.

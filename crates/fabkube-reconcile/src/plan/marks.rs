@@ -2,9 +2,9 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
-use crate::reconcile::owner::LedgerVerdict;
-use fabkube_generate::desired::DesiredNode;
+use crate::action::{Action, ActionKind, Effect, Step, Wait};
+use crate::owner::LedgerVerdict;
+use fabkube_pipeline::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

@@ -5,14 +5,12 @@ use super::difference::Difference;
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::reconcile::action::Step;
-use crate::reconcile::hazard::Harm;
-use crate::reconcile::record::Migration;
-use fabkube_generate::channel::OrdererType::{Bft, Kafka, Raft, Solo};
-use fabkube_generate::channel::{
-    ChannelSettings, Comparison, ConsensusState, Edit, SettingKey, SettingPart,
-};
-use fabkube_model::diag::{Code, Problem};
+use crate::action::Step;
+use crate::hazard::Harm;
+use crate::record::Migration;
+use fabkube_channel::OrdererType::{Bft, Kafka, Raft, Solo};
+use fabkube_channel::{ChannelSettings, Comparison, ConsensusState, Edit, SettingKey, SettingPart};
+use fabkube_diagnostics::{Code, Problem};
 use std::collections::BTreeSet;
 
 fn consensus_type_key() -> SettingKey {

@@ -5,7 +5,7 @@
 //! [`plan`] calls the stages in order. Each reads the `Planner`, which never changes, and
 //! returns its part of the plan.
 //!
-//! [`Wait`]: super::action::Wait
+//! [`Wait`]: crate::action::Wait
 
 mod draft;
 mod planner;
@@ -35,18 +35,14 @@ mod restarts;
 mod rollout;
 mod secrets;
 mod signatures;
-#[cfg(test)]
-pub(crate) mod tests;
 mod unread;
 mod unrecorded;
 
 pub use draft::Plan;
-pub(crate) use guards::other_ledgers_problem;
-pub use guards::other_network_problem;
+pub use guards::{other_ledgers_problem, other_network_problem};
 
-use super::damage::Damage;
-use super::{Observed, control, older};
-use crate::reconcile::PlanInput;
+use crate::damage::Damage;
+use crate::{Observed, PlanInput, control, older};
 use planner::Planner;
 use restarts::RestartReasons;
 

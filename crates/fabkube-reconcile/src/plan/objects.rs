@@ -4,14 +4,13 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::reconcile::action::{Action, Effect, Step};
-use crate::reconcile::hazard::Harm;
-use crate::reconcile::observed::{ObjectChange, ObjectState, PackageUse};
-use fabkube_generate::channel::Setting;
-use fabkube_generate::desired::{CouchDbLocation, Key, ObjectKey};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{JoinBy, Role, names, parse_quantity};
-use fabkube_model::{advice, command};
+use crate::action::{Action, Effect, Step};
+use crate::hazard::Harm;
+use crate::observed::{ObjectChange, ObjectState, PackageUse};
+use fabkube_channel::Setting;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::{JoinBy, Role, names, parse_quantity};
+use fabkube_pipeline::desired::{CouchDbLocation, Key, ObjectKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps for objects that differ from their manifests.

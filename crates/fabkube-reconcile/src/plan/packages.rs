@@ -2,8 +2,8 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::{Action, Effect, Step, Wait};
-use fabkube_generate::desired::DesiredNode;
+use crate::action::{Action, Effect, Step, Wait};
+use fabkube_pipeline::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

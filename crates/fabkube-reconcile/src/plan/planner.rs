@@ -1,11 +1,9 @@
 //! The input of a plan, and the questions about nodes that all stages ask.
 
-use crate::reconcile::damage::{Damage, diagnose};
-use crate::reconcile::observed::{
-    ObjectChange, ObjectState, ObservedLedger, ObservedPod, PodState,
-};
-use crate::reconcile::{Observed, PlanInput, RunScope};
-use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload, Key, ObjectKey, PlanFacts};
+use crate::damage::{Damage, diagnose};
+use crate::observed::{ObjectChange, ObjectState, ObservedLedger, ObservedPod, PodState};
+use crate::{Observed, PlanInput, RunScope};
+use fabkube_pipeline::desired::{Desired, DesiredNode, DesiredWorkload, Key, ObjectKey, PlanFacts};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The path prefix of the fields in a workload's pod template. Other fields, such as the workload's

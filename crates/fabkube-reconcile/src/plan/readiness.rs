@@ -2,9 +2,9 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::{Action, Effect, Step};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::Role;
+use crate::action::{Action, Effect, Step};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::Key;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

@@ -4,12 +4,12 @@
 use super::draft::Plan;
 use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
-use crate::reconcile::action::{Action, Effect, Step, Wait};
-use crate::reconcile::hazard::Harm;
-use crate::reconcile::observed::{ObservedLedger, PodState, Runnable};
-use crate::reconcile::quorum::Vote;
-use fabkube_generate::desired::{DesiredNode, Key};
-use fabkube_model::network::Role;
+use crate::action::{Action, Effect, Step, Wait};
+use crate::hazard::Harm;
+use crate::observed::{ObservedLedger, PodState, Runnable};
+use crate::quorum::Vote;
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{DesiredNode, Key};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Why nodes restart, besides old settings.

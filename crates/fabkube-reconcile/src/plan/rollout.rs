@@ -2,9 +2,9 @@
 
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::reconcile::action::{Action, Effect, LifecycleCall, Step};
-use crate::reconcile::observed::{self, Runnable};
-use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
+use crate::action::{Action, Effect, LifecycleCall, Step};
+use crate::observed::{self, Runnable};
+use fabkube_pipeline::desired::{DesiredChaincode, DesiredNode};
 use fabric_proto::common::Empty;
 use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition, LocalPackage};
 use std::collections::BTreeMap;

@@ -3,14 +3,13 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::Step;
-use crate::reconcile::observed::Controller;
-use fabkube_generate::desired::Key;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::Role;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::action::Step;
+use crate::observed::Controller;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::Key;
 use std::collections::BTreeMap;
 
 impl Planner<'_> {

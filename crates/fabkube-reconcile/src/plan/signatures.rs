@@ -5,11 +5,11 @@ use super::difference::{Difference, is_consenter_entry_for};
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::reconcile::action::{Action, Effect, Step, UpdateDelivery, Wait};
-use crate::reconcile::record::{DifferenceOrigin, PublishedSignature};
-use fabkube_generate::channel::{Edit, SettingKey, SettingPart};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::network::Rule;
+use crate::action::{Action, Effect, Step, UpdateDelivery, Wait};
+use crate::record::{DifferenceOrigin, PublishedSignature};
+use fabkube_channel::{Edit, SettingKey, SettingPart};
+use fabkube_network::Rule;
+use fabkube_pipeline::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {

@@ -2,7 +2,7 @@
 
 use super::planner::Planner;
 use super::view::ChannelView;
-use fabkube_generate::desired::DesiredNode;
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 
 impl ChannelView<'_> {

@@ -3,10 +3,10 @@
 
 use super::definitions::key_in_record;
 use super::view::ChannelView;
-use crate::reconcile::record::{DifferenceOrigin, Record};
-use fabkube_generate::channel::SettingKey;
-use fabkube_generate::desired::DesiredChaincode;
-use fabkube_model::network::CreatedBy;
+use crate::record::{DifferenceOrigin, Record};
+use fabkube_channel::SettingKey;
+use fabkube_network::CreatedBy;
+use fabkube_pipeline::desired::DesiredChaincode;
 
 impl<'a> ChannelView<'a> {
     /// The record in the cluster, unless it is [provisional](Record::is_provisional).

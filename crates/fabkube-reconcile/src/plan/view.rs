@@ -1,13 +1,13 @@
 //! What is known about one channel.
 
 use super::planner::{LedgerPresence, Planner};
-use crate::reconcile::action::Wait;
-use crate::reconcile::observed::{self, ObservedLedger, PodState};
-use crate::reconcile::quorum::{Quorum, is_consenter};
-use crate::reconcile::record::{DifferenceOrigin, Record};
-use fabkube_generate::channel::{ChannelSettings, Comparison, Membership, Setting};
-use fabkube_generate::desired::{DesiredChannel, DesiredNode, Digests, GenesisFacts};
-use fabkube_model::network::{CreatedBy, Role};
+use crate::action::Wait;
+use crate::observed::{self, ObservedLedger, PodState};
+use crate::quorum::{Quorum, is_consenter};
+use crate::record::{DifferenceOrigin, Record};
+use fabkube_channel::{ChannelSettings, Comparison, Membership, Setting};
+use fabkube_network::{CreatedBy, Role};
+use fabkube_pipeline::desired::{DesiredChannel, DesiredNode, Digests, GenesisFacts};
 use std::collections::BTreeSet;
 
 /// One channel as a plan sees it: in the files, at the nodes, and in the records.

@@ -2,15 +2,14 @@
 
 use super::findings::advises_new_genesis_blocks;
 use super::{Cause, Diagnosis};
-use crate::reconcile::Observed;
-use crate::reconcile::history::{HistoryEntry, RunOutcome};
-use crate::reconcile::observed::{JobState, ObservedJob};
-use crate::reconcile::owner::{VolumeOwner, recreate_network_help};
-use fabkube_generate::desired::{Desired, Key};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::Code;
-use fabkube_model::network::names;
-use fabkube_model::{advice, command};
+use crate::Observed;
+use crate::history::{HistoryEntry, RunOutcome};
+use crate::observed::{JobState, ObservedJob};
+use crate::owner::{VolumeOwner, recreate_network_help};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, advice, command};
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Desired, Key};
 use std::slice;
 
 pub(super) const MAX_REASON_CHARS: usize = 400;

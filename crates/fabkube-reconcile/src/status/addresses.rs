@@ -1,9 +1,9 @@
 //! External hosts of orderers that pods cannot reach.
 
 use super::{Diagnosis, Finding};
-use fabkube_generate::desired::Key;
-use fabkube_model::network::{Role, addresses};
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::{Role, addresses};
+use fabkube_pipeline::desired::Key;
 use fabric_client::symptom::FailedDial;
 use std::slice;
 

@@ -2,11 +2,11 @@
 
 use super::activity::MAX_REASON_CHARS;
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
-use fabkube_generate::desired::Key;
-use fabkube_model::advice::Advice;
-use fabkube_model::network::backup::overdue_after;
-use fabkube_model::{advice, command};
+use crate::observed::{JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::backup::overdue_after;
+use fabkube_pipeline::desired::Key;
 use std::slice;
 use time::OffsetDateTime;
 

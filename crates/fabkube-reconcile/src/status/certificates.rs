@@ -2,10 +2,10 @@
 //! have come back.
 
 use super::{Cause, Diagnosis};
-use crate::reconcile::older;
-use fabkube_generate::crypto::EntryRole;
-use fabkube_model::advice::Advice;
-use fabkube_model::{advice, command};
+use crate::older;
+use fabkube_crypto::EntryRole;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use time::{Duration, OffsetDateTime};

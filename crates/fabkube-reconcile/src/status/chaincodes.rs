@@ -1,11 +1,11 @@
 //! The definition, the approvals, the packages and the endorsers of a chaincode.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{self, ObservedDefinition, ObservedWorkload, Runnable};
-use fabkube_generate::desired::{DesiredChaincode, DesiredChannel};
-use fabkube_model::advice::Advice;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::observed::{self, ObservedDefinition, ObservedWorkload, Runnable};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel};
 use serde::Serialize;
 use std::collections::BTreeMap;
 

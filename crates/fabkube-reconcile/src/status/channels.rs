@@ -1,12 +1,12 @@
 //! The quorum, the leader, the heights and the anchor peers of a channel.
 
 use super::{Cause, Diagnosis};
-use crate::reconcile::control;
-use crate::reconcile::quorum::{self, Vote};
-use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{DesiredChannel, DesiredNode};
-use fabkube_model::words::{count, list_at_most};
-use fabkube_model::{advice, command};
+use crate::control;
+use crate::quorum::{self, Vote};
+use fabkube_channel::Membership;
+use fabkube_diagnostics::words::{count, list_at_most};
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::desired::{DesiredChannel, DesiredNode};
 use fabric_client::Error;
 use serde::Serialize;
 

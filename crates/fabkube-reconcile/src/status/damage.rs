@@ -1,9 +1,9 @@
 //! Ledgers that have forked, or have lost data.
 
 use super::{Cause, Diagnosis, Finding, FindingSeverity};
-use crate::reconcile::damage::{self, Damage};
-use fabkube_generate::desired::DesiredChannel;
-use fabkube_model::{advice, command};
+use crate::damage::{self, Damage};
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::desired::DesiredChannel;
 
 impl Diagnosis<'_> {
     /// Reports forks and lost data. Call it before the other checks of nodes and channels, because

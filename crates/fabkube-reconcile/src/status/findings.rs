@@ -1,6 +1,6 @@
 //! Problems of a running network, with their causes and remedies.
 
-use fabkube_model::advice::Advice;
+use fabkube_diagnostics::advice::Advice;
 use serde::Serialize;
 use std::collections::BTreeSet;
 

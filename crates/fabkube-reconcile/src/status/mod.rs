@@ -13,8 +13,6 @@ mod nodes;
 mod pods;
 mod rendered;
 mod workloads;
-#[cfg(test)]
-mod tests;
 
 pub(crate) use certificates::CertificateStatus;
 pub use chaincodes::ChaincodeStatus;
@@ -23,10 +21,9 @@ pub use findings::{Cause, Finding, FindingSeverity};
 pub use nodes::NodeStatus;
 pub use rendered::RenderedFiles;
 
-use super::Observed;
-use crate::reconcile::RunScope;
-use fabkube_generate::desired::{Desired, DesiredNode, ProjectFacts};
-use fabkube_model::command;
+use crate::{Observed, RunScope};
+use fabkube_diagnostics::command;
+use fabkube_pipeline::desired::{Desired, DesiredNode, ProjectFacts};
 use findings::Findings;
 use serde::Serialize;
 use time::OffsetDateTime;

@@ -1,14 +1,14 @@
 //! Nodes that do not answer, or lack their channels.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::history::RunOutcome;
-use crate::reconcile::observed::{JobState, ObservedWorkload, PodState};
-use crate::reconcile::unrecorded::{adoption_help, is_unrecorded};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::advice::Advice;
-use fabkube_model::network::Role;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use crate::history::RunOutcome;
+use crate::observed::{JobState, ObservedWorkload, PodState};
+use crate::unrecorded::{adoption_help, is_unrecorded};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use serde::Serialize;
 

@@ -1,12 +1,12 @@
 //! Why a pod does not run, and what helps.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{ObservedPod, PodState};
-use fabkube_generate::desired::Key;
-use fabkube_model::advice::Advice;
-use fabkube_model::input::sources::PORT;
-use fabkube_model::network::ImageBuild;
-use fabkube_model::{advice, command};
+use crate::observed::{ObservedPod, PodState};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::ImageBuild;
+use fabkube_pipeline::desired::Key;
+use fabkube_project::sources::PORT;
 use std::collections::BTreeMap;
 
 /// The phrases with which container runtimes and the kubelet report a pull that will never succeed.

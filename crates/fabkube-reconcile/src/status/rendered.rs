@@ -3,12 +3,12 @@
 use super::activity::awaits_apply;
 use super::findings::Findings;
 use super::{Cause, Finding, Health, Status};
-use crate::reconcile::Observed;
-use crate::reconcile::observed::JobState;
-use fabkube_generate::desired::{Desired, DesiredChannel, Digests, Key, SettingDigests};
-use fabkube_model::advice::Advice;
-use fabkube_model::network::names;
-use fabkube_model::{advice, command};
+use crate::Observed;
+use crate::observed::JobState;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Desired, DesiredChannel, Digests, Key, SettingDigests};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The files as `render` prints them, for a status that waits until the network has them.

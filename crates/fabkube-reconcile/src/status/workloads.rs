@@ -1,11 +1,11 @@
 //! Problems that Kubernetes shows: other networks, and missing or outdated workloads.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{JobState, PodState};
-use crate::reconcile::owner::{ForeignVolume, VolumeOwner, other_network_help};
-use fabkube_generate::desired;
-use fabkube_model::advice::Advice;
-use fabkube_model::{advice, command};
+use crate::observed::{JobState, PodState};
+use crate::owner::{ForeignVolume, VolumeOwner, other_network_help};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::desired;
 use fabric_client::Error;
 use std::slice;
 

@@ -1,11 +1,12 @@
 //! Tests of how damaged ledgers are found.
 
-use super::*;
-use crate::reconcile::observed::ObservedLedger;
-use crate::reconcile::plan::tests::Case;
-use crate::reconcile::status::{Health, Status};
-use crate::simulation::files::key;
-use fabkube_generate::desired::CouchDbLocation;
+use crate::plan::Case;
+use fabkube_diagnostics::Problem;
+use fabkube_pipeline::desired::CouchDbLocation;
+use fabkube_reconcile::damage::*;
+use fabkube_reconcile::observed::{ObservedLedger, PodState};
+use fabkube_reconcile::status::{Health, Status};
+use fabkube_simulation::files::key;
 use fabric_proto::block::BlockHashes;
 use std::collections::BTreeMap;
 
@@ -53,7 +54,7 @@ impl Case {
 
     /// The subjects of the damage. Neither the plan nor the status may hide it.
     fn damaged(&self) -> Vec<String> {
-        let plan = crate::reconcile::plan(&self.input, &self.observed);
+        let plan = fabkube_reconcile::plan(&self.input, &self.observed);
         let now = time::OffsetDateTime::UNIX_EPOCH;
         let status = Status::new(self.input.scope(), &self.input.project, &self.observed, now);
         assert!(plan.damage.is_empty() || !plan.is_empty() && status.health == Health::Unhealthy);

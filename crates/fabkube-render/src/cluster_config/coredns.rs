@@ -1,7 +1,7 @@
 //! CoreDNS rules that resolve the hosts of a network to the Services of its nodes.
 
 use super::hosts::DnsNames;
-use fabkube_model::network::Network;
+use fabkube_network::Network;
 
 /// The lines for a Corefile, between two comments with the network's name; none if no host needs a
 /// rule. `rewrite name exact` restores the requested name in the answer (CoreDNS,

@@ -1,7 +1,7 @@
 //! Finds the hosts of a network that the cluster's DNS must resolve to Services, and those that it
 //! leaves to external DNS.
 
-use fabkube_model::network::{Consensus, HostPort, Network, addresses};
+use fabkube_network::{Consensus, HostPort, Network, addresses};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 

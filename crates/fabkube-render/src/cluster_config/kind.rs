@@ -1,7 +1,6 @@
 //! A configuration (`kind.x-k8s.io/v1alpha4`) for kind, which runs clusters in containers:
 //! <https://kind.sigs.k8s.io>.
 
-use fabkube_model::yaml;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -82,7 +81,7 @@ impl KindCluster<'_> {
 }
 
 fn yaml_text(value: &impl Serialize) -> Result<String, String> {
-    Ok(yaml::to_text(&yaml::to_value(value)?))
+    Ok(fabkube_yaml::to_text(&fabkube_yaml::to_value(value)?))
 }
 
 #[cfg(test)]

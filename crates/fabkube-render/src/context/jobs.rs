@@ -1,17 +1,17 @@
 //! The variables of pods that act as administrators.
 
 use super::ScopeBuilder;
-use crate::render::scope::variable;
-use crate::render::{Scope, ScopeKind};
-use fabkube_model::network::agent::{Agent, admin_folder};
-use fabkube_model::network::{OrgId, names};
+use crate::scope::variable;
+use crate::{Scope, ScopeKind};
+use fabkube_network::agent::{Agent, admin_folder};
+use fabkube_network::{OrgId, names};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The maximum size of the files in one ConfigMap, in bytes. It is far below Kubernetes' limit,
 /// because `kubectl apply` copies the whole ConfigMap into an annotation.
-pub(crate) const MAX_CONFIG_MAP_SIZE: usize = 100 * 1024;
+pub const MAX_CONFIG_MAP_SIZE: usize = 100 * 1024;
 
 /// The scripts of a Job and the files that they read: the template variable `scripts`.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -59,7 +59,7 @@ pub struct ConfigMapData {
 }
 
 /// Cuts a text into parts that each fit into a ConfigMap.
-pub(crate) fn config_map_parts(mut text: &str) -> Vec<&str> {
+pub fn config_map_parts(mut text: &str) -> Vec<&str> {
     let mut parts = Vec::new();
     while !text.is_empty() {
         let end =

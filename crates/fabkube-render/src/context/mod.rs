@@ -5,16 +5,16 @@ mod jobs;
 mod orgs;
 mod secrets;
 
-pub(crate) use jobs::{ConfigMapData, MAX_CONFIG_MAP_SIZE, Scripts, config_map_parts};
+pub use jobs::{ConfigMapData, MAX_CONFIG_MAP_SIZE, Scripts, config_map_parts};
 
-use super::scope::{Variable, Variables, variable};
-use super::supplied::SuppliedValues;
-use super::{Scope, ScopeKind, Templates};
-use crate::chaincode::PackageIds;
-use crate::channel::Artifacts;
-use crate::crypto::{self, Material, OrgCerts};
 use crate::profile::{self, ConnectionProfile};
-use fabkube_model::network::{
+use crate::scope::{Variable, Variables, variable};
+use crate::supplied::SuppliedValues;
+use crate::{Scope, ScopeKind, Templates};
+use fabkube_chaincode::PackageIds;
+use fabkube_channel::Artifacts;
+use fabkube_crypto::{Material, OrgCerts};
+use fabkube_network::{
     CreatedBy, Kafka, Network, Node, Org, Role, StateDatabase, Workload, backup, names,
 };
 use rayon::prelude::*;
@@ -37,7 +37,7 @@ pub enum Masking {
 #[derive(Debug, serde::Serialize)]
 pub struct Descriptions {
     pub namespace: String,
-    pub labels: fabkube_model::network::Labels,
+    pub labels: fabkube_network::Labels,
     /// The files of each ConfigMap, by ConfigMap name. Each inner map has texts by file name.
     pub config_maps: BTreeMap<String, BTreeMap<String, String>>,
 }
@@ -107,7 +107,7 @@ fn org_variable(org: &Org) -> Variable {
 /// Builds the scopes for which templates are rendered. It turns the model, keys and certificates
 /// into their variables.
 pub struct ScopeBuilder<'a> {
-    pub(super) network: &'a Network,
+    pub(crate) network: &'a Network,
     material: &'a Material,
     masking: Masking,
     /// Whether the templates allow several peers to use one ConfigMap for their core.yaml.
@@ -436,7 +436,8 @@ impl<'a> ScopeBuilder<'a> {
             Some(key) => (&peer_certs.signing_cert, key),
             None => (&peer_certs.tls.certificate, &keys.tls),
         };
-        let password = crypto::derive_password(certificate, key, &format!("couchdb {}", peer.name));
+        let password =
+            fabkube_crypto::derive_password(certificate, key, &format!("couchdb {}", peer.name));
 
         // The peer must restart when its login changes.
         identity.restart_checksum = self.checksum([

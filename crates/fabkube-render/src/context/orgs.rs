@@ -2,11 +2,11 @@
 
 use super::ScopeBuilder;
 use super::secrets::MspOwner;
-use crate::chaincode::PackageIds;
-use crate::channel::Artifacts;
-use crate::crypto::{self, Usage};
-use crate::render::scope::{Scope, ScopeKind, Variable, variable};
-use fabkube_model::network::{CliPod, EnvVar, Namespace, Org};
+use crate::scope::{Scope, ScopeKind, Variable, variable};
+use fabkube_chaincode::PackageIds;
+use fabkube_channel::Artifacts;
+use fabkube_crypto::Usage;
+use fabkube_network::{CliPod, EnvVar, Namespace, Org};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -112,8 +112,8 @@ impl ScopeBuilder<'_> {
         let keys = self.material.fabric_ca_keys(org.id)?;
         let server_tls = org_certs.fabric_ca.as_ref()?;
         let password = match &fabric_ca.password {
-            Some(text) => crypto::Secret::from_user_value(text, &fabric_ca.name),
-            None => crypto::derive_password(
+            Some(text) => fabkube_crypto::Secret::from_user_value(text, &fabric_ca.name),
+            None => fabkube_crypto::derive_password(
                 &org_certs.ca,
                 &keys.ca,
                 &format!("fabric-ca {}", fabric_ca.name),
@@ -222,7 +222,10 @@ impl ScopeBuilder<'_> {
     }
 }
 
-fn ca_database_file(org_certs: &crypto::OrgCerts, ca_key: &crypto::Secret) -> String {
+fn ca_database_file(
+    org_certs: &fabkube_crypto::OrgCerts,
+    ca_key: &fabkube_crypto::Secret,
+) -> String {
     // A new CA starts with empty databases. Whoever has the old key can derive the registrar's
     // old password, and may have registered users.
     let has_replaced_ca = org_certs

@@ -1,11 +1,11 @@
 //! Certificates and keys as the data of Secrets, and checksums of them.
 
 use super::{Masking, ScopeBuilder};
-use crate::crypto::{
-    MemberCerts, MemberKeys, MspFolder, PemFile, Secret, TlsCerts, UserCerts, UserKeys,
-};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use fabkube_crypto::{
+    MemberCerts, MemberKeys, MspFolder, PemFile, Secret, TlsCerts, UserCerts, UserKeys,
+};
 use fabric_proto::pem;
 use serde::Serialize;
 use sha2::{Digest, Sha256};

@@ -4,16 +4,15 @@
 #[cfg(test)]
 mod tests;
 
-use super::filters::{canonical, is_none, overlaid, properties, script_lookup, write_value};
-use super::patches::Patches;
-use super::{Object, Scope, Template, Templates, gitops, metadata, openshift};
+use crate::filters::{canonical, is_none, overlaid, properties, script_lookup, write_value};
+use crate::patches::Patches;
+use crate::{Object, Scope, Template, Templates, gitops, metadata, openshift};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, SourceText, Stop};
-use fabkube_model::memo::Memo;
-use fabkube_model::network::EnvVar;
-use fabkube_model::{advice, command, yaml};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, Problems, SourceText, Stop, advice, command};
+use fabkube_network::EnvVar;
+use fabkube_project::memo::Memo;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
@@ -21,7 +20,7 @@ use sha2::{Digest, Sha256};
 use std::ops::Range;
 
 /// Renders the templates of scopes.
-pub(super) struct Engine<'a> {
+pub(crate) struct Engine<'a> {
     environment: Environment<'static>,
     templates: &'a Templates,
     /// The salt for the digests that replace private values in redacted Secrets.
@@ -32,7 +31,7 @@ pub(super) struct Engine<'a> {
 
 impl<'a> Engine<'a> {
     /// Creates an engine without patches. Each template is compiled when it is first used.
-    pub(super) fn new(templates: &'a Templates, salt: &'a [u8]) -> Result<Self, Stop> {
+    pub(crate) fn new(templates: &'a Templates, salt: &'a [u8]) -> Result<Self, Stop> {
         let mut environment = Environment::new();
         let syntax = SyntaxConfig::builder()
             .trim_blocks(true)
@@ -76,7 +75,7 @@ impl<'a> Engine<'a> {
     }
 
     /// Compiles the user's templates and reports those that fail.
-    pub(super) fn check(&self, problems: &mut Problems) {
+    pub(crate) fn check(&self, problems: &mut Problems) {
         let jinja_templates = self
             .templates
             .user_templates()
@@ -90,7 +89,7 @@ impl<'a> Engine<'a> {
 
     /// Renders all templates of a scope into objects. A template that fails is reported and
     /// skipped.
-    pub(super) fn render(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
+    pub(crate) fn render(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
         let variables = Value::from(scope.variables.clone());
         let mut objects = Vec::new();
         for template in self.templates.for_scope(scope.kind) {
@@ -117,9 +116,9 @@ impl<'a> Engine<'a> {
         };
 
         let parse_result = if template.is_plain_manifest() {
-            yaml::parse_handwritten_documents(&text)
+            fabkube_yaml::parse_handwritten_documents(&text)
         } else {
-            yaml::parse_documents(&text)
+            fabkube_yaml::parse_documents(&text)
         };
         let documents = match parse_result {
             Ok(documents) => documents,

@@ -1,16 +1,16 @@
 //! Tests that render a user's template.
 
 use super::*;
-use crate::render::scope::variable;
-use crate::render::supplied::SuppliedValues;
-use crate::render::{Manifest, ScopeKind};
-use fabkube_model::fs::testing::plain_path;
+use crate::scope::variable;
+use crate::supplied::SuppliedValues;
+use crate::{Manifest, ScopeKind};
+use fabkube_fs::testing::plain_path;
 use serde_json::json;
 
 fn with_own(text: &str) -> Templates {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("peer/own.yaml.j2");
-    fabkube_model::fs::testing::write(&path, text.as_bytes()).unwrap();
+    fabkube_fs::testing::write(&path, text.as_bytes()).unwrap();
     Templates::load(&plain_path(dir.path()), &mut Problems::new()).unwrap()
 }
 

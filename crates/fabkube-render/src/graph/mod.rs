@@ -3,9 +3,7 @@
 
 mod svg;
 
-use fabkube_model::network::{
-    Channel, Consensus, Exposure, Listener, MemberOrg, MspSource, Network, Org,
-};
+use fabkube_network::{Channel, Consensus, Exposure, Listener, MemberOrg, MspSource, Network, Org};
 
 pub use svg::svg;
 

@@ -5,10 +5,9 @@ use super::directory::{
     render_kustomization,
 };
 use super::stream::yaml_document;
-use crate::render::{Manifest, REDACTED_PREFIX, SecretsMode};
-use fabkube_model::conflict::MergeConflict;
-use fabkube_model::fs::{self, Dir};
-use fabkube_model::guard;
+use crate::{Manifest, REDACTED_PREFIX, SecretsMode};
+use fabkube_fs::conflict::MergeConflict;
+use fabkube_fs::{Dir, key_detection};
 use similar::TextDiff;
 use std::path::Path;
 
@@ -27,7 +26,7 @@ pub fn compare_whole_dir(
     manifests: &[Manifest],
     dir: &Dir,
     secrets_mode: SecretsMode,
-) -> Result<Differences, fs::Error> {
+) -> Result<Differences, fabkube_fs::Error> {
     let rendered_files = manifests_by_path(manifests);
     let mut differences = compare_manifests(manifests, dir, secrets_mode)?;
     for (path, old_text) in &removable_manifests(dir, &rendered_files, secrets_mode)? {
@@ -52,7 +51,7 @@ pub fn compare_manifests(
     objects: &[Manifest],
     dir: &Dir,
     secrets_mode: SecretsMode,
-) -> Result<Differences, fs::Error> {
+) -> Result<Differences, fabkube_fs::Error> {
     let mut differences = Differences::default();
     for (path, object) in &manifests_by_path(objects) {
         let old_text = read_text_masking_secrets(dir, path, secrets_mode)?;
@@ -88,7 +87,8 @@ impl DiffVisibility {
             old.contains(REDACTED_PREFIX) || old.contains("\n    fingerprint: ");
         let are_both_redacted =
             secrets == SecretsMode::Redact && (old.is_empty() || has_redaction_marks);
-        if (is_secret && !are_both_redacted) || guard::contains_private_key(old.as_bytes()) {
+        if (is_secret && !are_both_redacted) || key_detection::contains_private_key(old.as_bytes())
+        {
             Self::Hidden
         } else {
             Self::Shown
@@ -103,12 +103,12 @@ impl Differences {
         old_text: &str,
         new_text: &str,
         visibility: DiffVisibility,
-    ) -> Result<(), fs::PathRefusal> {
+    ) -> Result<(), fabkube_fs::PathRefusal> {
         let has_merge_conflict = MergeConflict::find(old_text.as_bytes()).is_some();
         if has_merge_conflict {
-            return Err(fs::PathRefusal {
+            return Err(fabkube_fs::PathRefusal {
                 path: path.to_owned(),
-                reason: fs::RefusalReason::ConflictInRenderedFile,
+                reason: fabkube_fs::RefusalReason::ConflictInRenderedFile,
             });
         }
 

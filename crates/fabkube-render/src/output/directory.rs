@@ -2,11 +2,11 @@
 //! lists them. Other files do not change.
 
 use super::stream::yaml_document;
-use crate::render::{Manifest, SOURCE_HEADER, SecretsMode};
-use fabkube_model::conflict::MergeConflict;
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, Dir, FileMode, UserPath};
-use fabkube_model::network::names;
+use crate::{Manifest, SOURCE_HEADER, SecretsMode};
+use fabkube_diagnostics::{Code, Problem, Stop};
+use fabkube_fs::conflict::MergeConflict;
+use fabkube_fs::{Dir, FileMode, UserPath};
+use fabkube_network::names;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -28,7 +28,7 @@ pub struct WrittenManifests {
 }
 
 /// Opens a folder of manifests. Fails if it contains a link: that could lead to any file.
-pub fn open(path: &UserPath) -> Result<Dir, fs::Error> {
+pub fn open(path: &UserPath) -> Result<Dir, fabkube_fs::Error> {
     let dir = Dir::from_user_path(path)?;
     dir.check_no_links()?;
     Ok(dir)
@@ -41,7 +41,9 @@ pub fn manifests_by_path(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
     let mut taken = BTreeSet::new();
     for object in objects {
         let mut number = 1;
-        while !taken.insert(fs::to_slash_path(&manifest_path(object, number)).to_lowercase()) {
+        while !taken
+            .insert(fabkube_fs::to_slash_path(&manifest_path(object, number)).to_lowercase())
+        {
             number += 1;
         }
         files.insert(manifest_path(object, number), object);
@@ -107,7 +109,7 @@ pub fn check_no_unrelated_manifests(
         .into())
 }
 
-fn has_deployable_manifests(dir: &Dir) -> Result<bool, fs::Error> {
+fn has_deployable_manifests(dir: &Dir) -> Result<bool, fabkube_fs::Error> {
     // fabkube generates no kustomization for redacted manifests.
     let kustomization = read_text(dir, KUSTOMIZATION.as_ref())?;
     Ok(is_generated_kustomization(&kustomization))
@@ -115,7 +117,7 @@ fn has_deployable_manifests(dir: &Dir) -> Result<bool, fs::Error> {
 
 /// Writes the files of these objects, and leaves the rest of the folder as it is. Returns whether
 /// a file has changed.
-pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Error> {
+pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fabkube_fs::Error> {
     let mut has_changed = false;
     for (path, object) in &manifests_by_path(objects) {
         let mode = if object.is_secret() {
@@ -138,7 +140,7 @@ pub fn write(
     objects: &[Manifest],
     dir: &Dir,
     secrets_mode: SecretsMode,
-) -> Result<WrittenManifests, fs::Error> {
+) -> Result<WrittenManifests, fabkube_fs::Error> {
     let rendered_files = manifests_by_path(objects);
     let has_changed = write_manifests(objects, dir)?;
     for path in removable_manifests(dir, &rendered_files, secrets_mode)?.keys() {
@@ -160,7 +162,7 @@ pub(super) fn removable_manifests(
     dir: &Dir,
     rendered_files: &BTreeMap<PathBuf, &Manifest>,
     secrets: SecretsMode,
-) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
+) -> Result<BTreeMap<PathBuf, String>, fabkube_fs::Error> {
     let mut files = stale_manifests(dir, rendered_files, secrets)?;
     // One folder can have the Secrets from one run, and the other objects from another.
     files.retain(|path, text| match secrets {
@@ -176,7 +178,7 @@ pub(super) fn render_kustomization(
     objects: &[Manifest],
     dir: &Dir,
     secrets_mode: SecretsMode,
-) -> Result<Option<String>, fs::Error> {
+) -> Result<Option<String>, fabkube_fs::Error> {
     if matches!(secrets_mode, SecretsMode::Redact | SecretsMode::Only) {
         return Ok(None);
     }
@@ -189,7 +191,7 @@ pub(super) fn render_kustomization(
 
     let paths: BTreeSet<_> = manifests_by_path(objects)
         .keys()
-        .map(|path| fs::to_slash_path(path))
+        .map(|path| fabkube_fs::to_slash_path(path))
         .collect();
     let mut resources = String::new();
     for path in paths {
@@ -222,7 +224,7 @@ fn stale_manifests(
     dir: &Dir,
     rendered_files: &BTreeMap<PathBuf, &Manifest>,
     secrets_mode: SecretsMode,
-) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
+) -> Result<BTreeMap<PathBuf, String>, fabkube_fs::Error> {
     let mut stale_files = BTreeMap::new();
     for path in dir.walk(Dir::itself())? {
         let is_yaml = path
@@ -250,7 +252,7 @@ fn strip_conflicts_and_crlf(text: &str) -> String {
 }
 
 /// The text of a file, which is empty if the file does not exist.
-pub(super) fn read_text(dir: &Dir, path: &Path) -> Result<String, fs::Error> {
+pub(super) fn read_text(dir: &Dir, path: &Path) -> Result<String, fabkube_fs::Error> {
     let bytes = dir.read_output(path)?.unwrap_or_default();
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
@@ -264,7 +266,7 @@ pub(super) fn read_text_masking_secrets(
     dir: &Dir,
     path: &Path,
     secrets: SecretsMode,
-) -> Result<String, fs::Error> {
+) -> Result<String, fabkube_fs::Error> {
     if !matches!(secrets, SecretsMode::Include | SecretsMode::Only) && is_real_secret(dir, path)? {
         return Ok(SECRET_PLACEHOLDER.to_owned());
     }
@@ -278,8 +280,8 @@ pub(super) const SECRET_IGNORE_RULES: &str =
 
 /// Whether `file` is an existing, unredacted Secret, as shown by the rules that
 /// [`super::git::gitignore_secrets`] has written beside it.
-fn is_real_secret(dir: &Dir, file: &Path) -> Result<bool, fs::Error> {
-    Ok(fs::is_key_file(file)
+fn is_real_secret(dir: &Dir, file: &Path) -> Result<bool, fabkube_fs::Error> {
+    Ok(fabkube_fs::is_key_file(file)
         && dir.exists(file)?
         && read_text(dir, &file.with_file_name(".gitignore"))?.ends_with(SECRET_IGNORE_RULES))
 }

@@ -2,9 +2,9 @@
 //! their files have the same names.
 
 use super::directory::{SECRET_IGNORE_RULES, manifests_by_path, read_text};
-use crate::render::Manifest;
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, Dir, FileMode};
+use crate::Manifest;
+use fabkube_diagnostics::{Code, Problem, Stop};
+use fabkube_fs::{Dir, FileMode};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -37,7 +37,7 @@ fn check_secrets_are_untracked(secret_paths: &BTreeSet<PathBuf>, dir: &Dir) -> R
 
     // Compare in lowercase, because paths are case-insensitive on macOS and Windows.
     let is_secret = |file: &Path| {
-        let lowercase_path = fs::to_slash_path(file).to_lowercase();
+        let lowercase_path = fabkube_fs::to_slash_path(file).to_lowercase();
         secret_paths.contains(Path::new(&lowercase_path))
     };
     if let Some(file) = tracked_files.iter().find(|file| is_secret(file)) {

@@ -1,7 +1,7 @@
 //! Lists the images that objects use.
 
-use crate::render::Manifest;
-use fabkube_model::yaml::Value;
+use crate::Manifest;
+use fabkube_yaml::Value;
 use std::collections::BTreeSet;
 
 /// The images of all containers, sorted and without duplicates.

@@ -1,6 +1,6 @@
 //! Sorts objects by kind, dependencies first, as in Helm (`pkg/release/v1/util/kind_sorter.go`).
 
-use crate::render::Manifest;
+use crate::Manifest;
 
 const KINDS: &[&str] = &[
     "Namespace",

@@ -1,7 +1,7 @@
 //! Writes objects as a stream for `kubectl apply -f -`.
 
 use super::order::in_install_order;
-use crate::render::{Manifest, SOURCE_HEADER};
+use crate::{Manifest, SOURCE_HEADER};
 use std::io::{self, BufWriter, Write};
 
 /// Writes every object, after `---` and a comment with its template's name.

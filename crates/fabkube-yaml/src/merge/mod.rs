@@ -3,8 +3,8 @@
 #[cfg(test)]
 mod tests;
 
-use super::node::{Style, YamlContent, YamlNode};
-use crate::diag::{Code, Place, Problems};
+use crate::node::{Style, YamlContent, YamlNode};
+use fabkube_diagnostics::{Code, Place, Problems};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 

@@ -1,9 +1,9 @@
 //! Tests of `merge`.
 
 use super::*;
-use crate::diag::Problems;
-use crate::yaml::YamlNode;
-use crate::yaml::parse::parse;
+use crate::YamlNode;
+use crate::parse::parse;
+use fabkube_diagnostics::Problems;
 use std::path::Path;
 
 const DIALECTS: [Dialect; 4] = [

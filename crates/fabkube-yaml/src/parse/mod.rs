@@ -4,9 +4,9 @@
 #[cfg(test)]
 mod tests;
 
-use super::node::{Scalar, Style, YamlContent, YamlNode};
-use crate::conflict::MergeConflict;
-use crate::diag::{Code, Place, Problem, Problems};
+use crate::node::{Scalar, Style, YamlContent, YamlNode};
+use fabkube_diagnostics::{Code, Place, Problem, Problems};
+use fabkube_fs::conflict::MergeConflict;
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,8 +1,8 @@
 //! Tests of `parse`.
 
 use super::*;
-use crate::diag::Problems;
-use crate::yaml::{YamlContent, YamlNode};
+use crate::{YamlContent, YamlNode};
+use fabkube_diagnostics::Problems;
 use indoc::indoc;
 use std::path::Path;
 

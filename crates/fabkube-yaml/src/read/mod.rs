@@ -3,11 +3,11 @@
 #[cfg(test)]
 mod tests;
 
-use super::de::NodeDeserializer;
-use super::merge::Dialect;
-use super::node::YamlNode;
-use super::report::Context;
-use crate::diag::{Code, Place, Problem, Problems};
+use crate::de::NodeDeserializer;
+use crate::merge::Dialect;
+use crate::node::YamlNode;
+use crate::report::Context;
+use fabkube_diagnostics::{Code, Place, Problem, Problems};
 use serde::de::DeserializeOwned;
 use std::fmt;
 
@@ -119,7 +119,7 @@ pub fn read_ignoring_problems<T: DeserializeOwned>(node: &YamlNode, rules: Rules
 
 /// The path from the top of a file to a value; shown as `` `Profiles.X.Orderer` ``, or `the file`.
 #[derive(Clone, Copy)]
-pub(super) enum Path<'p> {
+pub(crate) enum Path<'p> {
     Root,
     Key(&'p Path<'p>, &'p str),
     Index(&'p Path<'p>, usize),
@@ -127,7 +127,7 @@ pub(super) enum Path<'p> {
 
 impl Path<'_> {
     /// Whether the path goes through a list.
-    pub(super) fn is_in_list(&self) -> bool {
+    pub(crate) fn is_in_list(&self) -> bool {
         match self {
             Path::Root => false,
             Path::Key(parent, _) => parent.is_in_list(),
@@ -136,7 +136,7 @@ impl Path<'_> {
     }
 
     /// Whether the path goes through one of these keys, or ends in one.
-    pub(super) fn has_any_key(&self, keys: &[&str]) -> bool {
+    pub(crate) fn has_any_key(&self, keys: &[&str]) -> bool {
         match self {
             Path::Root => false,
             Path::Key(parent, key) => keys.contains(key) || parent.has_any_key(keys),
@@ -145,7 +145,7 @@ impl Path<'_> {
     }
 
     /// The last key, and the indexes after it.
-    pub(super) fn last_key(&self) -> String {
+    pub(crate) fn last_key(&self) -> String {
         match self {
             Path::Root => String::new(),
             Path::Key(_, key) => (*key).to_string(),
@@ -180,7 +180,7 @@ impl fmt::Display for Path<'_> {
 /// Why a value could not be built.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
-pub(super) struct Failure {
+pub(crate) struct Failure {
     pub message: String,
     /// The path and place of the innermost value concerned.
     pub path_and_place: Option<(String, Place)>,
@@ -190,14 +190,14 @@ pub(super) struct Failure {
 
 impl Failure {
     /// Records the path and place of the value that failed, unless an inner value has done so.
-    pub(super) fn at(mut self, node: &YamlNode, path: Path<'_>) -> Self {
+    pub(crate) fn at(mut self, node: &YamlNode, path: Path<'_>) -> Self {
         self.path_and_place
             .get_or_insert_with(|| (path.to_string(), node.place.clone()));
         self
     }
 
     /// Marks the failure as the consequence of a problem that has already been reported.
-    pub(super) fn mark_reported(mut self) -> Self {
+    pub(crate) fn mark_reported(mut self) -> Self {
         self.is_reported = true;
         self
     }

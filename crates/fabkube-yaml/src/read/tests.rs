@@ -1,8 +1,8 @@
 //! Tests of `read`.
 
 use super::*;
-use crate::diag::{Problem, Problems};
-use crate::yaml::{Dialect, OrderedMap, Spanned, Value, parse, to_text};
+use crate::{Dialect, OrderedMap, Spanned, Value, parse, to_text};
+use fabkube_diagnostics::{Problem, Problems};
 use indoc::indoc;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

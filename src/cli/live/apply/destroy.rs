@@ -9,12 +9,10 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
-use fabkube_generate::desired::ProjectFacts;
-use fabkube_generate::pipeline;
-use fabkube_live::engine::{Live, Teardown, VolumeFate};
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::{count, list_all};
-use fabkube_model::{advice, command};
+use fabkube_deploy::controller::{Live, Teardown, VolumeFate};
+use fabkube_diagnostics::words::{count, list_all};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_pipeline::desired::ProjectFacts;
 use std::path::Path;
 use std::time::Duration;
 
@@ -46,7 +44,7 @@ fn warn_of_other_rendered_namespaces(
     let project = project_args.project();
     let current_namespaces = live.scope().project_namespaces();
     let rendered_namespaces = project_args
-        .run_without_warnings(|problems| pipeline::locked_namespaces(&project, problems))?;
+        .run_without_warnings(|problems| fabkube_pipeline::locked_namespaces(&project, problems))?;
 
     for namespace in rendered_namespaces {
         if current_namespaces.contains(namespace.as_str())

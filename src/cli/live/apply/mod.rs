@@ -14,11 +14,10 @@ use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
-use fabkube_generate::pipeline;
-use fabkube_live::deploy::{self, AppliedBy, DeployOptions, DeployTarget, Prepared};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::input::watch::InputWatcher;
-use fabkube_model::project::Project;
+use fabkube_deploy::{AppliedBy, DeployOptions, DeployTarget, Prepared};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_project::Project;
+use fabkube_project::watch::InputWatcher;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -86,7 +85,7 @@ impl PlanArgs {
     /// Builds the project for `plan` or `apply`. Missing keys and blocks are generated only in
     /// memory.
     fn prepare(&self, project: &Project, problems: &mut Problems) -> Result<Prepared, Stop> {
-        deploy::prepare(self.deploy_options(project.clone(), problems)?, problems)
+        fabkube_deploy::prepare(self.deploy_options(project.clone(), problems)?, problems)
     }
 
     /// Builds the project in memory for backups, repairs and `ui`, without reporting what would not
@@ -97,8 +96,8 @@ impl PlanArgs {
     ) -> anyhow::Result<Prepared> {
         project_args.run_without_warnings(|problems| {
             let options = self.deploy_options(project_args.project(), problems)?;
-            let network = pipeline::load_network(&options.project, problems)?;
-            deploy::prepare_despite_faults(network, options, problems)
+            let network = fabkube_pipeline::load_network(&options.project, problems)?;
+            fabkube_deploy::prepare_despite_faults(network, options, problems)
         })
     }
 }
@@ -140,7 +139,7 @@ impl Args {
             .access(&prepared_project.generated.network);
         let apply_to_cluster = async |cluster| {
             let target = DeployTarget::new(prepared_project, cluster);
-            let deployment = deploy::apply(target, proposals, &terminal, interrupted());
+            let deployment = fabkube_deploy::apply(target, proposals, &terminal, interrupted());
             Ok(Box::pin(deployment).await?)
         };
         Box::pin(access.run_unless_clock_skewed(project_args, apply_to_cluster)).await

@@ -8,11 +8,10 @@ use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::ErrorWithAdvice;
 use clap::ValueEnum;
-use fabkube_live::deploy::{self, DeployTarget};
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::Effect;
-use fabkube_model::diag::Stop;
-use fabkube_model::{advice, command};
+use fabkube_deploy::DeployTarget;
+use fabkube_diagnostics::{Stop, advice, command};
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::Effect;
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
@@ -47,7 +46,8 @@ impl Args {
             .access(&prepared_project.generated.network);
         let plan_on_cluster = async |cluster| {
             let mut target = DeployTarget::new(prepared_project, cluster);
-            let plan = deploy::plan(&mut target, &proposals, &Terminal::new(project_args)).await?;
+            let plan =
+                fabkube_deploy::plan(&mut target, &proposals, &Terminal::new(project_args)).await?;
             self.report_plan(&plan, &target, project_args)
         };
         live_args::block_on(access.run_unless_clock_skewed(project_args, plan_on_cluster))

@@ -3,11 +3,11 @@
 use super::text::{MAX_LISTED_SIGNERS, signer_label};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
-use fabkube_generate::channel::{ConfigChange, Review, SignableUpdate};
-use fabkube_live::deploy::WaitingProposal;
-use fabkube_model::advice::Advice;
-use fabkube_model::words::list_at_most;
-use fabkube_model::{advice, command};
+use fabkube_channel::{ConfigChange, Review, SignableUpdate};
+use fabkube_deploy::WaitingProposal;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{advice, command};
 use std::path::PathBuf;
 
 /// Reads the files of `--proposal`. Files with the same config update become one proposal with all

@@ -6,11 +6,11 @@ use crate::cli::duration;
 use crate::cli::live::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
-use fabkube_generate::desired::Key;
-use fabkube_live::deploy::{self, DeployTarget};
-use fabkube_live::reconcile::RunScope;
-use fabkube_model::diag::{Code, Place, Problem, Stop};
-use fabkube_model::words::list_names_or_fallback;
+use fabkube_deploy::DeployTarget;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem, Stop};
+use fabkube_pipeline::desired::Key;
+use fabkube_reconcile::RunScope;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
@@ -61,7 +61,7 @@ impl Args {
             .cluster_args
             .access(&prepared_project.generated.network);
         access.run(project_args, async |cluster| {
-            let repair = deploy::repair(
+            let repair = fabkube_backup::repair(
                 DeployTarget::new(prepared_project, cluster),
                 node.as_ref(),
                 &terminal,

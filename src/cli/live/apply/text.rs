@@ -3,9 +3,9 @@
 use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use fabkube_live::reconcile::Plan;
-use fabkube_live::reconcile::action::{Action, Effect, Step};
-use fabkube_model::words::{count, list_all, list_at_most};
+use fabkube_diagnostics::words::{count, list_all, list_at_most};
+use fabkube_reconcile::Plan;
+use fabkube_reconcile::action::{Action, Effect, Step};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 

@@ -1,8 +1,8 @@
 //! The variables with which programs find the forwarded ports and the user's keys.
 
-use fabkube_generate::commands::LocalUser;
-use fabkube_model::command::shell_quoted;
-use fabkube_model::network::{LOCALHOST, PortForward, Role, Tls};
+use fabkube_diagnostics::command::shell_quoted;
+use fabkube_network::{LOCALHOST, PortForward, Role, Tls};
+use fabkube_pipeline::commands::LocalUser;
 use std::path::Path;
 
 /// The environment variables of `fabkube connect`, grouped by the programs that read them.

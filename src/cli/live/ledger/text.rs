@@ -4,11 +4,10 @@
 use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, one_line};
-use fabkube_live::ledger::{
-    Explanation, KeyChange, StateEntry, Summary, TransactionDetails, Value,
-};
-use fabkube_model::guard::truncate_redacted;
-use fabkube_model::words::list_at_most;
+use fabkube_deploy::world_state::Value;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_explorer::ledger::{Explanation, KeyChange, StateEntry, Summary, TransactionDetails};
+use fabkube_fs::key_detection::truncate_redacted;
 use fabric_proto::effects::Height;
 
 /// How many characters of a key or a value a table shows.

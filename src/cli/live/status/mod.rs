@@ -14,13 +14,12 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
-use fabkube_generate::desired::ProjectFacts;
-use fabkube_live::engine::Live;
-use fabkube_live::reconcile::status::{Health, RenderedFiles, Status};
-use fabkube_live::{cluster, deploy};
-use fabkube_model::clock;
-use fabkube_model::diag::Stop;
-use fabkube_model::input::watch::InputWatcher;
+use fabkube_deploy::controller::Live;
+use fabkube_diagnostics::Stop;
+use fabkube_pipeline::desired::ProjectFacts;
+use fabkube_project::clock;
+use fabkube_project::watch::InputWatcher;
+use fabkube_reconcile::status::{Health, RenderedFiles, Status};
 use progress::WaitProgress;
 use serde::Serialize;
 use std::time::Duration;
@@ -66,9 +65,9 @@ struct Monitor {
 impl Args {
     fn render(&self, project_args: &ProjectArgs) -> anyhow::Result<RenderedFiles> {
         project_args.run_without_warnings(|problems| {
-            let mut options = deploy::DeployOptions::new(project_args.project());
+            let mut options = fabkube_deploy::DeployOptions::new(project_args.project());
             options.templates = self.templates.load(&options.project, problems)?.into();
-            deploy::rendered_files(options, problems)
+            fabkube_deploy::rendered_files(options, problems)
         })
     }
 
@@ -133,7 +132,7 @@ impl Args {
 pub(super) async fn fetch_status(
     live: &Live,
     reporter: &Reporter,
-) -> Result<Status, cluster::Error> {
+) -> Result<Status, fabkube_kubernetes::Error> {
     let observed = live.observe_for_status().await?;
     let now = clock::now();
     Ok(with_user_options(
@@ -151,7 +150,7 @@ fn with_user_options(mut status: Status, reporter: &Reporter) -> Status {
 }
 
 impl Monitor {
-    async fn status(&self) -> Result<Status, cluster::Error> {
+    async fn status(&self) -> Result<Status, fabkube_kubernetes::Error> {
         let observed = self.live.observe_for_status().await?;
         let now = clock::now();
         let mut status = Status::new(self.live.scope(), &self.live.project, &observed, now);

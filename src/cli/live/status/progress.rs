@@ -4,7 +4,7 @@ use super::text;
 use crate::cli::progress::spinner;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
-use fabkube_live::reconcile::status::{Cause, Finding, Status};
+use fabkube_reconcile::status::{Cause, Finding, Status};
 use indicatif::{ProgressBar, ProgressFinish};
 use std::time::Instant;
 
@@ -96,8 +96,8 @@ fn without_timestamp(line: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_live::reconcile::status::{FindingSeverity, NodeStatus};
-    use fabkube_model::network::Role;
+    use fabkube_network::Role;
+    use fabkube_reconcile::status::{FindingSeverity, NodeStatus};
 
     #[test]
     fn the_summary_has_the_ready_nodes_and_the_step_of_the_job() {
@@ -114,7 +114,7 @@ mod tests {
         for line in [
             "12:00:07 a: joined\u{1b}",
             "2026-12-31T12:00:07Z  INFO a: joined\u{1b}",
-            "2026-12-31T12:00:07Z  INFO fabkube_live::engine::agent: a: joined",
+            "2026-12-31T12:00:07Z  INFO fabkube_deploy::controller::agent: a: joined",
         ] {
             let job = Finding {
                 severity: FindingSeverity::Error,

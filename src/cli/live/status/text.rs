@@ -4,12 +4,12 @@ use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
-use fabkube_live::reconcile::observed::ObservedDefinition;
-use fabkube_live::reconcile::status::{
+use fabkube_diagnostics::words::{count, list_at_most};
+use fabkube_reconcile::observed::ObservedDefinition;
+use fabkube_reconcile::status::{
     ChaincodeStatus, Finding, FindingSeverity, Health, LedgerStatus, NodeStatus, QuorumStatus,
     Status,
 };
-use fabkube_model::words::{count, list_at_most};
 use std::collections::BTreeMap;
 
 /// The number of nodes above which those in the same state share a row.
@@ -268,7 +268,7 @@ fn bold_text(color: AnsiColor, word: &str) -> Text {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::network::Role;
+    use fabkube_network::Role;
 
     #[test]
     fn a_large_network_shows_only_unusual_nodes_separately() {

@@ -12,7 +12,7 @@ use super::programs::{ccaas_builder, programs_from, say};
 use crate::support::{Project, files};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use changes::{Changes, with_versions};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use fabric_proto::common::{
     Block, BlockData, BlockHeader, BlockMetadata, ChannelHeader, Envelope, HEADER_TYPE_CONFIG,
     HEADER_TYPE_CONFIG_UPDATE, Header, Payload,
@@ -47,7 +47,7 @@ enum Verdict {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn fabric_confirms_the_verdicts_on_random_updates() {
-    let trials = sweep::seeds(30).count();
+    let trials = test_sampling::seeds(30).count();
     let bin = programs_from(2, 5);
     let project = project();
     let (mut cluster, server) = lifecycle::lay_out(&project, &bin, Peers::OneOfEach);
@@ -56,7 +56,7 @@ fn fabric_confirms_the_verdicts_on_random_updates() {
         cluster.start(component);
     }
     let mut changes = Changes {
-        rng: Rng::with_seed(sweep::seed()),
+        rng: Rng::with_seed(test_sampling::seed()),
         revocations: revocations(&project),
     };
     let mut court = Court::new(&cluster, &project, bin);

@@ -2,8 +2,8 @@
 
 use super::{CHECK, ORG, clone, commit, git, repository};
 use crate::support::{Project, Ran, words};
-use fabkube_model::fs::{Dir, UserPath};
-use fabkube_model::input::sources::{Filter, SourceFolder};
+use fabkube_fs::{Dir, UserPath};
+use fabkube_project::sources::{Filter, SourceFolder};
 use indoc::indoc;
 
 const REVIEW: &str = "render --output-dir manifests --secrets redact";

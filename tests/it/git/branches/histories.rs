@@ -5,7 +5,7 @@ use super::{
     seal, try_git, unseal,
 };
 use crate::support::{Project, Ran};
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use fastrand::Rng;
 use std::collections::BTreeSet;
 
@@ -249,7 +249,7 @@ fn play(seed: u64) {
 #[test]
 #[ignore = "needs git"]
 fn random_histories_do_no_harm_with_git() {
-    let failed: Vec<_> = sweep::seeds(3)
+    let failed: Vec<_> = test_sampling::seeds(3)
         .filter(|seed| std::panic::catch_unwind(|| play(*seed)).is_err())
         .collect();
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");

@@ -4,7 +4,7 @@ mod guards;
 mod histories;
 
 use crate::support::{Project, Ran, read, root, words};
-use fabkube_model::guard::{contains_key_for_certificate, contains_private_key};
+use fabkube_fs::key_detection::{contains_key_for_certificate, contains_private_key};
 use std::collections::BTreeSet;
 use std::process::Command;
 

@@ -491,11 +491,11 @@ fn a_cluster_domain_that_does_not_resolve_stops_the_job_with_jq() {
 #[test]
 #[ignore = "needs jq"]
 fn no_controller_prunes_the_record_with_jq() {
-    let record = Job::deployed().answer(&fabkube_model::network::names::digests_config_map(
+    let record = Job::deployed().answer(&fabkube_network::names::digests_config_map(
         "p",
         "mychannel",
     ));
-    for (key, text) in fabkube_model::network::names::KEEP_ANNOTATIONS {
+    for (key, text) in fabkube_network::names::KEEP_ANNOTATIONS {
         assert_eq!(record["metadata"]["annotations"][key], text);
     }
 }

@@ -1,9 +1,9 @@
 //! Tests of what a restore does without some of a backup's volumes.
 
 use super::{Fixture, add_volume};
-use crate::engine::backup::UnusableCopies::{self, Accept, Refuse};
-use crate::reconcile::backup::{BackupIndex, Flaw, FlawKind, RestoreTarget, SavedVolume};
-use fabkube_generate::desired::{DesiredWorkload, Key};
+use crate::plan::{BackupIndex, Flaw, FlawKind, RestoreTarget, SavedVolume};
+use crate::transfer::UnusableCopies::{self, Accept, Refuse};
+use fabkube_pipeline::desired::{DesiredWorkload, Key};
 use std::fs;
 
 const ALL_NODES: &str = "orderer0 peer0 peer1 ca0";

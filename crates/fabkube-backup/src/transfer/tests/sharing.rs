@@ -1,7 +1,7 @@
 //! Tests of what backups may reuse and delete in a store that others have written to.
 
 use super::*;
-use crate::reconcile::backup::{Flaw, FlawKind, PART_SIZE};
+use crate::plan::{Flaw, FlawKind, PART_SIZE};
 
 #[tokio::test]
 async fn a_drill_deletes_only_its_own_backups_and_no_upload_under_way() {

@@ -4,7 +4,7 @@ use super::super::shell::{Connection, NodeState, SHELL_SCRIPT, Shell};
 use super::super::unpack::UNPACK_SCRIPT;
 use super::super::volume::VolumeCopy;
 use super::*;
-use crate::reconcile::backup::PART_SIZE;
+use crate::plan::PART_SIZE;
 use futures_util::TryStreamExt;
 use std::io::Read;
 use std::path::Path;

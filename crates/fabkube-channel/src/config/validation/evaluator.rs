@@ -1,10 +1,10 @@
 //! The identities that act in a channel, and the principals that they fit.
 
-use crate::channel::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
-use crate::channel::config::policy::{decode_rule, resolve_policy};
-use crate::crypto::{Certificate, ChannelMsp, OwnCertificates};
-use fabkube_model::memo::Memo;
-use fabkube_model::network::{PrincipalRole, Rule};
+use crate::config::orgs::{msp_id_of, msp_of, msp_version, orgs_in, orgs_with_paths};
+use crate::config::policy::{decode_rule, resolve_policy};
+use fabkube_crypto::{Certificate, ChannelMsp, OwnCertificates};
+use fabkube_network::{PrincipalRole, Rule};
+use fabkube_project::memo::Memo;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::{
     MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,
@@ -405,7 +405,7 @@ impl DecodedPrincipal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_model::fs::testing::{read, repository};
+    use fabkube_fs::testing::{read, repository};
 
     #[test]
     fn only_a_valid_identity_in_a_unit_signs_for_it() {

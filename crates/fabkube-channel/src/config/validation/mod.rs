@@ -16,11 +16,10 @@ pub(crate) use requirements::{
     SIGNED_SIZE_DOUBT_KEY, SLOW_ELECTION_DOUBT_KEY, max_bytes_doubt,
 };
 
-use crate::crypto::OwnCertificates;
 use evaluator::{Assumption, PolicyEvaluator};
-use fabkube_model::diag::{Code, Place, Problem, help_with_new_network_hint};
-use fabkube_model::network::{Channel, CreatedBy};
-use fabkube_model::{advice, command};
+use fabkube_crypto::OwnCertificates;
+use fabkube_diagnostics::{Code, Place, Problem, advice, command, help_with_new_network_hint};
+use fabkube_network::{Channel, CreatedBy};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use requirements::Importance;

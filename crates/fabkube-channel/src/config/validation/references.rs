@@ -1,7 +1,7 @@
 //! Resolves references to policies, and finds ACLs and policies that refer to the wrong thing.
 
-use crate::channel::config::orgs::{all_orgs, msp_id_of};
-use crate::channel::config::policy::{decode_policy, find_policy};
+use crate::config::orgs::{all_orgs, msp_id_of};
+use crate::config::policy::{decode_policy, find_policy};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::peer::Acls;
 use std::collections::BTreeMap;

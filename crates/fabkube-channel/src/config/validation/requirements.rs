@@ -6,13 +6,11 @@ use super::evaluator::{
 };
 use super::references::{absolute_policy_path, acl_policy, likely_mistakes};
 use super::undo::UpdateNeeds;
-use crate::channel::config::consensus::{
-    bft_options, consensus_type_of, consenters, is_bft, raft_metadata,
-};
-use crate::channel::config::orgs::{msp_id_of, msp_of, org_section_paths, orgs_in};
-use crate::channel::config::policy::find_policy;
-use crate::crypto::{MspFolder, Usage};
-use fabkube_model::network::parse_go_duration;
+use crate::config::consensus::{bft_options, consensus_type_of, consenters, is_bft, raft_metadata};
+use crate::config::orgs::{msp_id_of, msp_of, org_section_paths, orgs_in};
+use crate::config::policy::find_policy;
+use fabkube_crypto::{MspFolder, Usage};
+use fabkube_network::parse_go_duration;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::orderer::{BatchSize, BatchTimeout};

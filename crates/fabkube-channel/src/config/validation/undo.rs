@@ -1,6 +1,6 @@
 //! What the undo of a change needs.
 
-use crate::channel::config::delta;
+use crate::config::delta;
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 use std::collections::BTreeSet;

@@ -2,14 +2,14 @@
 
 mod reference;
 
-use crate::channel::config::block;
-use crate::channel::testing::{application, fixture, group, orderer, public, raft_consenters};
-use crate::channel::*;
-use fabkube_model::diag::Problems;
-use fabkube_model::fs::testing::plain_path;
-use fabkube_model::network::sample::{org_id, raft_two_orgs};
-use fabkube_model::network::{CertificateSource, MspSource, Network};
-use fabkube_model::store::Store;
+use crate::config::block;
+use crate::testing::{application, fixture, group, orderer, public, raft_consenters};
+use crate::*;
+use fabkube_diagnostics::Problems;
+use fabkube_fs::testing::plain_path;
+use fabkube_network::sample::{org_id, raft_two_orgs};
+use fabkube_network::{CertificateSource, MspSource, Network};
+use fabkube_project::store::Store;
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::Capabilities;
@@ -38,7 +38,7 @@ pub(super) fn with_sorted_maps(mut group: ConfigGroup) -> ConfigGroup {
 fn acl_without_a_policy_is_encoded_like_go() {
     let mut network = raft_two_orgs();
     let acls = [("b", "/Channel/Application/Readers"), ("a", "")];
-    let acl = |(resource, policy): (&str, &str)| fabkube_model::network::Acl {
+    let acl = |(resource, policy): (&str, &str)| fabkube_network::Acl {
         resource: resource.into(),
         policy_ref: policy.into(),
     };

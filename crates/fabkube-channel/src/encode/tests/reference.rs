@@ -2,13 +2,13 @@
 //! differ. `FABKUBE_REFERENCE` names a folder with more networks in the same layout.
 
 use super::with_sorted_maps;
-use crate::channel::testing::public_in;
-use crate::channel::*;
-use fabkube_model::diag::Problems;
-use fabkube_model::fs::testing::plain_path;
-use fabkube_model::network::{Stage, resolve};
-use fabkube_model::project::{ChannelChoice, Project};
-use fabkube_model::store::Store;
+use crate::testing::public_in;
+use crate::*;
+use fabkube_diagnostics::Problems;
+use fabkube_fs::testing::plain_path;
+use fabkube_network::{Stage, resolve};
+use fabkube_project::store::Store;
+use fabkube_project::{ChannelChoice, Project};
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader, Timestamp};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope};
 use prost::Message;
@@ -23,7 +23,7 @@ struct Reference {
 }
 
 fn references() -> Vec<Reference> {
-    let fixtures_dir = fabkube_model::fs::testing::repository().join("tests/fixtures");
+    let fixtures_dir = fabkube_fs::testing::repository().join("tests/fixtures");
     let mut references = Vec::new();
     for root in std::iter::once(fixtures_dir)
         .chain(std::env::var_os("FABKUBE_REFERENCE").map(PathBuf::from))
@@ -72,11 +72,11 @@ impl Reference {
             ..Project::in_dir(&self.dir)
         };
         let mut problems = Problems::new();
-        let network = fabkube_model::input::load(&project, &mut problems)
+        let network = fabkube_project::load(&project, &mut problems)
             .and_then(|inputs| {
                 resolve(
                     &inputs,
-                    fabkube_model::network::sample::NO_LOCK,
+                    fabkube_network::sample::NO_LOCK,
                     Stage::Channels,
                     &mut problems,
                 )
@@ -187,7 +187,7 @@ fn every_configtxgen_artifact_is_reproduced() {
     let references = references();
     assert!(references.len() >= 5, "{}", references.len());
     for reference in &references {
-        let bytes = fabkube_model::fs::testing::read(&reference.file).unwrap();
+        let bytes = fabkube_fs::testing::read(&reference.file).unwrap();
         let theirs = Taken::apart(&bytes, &reference.file);
         let ours = reference.ours(&theirs);
         let taken = Taken::apart(&ours, &reference.file);

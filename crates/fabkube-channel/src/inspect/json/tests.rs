@@ -1,15 +1,15 @@
 //! Tests of the JSON of Fabric's messages.
 
 use super::*;
-use fabkube_model::sweep;
+use fabkube_project::test_sampling;
 use fastrand::Rng;
 use serde_json::{Value, json};
 
 fn fixture(name: &str) -> Vec<u8> {
-    let path = fabkube_model::fs::testing::repository()
+    let path = fabkube_fs::testing::repository()
         .join("tests/fixtures/inspect")
         .join(name);
-    fabkube_model::fs::testing::read(&path).unwrap()
+    fabkube_fs::testing::read(&path).unwrap()
 }
 
 fn read(bytes: &[u8], name: &str, major: MajorVersion) -> Decoded {
@@ -188,7 +188,7 @@ fn messages_nested_too_deep_are_refused() {
 /// No bytes cause a panic, and a truncated file is never accepted as complete.
 #[test]
 fn truncated_and_damaged_files_are_handled() {
-    let mut rng = Rng::with_seed(sweep::seed());
+    let mut rng = Rng::with_seed(test_sampling::seed());
     for file in [
         "transaction.block",
         "update.tx",
@@ -218,7 +218,7 @@ fn truncated_and_damaged_files_are_handled() {
                 damaged[at] = rng.u8(..);
             }
             if let Ok(decoded) = decode_for_version(&damaged, message, None) {
-                crate::channel::inspect::summary::summarize(message.name, &decoded.value);
+                crate::inspect::summary::summarize(message.name, &decoded.value);
             }
         }
     }

@@ -3,10 +3,10 @@
 
 use super::page::{display_name, fingerprint_and_checksum, json_bytes, short_digest};
 use super::{Facts, json_array, json_entries, json_str, policy};
-use crate::channel::inspect::content::{ConsenterEntry, SettingContent, host_and_port};
-use crate::channel::inspect::json;
-use crate::channel::inspect::msp::{MspContent, MspPart, NodeOu, OrganizationalUnit};
-use crate::crypto::Certificate;
+use crate::inspect::content::{ConsenterEntry, SettingContent, host_and_port};
+use crate::inspect::json;
+use crate::inspect::msp::{MspContent, MspPart, NodeOu, OrganizationalUnit};
+use fabkube_crypto::Certificate;
 use fabric_proto::policies::Policy;
 use fabric_proto::schema::{Declared, MajorVersion};
 use serde_json::Value;

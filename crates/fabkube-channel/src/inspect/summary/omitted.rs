@@ -3,7 +3,7 @@
 
 use super::page::json_bytes;
 use super::{Facts, short_digest};
-use crate::crypto::keep_public_pem_blocks;
+use fabkube_crypto::keep_public_pem_blocks;
 use serde_json::Value;
 
 /// The most fields of a value that are tested one by one. Each test describes the whole value, so

@@ -1,8 +1,8 @@
 //! Lines of a summary, and the format of certificates and identities.
 
-use crate::crypto::Certificate;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use fabkube_crypto::Certificate;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 

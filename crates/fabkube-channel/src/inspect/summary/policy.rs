@@ -3,14 +3,14 @@
 
 use super::page::{display_name, fingerprint_and_checksum, json_bytes};
 use super::{json_array, json_str, undescribed_fields};
-use crate::crypto::Certificate;
-use fabkube_model::network::{ImplicitRule, Policy, Principal, PrincipalRole, format_n_out_of};
+use fabkube_crypto::Certificate;
+use fabkube_network::{ImplicitRule, Policy, Principal, PrincipalRole, format_n_out_of};
 use fabric_proto::policies::{POLICY_IMPLICIT_META, POLICY_SIGNATURE};
 use serde_json::Value;
 
 /// Formats the JSON of a policy as configtx.yaml writes it, such as `MAJORITY Admins`,
 /// `OR('Org1MSP.admin')`, `OutOf(3, 'OrdererMSP orderer0.example.com', …)`.
-pub(crate) fn format_policy(policy: &Value) -> String {
+pub fn format_policy(policy: &Value) -> String {
     let value = &policy["value"];
     let policy_type = policy["type"]
         .as_i64()

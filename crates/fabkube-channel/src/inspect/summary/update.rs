@@ -3,8 +3,8 @@
 use super::omitted::non_default_fields;
 use super::page::{Level, Page, json_bytes};
 use super::{json_entries, json_str, policy, short_digest, signers, tree};
-use crate::channel::inspect::msp::MspContent;
-use fabkube_model::words::count;
+use crate::inspect::msp::MspContent;
+use fabkube_diagnostics::words::count;
 use serde_json::{Value, json};
 
 /// The first word in the description of an added element.

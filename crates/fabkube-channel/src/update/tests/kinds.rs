@@ -2,16 +2,14 @@
 //! them, Kafka, BFT, and Idemix orgs.
 
 use super::{at, printed, running, updates_of, written};
-use crate::channel::config::policy;
-use crate::channel::testing::{
+use crate::config::policy;
+use crate::testing::{
     application, codes, edit_consenters, fixture_of, group, group_of, orderer, public_in,
 };
-use crate::channel::*;
-use fabkube_model::diag::{Code, Place};
-use fabkube_model::network::sample::{network_with_channel, raft_two_orgs};
-use fabkube_model::network::{
-    CertificateSource, Consensus, Consortium, CreatedBy, MspSource, Network,
-};
+use crate::*;
+use fabkube_diagnostics::{Code, Place};
+use fabkube_network::sample::{network_with_channel, raft_two_orgs};
+use fabkube_network::{CertificateSource, Consensus, Consortium, CreatedBy, MspSource, Network};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use fabric_proto::smartbft::{Consenter, Orderers};
@@ -175,7 +173,7 @@ fn kafka_brokers_are_added_and_removed() {
         let mut network = raft_two_orgs();
         let brokers = brokers
             .iter()
-            .map(|&broker| fabkube_model::yaml::Spanned::without_place(broker.to_owned()))
+            .map(|&broker| fabkube_yaml::Spanned::without_place(broker.to_owned()))
             .collect();
         orderer(&mut network).consensus = Consensus::Kafka { brokers };
         network
@@ -204,9 +202,8 @@ fn an_idemix_org_changes_its_keys_or_stays_unchanged() {
         network
     };
     let write = |name: &str, key: &str| {
-        fabkube_model::fs::testing::make_dir(&dir.path().join("msp")).unwrap();
-        fabkube_model::fs::testing::write(&dir.path().join("msp").join(name), key.as_bytes())
-            .unwrap();
+        fabkube_fs::testing::make_dir(&dir.path().join("msp")).unwrap();
+        fabkube_fs::testing::write(&dir.path().join("msp").join(name), key.as_bytes()).unwrap();
     };
     write("IssuerPublicKey", "issuer");
     write("RevocationPublicKey", "revocation");

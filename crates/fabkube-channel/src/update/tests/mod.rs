@@ -5,17 +5,17 @@ mod kinds;
 mod reviews;
 
 use super::changes::{ChangeKind, ChangedElement};
-use crate::channel::config::trial::{ChannelPlaces, TrialInputs};
-use crate::channel::config::{block, delta};
-use crate::channel::testing::{
+use crate::config::validation::{ChannelPlaces, TrialInputs};
+use crate::config::{block, delta};
+use crate::testing::{
     application, block_of, codes, edit_consenters, group, orderer, public, reference_block,
 };
-use crate::channel::*;
-use crate::crypto::PublicMaterial;
-use fabkube_model::diag::{Code, Place, Problems, Stop};
-use fabkube_model::fs::testing::plain_path;
-use fabkube_model::network::Network;
-use fabkube_model::network::sample::raft_two_orgs;
+use crate::*;
+use fabkube_crypto::PublicMaterial;
+use fabkube_diagnostics::{Code, Place, Problems, Stop};
+use fabkube_fs::testing::plain_path;
+use fabkube_network::Network;
+use fabkube_network::sample::raft_two_orgs;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue};
 use fabric_proto::configuration::Consortium;
 use fabric_proto::orderer::{BatchTimeout, ConsensusType};
@@ -322,7 +322,7 @@ fn a_configuration_from_a_file_is_used_unchanged() {
             sequence: 9,
             channel_group: Some(group),
         };
-        fabkube_model::fs::testing::write(&file, &config.encode_to_vec()).unwrap();
+        fabkube_fs::testing::write(&file, &config.encode_to_vec()).unwrap();
         let mut problems = Problems::new();
         let target = current
             .target_from_file(&plain_path(&file), &mut problems)
@@ -404,7 +404,7 @@ fn arbitrary_bytes_do_not_panic() {
             let mut turned = whole.clone();
             turned[place] ^= 1 << (i % 8);
             for bytes in [&whole[..place], &turned] {
-                fabkube_model::fs::testing::write(&file, bytes).unwrap();
+                fabkube_fs::testing::write(&file, bytes).unwrap();
                 let mut problems = Problems::new();
                 let _ = SignableUpdate::read(&plain_path(&file), &mut problems);
                 if let Ok(read) = RunningConfig::read(&plain_path(&file), &mut problems) {

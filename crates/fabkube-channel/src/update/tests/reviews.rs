@@ -1,14 +1,14 @@
 //! A review shows everything that is signed.
 
 use super::*;
-use crate::channel::testing::group_of;
-use crate::crypto::{KeyRequest, KeyRequirement, Material, SigningIdentity, provision};
-use fabkube_model::diag::NoProgress;
-use fabkube_model::fs::testing::plain_path;
-use fabkube_model::lock::Lock;
-use fabkube_model::network::sample;
-use fabkube_model::store::Store;
-use fabkube_model::sweep;
+use crate::testing::group_of;
+use fabkube_crypto::{KeyRequest, KeyRequirement, Material, SigningIdentity, provision};
+use fabkube_diagnostics::NoProgress;
+use fabkube_fs::testing::plain_path;
+use fabkube_network::sample;
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
+use fabkube_project::test_sampling;
 use fabric_proto::configtx::ConfigSignature;
 use fabric_proto::orderer::BatchSize;
 use fabric_proto::peer::{Acls, ApiResource};
@@ -193,7 +193,7 @@ fn changing_any_field_of_an_update_changes_its_review() {
             new.summary == original.summary || has_effect && new.effects == original.effects
         })
     };
-    let variants = sweep::cases(variants, 15);
+    let variants = test_sampling::cases(variants, 15);
     let unnoticed: Vec<_> = variants
         .par_iter()
         .filter(is_unnoticed)

@@ -2,19 +2,18 @@
 //! (fabric `common/policies/policy.go`, `SignatureSetToValidIdentities`), and a renewal leaves the
 //! old certificate valid.
 
-use crate::crypto::msp::folder::MspFolder;
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::IssuedCerts;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Problems, Stop};
-use fabkube_model::network::{Network, Org, Principal, PrincipalRole};
-use fabkube_model::store::Store;
-use fabkube_model::words::and_more;
-use fabkube_model::{advice, command};
+use crate::msp::folder::MspFolder;
+use crate::store::layout;
+use crate::store::reader::IssuedCerts;
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::words::and_more;
+use fabkube_diagnostics::{Code, Problems, Stop, advice, command};
+use fabkube_network::{Network, Org, Principal, PrincipalRole};
+use fabkube_project::store::Store;
 
 /// Warns, once for each org, of keys that can sign twice for one policy: with an old and with a
 /// renewed certificate.
-pub(crate) fn warn_of_keys_counted_twice(
+pub fn warn_of_keys_counted_twice(
     network: &Network,
     store: &Store,
     problems: &mut Problems,

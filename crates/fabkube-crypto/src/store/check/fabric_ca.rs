@@ -1,11 +1,11 @@
 //! Checks whether a Fabric CA can issue with an org's CAs, as its server does when it starts.
 
 use super::OrgCheck;
-use crate::crypto::store::reader::{self, PairState, StoredPair};
-use crate::crypto::store::request::KeyRequirement;
-use crate::crypto::x509::certificate::KeyKind;
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Code, Place, Problem};
+use crate::store::reader::{self, PairState, StoredPair};
+use crate::store::request::KeyRequirement;
+use crate::x509::certificate::KeyKind;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::{Code, Place, Problem};
 
 impl OrgCheck<'_> {
     /// The problems that keep the org's Fabric CA, if it has one, from issuing.

@@ -1,16 +1,15 @@
 //! Checks an MSP folder as Fabric does when it sets up an MSP (`fabric/msp/mspimplsetup.go`).
 
-use crate::crypto::msp::chains::Authorities;
-use crate::crypto::msp::folder::{MspFolder, PemFile};
-use crate::crypto::msp::ou_config::OuConfig;
-use crate::crypto::x509::certificate::signature::{Signature, SignatureStatus};
-use crate::crypto::x509::certificate::{Certificate, KeyKind};
-use crate::crypto::x509::profile::Usage;
-use crate::crypto::x509::revocation_list::RevocationList;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::Code;
-use fabkube_model::network::{FabricVersion, PrincipalRole};
-use fabkube_model::{advice, command};
+use crate::msp::chains::Authorities;
+use crate::msp::folder::{MspFolder, PemFile};
+use crate::msp::ou_config::OuConfig;
+use crate::x509::certificate::signature::{Signature, SignatureStatus};
+use crate::x509::certificate::{Certificate, KeyKind};
+use crate::x509::profile::Usage;
+use crate::x509::revocation_list::RevocationList;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, advice, command};
+use fabkube_network::{FabricVersion, PrincipalRole};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -1,12 +1,12 @@
 //! Reports private keys that git would commit, whatever their names, and files that git would write
 //! over keys.
 
-use crate::crypto::store::layout;
-use crate::crypto::x509::key::PrivateKey;
-use fabkube_model::diag::{Code, Place, Problem, Problems};
-use fabkube_model::store::Store;
-use fabkube_model::words::count;
-use fabkube_model::{fs, guard};
+use crate::store::layout;
+use crate::x509::key::PrivateKey;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem, Problems};
+use fabkube_fs::key_detection;
+use fabkube_project::store::Store;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 
@@ -17,8 +17,8 @@ pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {
 }
 
 /// Like [`warn_of_committable_keys`], for a list of the store's files that git would commit.
-pub(crate) fn warn_of_keys_among(
-    committable_files: Result<Vec<PathBuf>, fs::GitError>,
+pub fn warn_of_keys_among(
+    committable_files: Result<Vec<PathBuf>, fabkube_fs::GitError>,
     store: &Store,
     problems: &mut Problems,
 ) {
@@ -62,7 +62,9 @@ pub(crate) fn warn_of_keys_among(
 /// file can replace a folder of keys.
 fn could_overwrite_key(store: &Store, file: &Path) -> bool {
     // macOS and Windows ignore case. Going through upper case also folds letters such as `ſ`.
-    let case_folded_path = fs::to_slash_path(file).to_uppercase().to_lowercase();
+    let case_folded_path = fabkube_fs::to_slash_path(file)
+        .to_uppercase()
+        .to_lowercase();
     // `is_key_file` expects the spelling `peerOrganizations` or `ordererOrganizations`.
     let normalized_path =
         PathBuf::from(case_folded_path.replace("organizations/", "Organizations/"));
@@ -79,9 +81,12 @@ fn could_overwrite_key(store: &Store, file: &Path) -> bool {
             .is_ok_and(|metadata| metadata.len() == 0);
     if is_placeholder {
         // An empty placeholder is harmless, unless one of its parent folders has a key's path.
-        normalized_path.ancestors().skip(1).any(fs::is_key_file)
+        normalized_path
+            .ancestors()
+            .skip(1)
+            .any(fabkube_fs::is_key_file)
     } else {
-        normalized_path.ancestors().any(fs::is_key_file)
+        normalized_path.ancestors().any(fabkube_fs::is_key_file)
     }
 }
 
@@ -94,5 +99,6 @@ fn contains_private_key(store: &Store, file: &Path) -> bool {
     let Ok(Some(bytes)) = key_dir.read(file) else {
         return false;
     };
-    guard::contains_private_key(bytes.expose()) || PrivateKey::parse(bytes.expose()).is_some()
+    key_detection::contains_private_key(bytes.expose())
+        || PrivateKey::parse(bytes.expose()).is_some()
 }

@@ -2,15 +2,15 @@
 //! what Fabric checks only when an identity is used (`fabric/msp/mspimplvalidate.go`).
 
 use super::{OrgCheck, downgraded_if_user, reissue_help};
-use crate::crypto::msp::chains::ChainError;
-use crate::crypto::msp::ou_config::OuIdentifier;
-use crate::crypto::store::layout;
-use crate::crypto::store::missing::PublicFile;
-use crate::crypto::store::reader::{StoredMember, StoredPair};
-use crate::crypto::x509::certificate::{Certificate, KeyKind};
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Code, Problem, help_with_new_network_hint};
-use fabkube_model::network::{PrincipalRole, Role};
+use crate::msp::chains::ChainError;
+use crate::msp::ou_config::OuIdentifier;
+use crate::store::layout;
+use crate::store::missing::PublicFile;
+use crate::store::reader::{StoredMember, StoredPair};
+use crate::x509::certificate::{Certificate, KeyKind};
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::{Code, Problem, help_with_new_network_hint};
+use fabkube_network::{PrincipalRole, Role};
 
 impl OrgCheck<'_> {
     /// A problem with a member's certificate.

@@ -2,15 +2,16 @@
 //! name.
 
 use super::old_keys;
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::{PairState, StoredOrg};
-use crate::crypto::store::request::{ConsenterKeyKind, KeyRequest, OrgInBlock};
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Code, Problem, Problems, Stop, help_with_new_network_hint};
-use fabkube_model::lock::{self, OrgLock};
-use fabkube_model::network::{Org, OrgId, OrgKind, Role};
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::store::layout;
+use crate::store::reader::{PairState, StoredOrg};
+use crate::store::request::{ConsenterKeyKind, KeyRequest, OrgInBlock};
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::{
+    Code, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
+};
+use fabkube_network::{Org, OrgId, OrgKind, Role};
+use fabkube_project::lock::{self, OrgLock};
+use fabkube_project::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -406,7 +407,7 @@ fn orderer_key_fingerprints_on_disk(store: &Store) -> Result<BTreeSet<String>, S
                 .map(|name| signcerts_dir.join(name));
             for cert_path in signing_cert_paths.chain([tls_cert_path]) {
                 if let Some(bytes) = store.read(&cert_path)?
-                    && let Some(fingerprint) = crate::crypto::key_fingerprint(&bytes)
+                    && let Some(fingerprint) = crate::key_fingerprint(&bytes)
                 {
                     fingerprints.insert(fingerprint);
                 }

@@ -2,14 +2,13 @@
 //! them.
 
 use super::{OrgCheck, reissue_help};
-use crate::crypto::store::reader::StoredPair;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::Member;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Severity, help_with_new_network_hint};
-use fabkube_model::network::addresses::is_service_fqdn;
-use fabkube_model::network::{FabricVersion, Node, Role};
-use fabkube_model::{advice, command};
+use crate::store::reader::StoredPair;
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::Member;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, Severity, advice, command, help_with_new_network_hint};
+use fabkube_network::addresses::is_service_fqdn;
+use fabkube_network::{FabricVersion, Node, Role};
 
 impl OrgCheck<'_> {
     /// The problem of a node whose TLS certificate lacks the name by which Prometheus connects.

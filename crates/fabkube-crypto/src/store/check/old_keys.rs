@@ -2,19 +2,16 @@
 //! of old signing keys have to be revoked.
 
 use super::downgraded_if_user;
-use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::own_ca::{
-    RevocationTarget, record_current_certificates, revocation_steps,
-};
-use crate::crypto::store::reader::StoredOrg;
-use crate::crypto::x509::issue;
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Severity, help_with_new_network_hint};
-use fabkube_model::lock::{self, CertificateLock, HolderLock, OrgLock};
-use fabkube_model::network::Org;
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use crate::msp::revocations::Revocations;
+use crate::store::own_ca::{RevocationTarget, record_current_certificates, revocation_steps};
+use crate::store::reader::StoredOrg;
+use crate::x509::issue;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, Severity, advice, command, help_with_new_network_hint};
+use fabkube_network::Org;
+use fabkube_project::lock::{self, CertificateLock, HolderLock, OrgLock};
+use fabkube_project::store::Store;
 use std::collections::BTreeMap;
 
 /// The problems of members with a key that the lock file lists as replaced.

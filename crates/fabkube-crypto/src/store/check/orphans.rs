@@ -1,19 +1,18 @@
 //! Reports folders of orgs, nodes and users that the user's files do not name, for example former
 //! ones. They are not used.
 
-use crate::crypto::store::layout;
-use crate::crypto::x509::profile::Member;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::{Network, Org, OrgKind};
-use fabkube_model::store::Store;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command, fs};
+use crate::store::layout;
+use crate::x509::profile::Member;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_network::{Network, Org, OrgKind};
+use fabkube_project::store::Store;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Adds a note with the folders of orgs, nodes and users that the user's files do not name, if
 /// there are any.
-pub(crate) fn note_orphaned_folders(
+pub fn note_orphaned_folders(
     network: &Network,
     store: &Store,
     problems: &mut Problems,
@@ -82,7 +81,7 @@ pub(crate) fn orphaned_dirs(network: &Network, store: &Store) -> Result<Vec<Path
         let has_only_keys = store
             .dir()
             .walk(dir)
-            .is_ok_and(|files| files.iter().all(|file| fs::is_key_file(file)));
+            .is_ok_and(|files| files.iter().all(|file| fabkube_fs::is_key_file(file)));
         !has_only_keys
     });
     orphans.sort();

@@ -1,14 +1,14 @@
 //! Checks the public files of an external organization.
 
 use super::folder::MspCheck;
-use crate::crypto::msp::chains::Authorities;
-use crate::crypto::msp::folder::{MspFolder, PemFile};
-use crate::crypto::msp::ou_config::OuConfig;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::issue;
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Problem, Problems, Severity};
-use fabkube_model::network::FabricVersion;
+use crate::msp::chains::Authorities;
+use crate::msp::folder::{MspFolder, PemFile};
+use crate::msp::ou_config::OuConfig;
+use crate::x509::certificate::Certificate;
+use crate::x509::issue;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::{Problem, Problems, Severity};
+use fabkube_network::FabricVersion;
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -1,14 +1,15 @@
 //! Checks a certificate and its private key.
 
 use super::{EXPIRY_WARNING_PERIOD, OrgCheck};
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::{self, PairState, StoredPair};
-use crate::crypto::store::request::KeyRequirement;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Severity, help_with_new_network_hint};
-use fabkube_model::words::format_minute;
-use fabkube_model::{advice, command};
+use crate::store::layout;
+use crate::store::reader::{self, PairState, StoredPair};
+use crate::store::request::KeyRequirement;
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::format_minute;
+use fabkube_diagnostics::{
+    Code, Problem, Problems, Severity, advice, command, help_with_new_network_hint,
+};
 use std::path::Path;
 
 impl OrgCheck<'_> {

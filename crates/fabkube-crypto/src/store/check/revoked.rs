@@ -2,13 +2,14 @@
 //! the files give them.
 
 use super::OrgCheck;
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::{StoredMember, StoredPair};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::Member;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Place, Problem, Severity, help_with_new_network_hint};
-use fabkube_model::{advice, command};
+use crate::store::layout;
+use crate::store::reader::{StoredMember, StoredPair};
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::Member;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{
+    Code, Place, Problem, Severity, advice, command, help_with_new_network_hint,
+};
 use std::path::Path;
 
 fn new_key_help(name: &str) -> Advice {

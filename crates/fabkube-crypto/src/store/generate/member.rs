@@ -1,14 +1,14 @@
 //! Generates what a member lacks: a whole new folder, or the missing files of an existing one.
 
 use super::{CertsToCopy, NewMemberFolder, NewPairs, OrgGenerator, PendingFile};
-use crate::crypto::msp::folder::MspFolder;
-use crate::crypto::store::missing::{FileSource, PublicFile};
-use crate::crypto::store::reader::{self, PairState, StoredMember, StoredPair};
-use crate::crypto::store::{layout, spare_keys};
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Stop;
-use fabkube_model::fs::FileMode;
-use fabkube_model::store::Added;
+use crate::msp::folder::MspFolder;
+use crate::store::missing::{FileSource, PublicFile};
+use crate::store::reader::{self, PairState, StoredMember, StoredPair};
+use crate::store::{layout, spare_keys};
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::Stop;
+use fabkube_fs::FileMode;
+use fabkube_project::store::Added;
 
 impl OrgGenerator<'_> {
     /// Writes the folder of a member, or what it lacks. Returns its public part if the whole folder

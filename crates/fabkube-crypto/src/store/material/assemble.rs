@@ -4,20 +4,20 @@ use super::{
     FabricCaKeys, Material, MemberCerts, MemberKeys, OrgCerts, OrgKeys, PublicMaterial, TlsCerts,
     UserCerts, UserKeys,
 };
-use crate::crypto::PemFile;
-use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::ca_rotation;
-use crate::crypto::store::reader::retired::RetiredCa;
-use crate::crypto::store::reader::{IssuedCerts, PairState, StoredMember, StoredOrg, StoredPair};
-use crate::crypto::store::request::KeyRequest;
-use crate::crypto::store::sealed::backup_key;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::key::PrivateKey;
-use crate::crypto::x509::profile::Usage;
-use crate::crypto::x509::secret::Secret;
-use fabkube_model::diag::Stop;
-use fabkube_model::lock::{self, Lock, OrgLock};
-use fabkube_model::network::Org;
+use crate::PemFile;
+use crate::msp::revocations::Revocations;
+use crate::store::ca_rotation;
+use crate::store::reader::retired::RetiredCa;
+use crate::store::reader::{IssuedCerts, PairState, StoredMember, StoredOrg, StoredPair};
+use crate::store::request::KeyRequest;
+use crate::store::sealed::backup_key;
+use crate::x509::certificate::Certificate;
+use crate::x509::key::PrivateKey;
+use crate::x509::profile::Usage;
+use crate::x509::secret::Secret;
+use fabkube_diagnostics::Stop;
+use fabkube_network::Org;
+use fabkube_project::lock::{self, Lock, OrgLock};
 use rayon::prelude::*;
 
 /// Builds the [`Material`] of a network from complete files that have been checked.

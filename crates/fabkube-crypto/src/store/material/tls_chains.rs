@@ -1,15 +1,15 @@
 //! The certificates of TLS CAs that chaincode packages contain.
 
 use super::{PublicMaterial, pem_chain};
-use crate::crypto::store::reader;
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::{Network, OrgId};
-use fabkube_model::store::Store;
+use crate::store::reader;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::Stop;
+use fabkube_network::{Network, OrgId};
+use fabkube_project::store::Store;
 use std::collections::BTreeMap;
 
 /// For each org whose chaincode servers use TLS: its TLS CA and the CAs above it, as PEM.
-pub(crate) type TlsChains = BTreeMap<OrgId, String>;
+pub type TlsChains = BTreeMap<OrgId, String>;
 
 impl PublicMaterial {
     /// The TLS CA chain of each org whose chaincode servers use TLS.
@@ -24,7 +24,7 @@ impl PublicMaterial {
 
 /// Reads from a store the TLS CA chain of each org whose chaincode servers use TLS. New orgs have
 /// no CA yet, and are left out.
-pub(crate) fn stored_tls_chains(network: &Network, store: &Store) -> Result<TlsChains, Stop> {
+pub fn stored_tls_chains(network: &Network, store: &Store) -> Result<TlsChains, Stop> {
     let mut chains = TlsChains::new();
     for org_id in network.orgs_with_tls_packages() {
         let stored_org = reader::read_org_without_members(network.org(org_id), store)?.value;

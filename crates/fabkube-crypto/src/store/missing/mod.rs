@@ -6,14 +6,15 @@ use super::layout;
 use super::own_ca::{CertificateOrder, KeysToCertify, is_generated_ca};
 use super::reader::{self, PairState, StoredMember, StoredOrg};
 use super::request::{KeyRequest, KeyRequirement};
-use crate::crypto::x509::issue::{self, Issuer};
-use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use crate::crypto::x509::reissue::SanRetention;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Place, Problem, Problems, help_with_new_network_hint};
-use fabkube_model::network::Org;
-use fabkube_model::words::and_more;
-use fabkube_model::{advice, command};
+use crate::x509::issue::{self, Issuer};
+use crate::x509::profile::{CertProfile, Member, Usage};
+use crate::x509::reissue::SanRetention;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::and_more;
+use fabkube_diagnostics::{
+    Code, Place, Problem, Problems, advice, command, help_with_new_network_hint,
+};
+use fabkube_network::Org;
 use msp_files::MspFiles;
 use std::path::{Path, PathBuf};
 

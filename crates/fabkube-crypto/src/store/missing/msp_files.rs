@@ -2,13 +2,13 @@
 //! ones.
 
 use super::{FileSource, PublicFile};
-use crate::crypto::msp::chains::chain_towards_root;
-use crate::crypto::msp::folder::{MspFolder, PemFile};
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::{PairState, StoredCa, StoredMember, StoredOrg};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::network::{NodeOus, Org};
+use crate::msp::chains::chain_towards_root;
+use crate::msp::folder::{MspFolder, PemFile};
+use crate::store::layout;
+use crate::store::reader::{PairState, StoredCa, StoredMember, StoredOrg};
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::{Member, Usage};
+use fabkube_network::{NodeOus, Org};
 use fabric_proto::pem;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -1,14 +1,14 @@
 //! Finds all signing certificates in the folder of an org, including former ones.
 
-use crate::crypto::msp::folder::MspFolder;
-use crate::crypto::msp::ou_config::OuConfig;
-use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::layout::USERS_DIR;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::Org;
-use fabkube_model::store::Store;
+use crate::msp::folder::MspFolder;
+use crate::msp::ou_config::OuConfig;
+use crate::msp::revocations::Revocations;
+use crate::store::layout::USERS_DIR;
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::Stop;
+use fabkube_network::Org;
+use fabkube_project::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 

@@ -10,12 +10,12 @@ pub(crate) use pair::{PairState, StoredPair, decryption_help};
 
 use super::layout;
 use super::request::KeyRequirement;
-use crate::crypto::msp::folder::{self, MspFolder, PemFile, SecretFile};
-use crate::crypto::x509::certificate::{self, Certificate};
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Store;
+use crate::msp::folder::{self, MspFolder, PemFile, SecretFile};
+use crate::x509::certificate::{self, Certificate};
+use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::{Network, Org};
+use fabkube_project::store::Store;
 use pair::{CertificateFile, KeyFile, PairFiles, parse_certificate};
 use rayon::prelude::*;
 use retired::RetiredCa;

@@ -1,12 +1,12 @@
 //! Finds a certificate and its private key among the files of their folders.
 
 use super::Reader;
-use crate::crypto::msp::folder::PemFile;
-use crate::crypto::store::layout;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::key::{self, KeyMatch, PrivateKey};
-use fabkube_model::command::shell_quoted_path;
-use fabkube_model::fs::SecretBytes;
+use crate::msp::folder::PemFile;
+use crate::store::layout;
+use crate::x509::certificate::Certificate;
+use crate::x509::key::{self, KeyMatch, PrivateKey};
+use fabkube_diagnostics::command::shell_quoted_path;
+use fabkube_fs::SecretBytes;
 use std::path::{Path, PathBuf};
 
 /// What the store has of a certificate and its private key.

@@ -2,18 +2,18 @@
 //! blocks and older backups still contain them.
 
 use super::StoredPair;
-use crate::crypto::msp::folder::{MspFolder, PemFile, read_private_keys, read_secret_files};
-use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::{layout, reader};
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::certificate::signature::SignatureStatus;
-use crate::crypto::x509::issue::Issuer;
-use crate::crypto::x509::key::{KeyMatch, PrivateKey};
-use crate::crypto::x509::profile::{Member, Usage};
-use crate::crypto::x509::revocation_list::RevocationList;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::{Consensus, Network, Org, Role};
-use fabkube_model::store::Store;
+use crate::msp::folder::{MspFolder, PemFile, read_private_keys, read_secret_files};
+use crate::msp::revocations::Revocations;
+use crate::store::{layout, reader};
+use crate::x509::certificate::Certificate;
+use crate::x509::certificate::signature::SignatureStatus;
+use crate::x509::issue::Issuer;
+use crate::x509::key::{KeyMatch, PrivateKey};
+use crate::x509::profile::{Member, Usage};
+use crate::x509::revocation_list::RevocationList;
+use fabkube_diagnostics::Stop;
+use fabkube_network::{Consensus, Network, Org, Role};
+use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
@@ -154,7 +154,7 @@ fn read_successor_cert(
 
 /// What an org's folders `renewed-…` keep of its earlier MSPs: CAs, `admincerts`, revocation lists
 /// and `config.yaml`.
-pub(crate) fn archived_msps(store: &Store, org: &Org) -> Result<Vec<MspFolder>, Stop> {
+pub fn archived_msps(store: &Store, org: &Org) -> Result<Vec<MspFolder>, Stop> {
     let mut msps = Vec::new();
     for dir in archive_dirs(store, &org.dir())? {
         msps.push(MspFolder::read_unchecked(store, &dir.join("msp"))?);
@@ -213,7 +213,7 @@ pub(crate) fn read_archived_pair(
     let member_dir = layout::member_dir(org, member);
     let archived_parent_of = |path: &Path| {
         let relative_path = path.strip_prefix(&member_dir).unwrap_or(path);
-        fabkube_model::fs::parent(&archive_dir.join(relative_path)).to_owned()
+        fabkube_fs::parent(&archive_dir.join(relative_path)).to_owned()
     };
     let certificate_dir = archived_parent_of(&layout::certificate_path(org, member, usage));
     let key_dir = archived_parent_of(&layout::key_path(org, member, usage));

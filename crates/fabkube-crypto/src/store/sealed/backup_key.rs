@@ -8,20 +8,19 @@
 
 use super::encryption::{self, DecryptFailure, Identities, Recipient};
 use super::short_digest;
-use crate::crypto::msp::folder::read_private_keys;
-use crate::crypto::store::reader::{self, StoredOrg};
-use crate::crypto::store::request::{KeyRequest, KeyRequirement};
-use crate::crypto::store::{layout, spare_keys};
-use crate::crypto::x509::profile::Member;
-use crate::crypto::x509::secret::Secret;
+use crate::msp::folder::read_private_keys;
+use crate::store::reader::{self, StoredOrg};
+use crate::store::request::{KeyRequest, KeyRequirement};
+use crate::store::{layout, spare_keys};
+use crate::x509::profile::Member;
+use crate::x509::secret::Secret;
 use age::secrecy::ExposeSecret;
 use age::x25519;
-use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::SecretBytes;
-use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
+use fabkube_fs::SecretBytes;
+use fabkube_network::{Network, Org};
+use fabkube_project::store::Store;
 use hkdf::Hkdf;
 use ring::hmac;
 use sha2::Sha256;
@@ -375,7 +374,7 @@ fn read_age_identity(network: &Network, store: &Store) -> Result<Option<x25519::
 
 /// The project's key for backups; `None` if it has never had one. Fails if the key is missing, or
 /// the administrators' keys do not confirm it.
-pub(crate) fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
+pub fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
     Ok(read_age_identity(network, store)?.map(BackupKey::from_identity))
 }
 
@@ -386,7 +385,7 @@ pub fn backup_recipient(store: &Store) -> Result<Option<String>, Stop> {
 
 /// Generates and stores the key for backups of a project that has none. Fails without the private
 /// key of an administrator.
-pub(crate) fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
+pub fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
     generate_age_identity(network, store).map(BackupKey::from_identity)
 }
 
@@ -496,7 +495,7 @@ fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
 
 /// Runs `change`, which may give administrators new keys. If the old keys confirmed the key for
 /// backups, adds proofs of the new ones to `backup.pub`.
-pub(crate) fn with_backup_proofs_updated<T>(
+pub fn with_backup_proofs_updated<T>(
     network: &Network,
     store: &Store,
     change: impl FnOnce() -> Result<T, Stop>,
@@ -518,7 +517,7 @@ pub(crate) fn with_backup_proofs_updated<T>(
 /// Writes the administrators' proofs for `trusted_key` to `backup.pub`. Fails if `backup.key`
 /// belongs to another public key, or, without that file, if `backup.pub` does not name
 /// `trusted_key`.
-pub(crate) fn trust_backup_key(
+pub fn trust_backup_key(
     network: &Network,
     store: &Store,
     trusted_key: &Recipient,

@@ -3,8 +3,8 @@
 
 use age::armor::{ArmoredReader, ArmoredWriter, Format};
 use age::{DecryptError, Decryptor, Encryptor, ssh, x25519};
-use fabkube_model::diag::Stop;
-use fabkube_model::fs::SecretBytes;
+use fabkube_diagnostics::Stop;
+use fabkube_fs::SecretBytes;
 use std::fmt;
 use std::io::{self, Read, Write};
 use std::str::FromStr;

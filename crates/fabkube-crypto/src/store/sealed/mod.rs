@@ -9,22 +9,20 @@ pub(crate) mod backup_key;
 mod review;
 mod unseal;
 
-pub(crate) use review::warn_if_undeployable;
-pub use unseal::UnsealCounts;
-pub(crate) use unseal::unseal;
+pub use review::warn_if_undeployable;
+pub use unseal::{UnsealCounts, unseal};
 
 use super::layout;
-use crate::crypto::msp::folder::read_secret_files;
-use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::key::{KeyMatch, PrivateKey};
+use crate::msp::folder::read_secret_files;
+use crate::x509::certificate::Certificate;
+use crate::x509::key::{KeyMatch, PrivateKey};
 use backup_key::BackupPublicFile;
 use encryption::Recipient;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, SecretBytes};
-use fabkube_model::input::environments;
-use fabkube_model::store::Store;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command};
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_fs::{Dir, SecretBytes};
+use fabkube_project::environments;
+use fabkube_project::store::Store;
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
@@ -74,7 +72,7 @@ struct SealedEntry {
 
 impl SealedEntry {
     fn parse(file: &Path) -> Option<Self> {
-        let text = fs::to_slash_path(file.strip_prefix(layout::SEALED_DIR).ok()?);
+        let text = fabkube_fs::to_slash_path(file.strip_prefix(layout::SEALED_DIR).ok()?);
         let (path, digests) = text.strip_suffix(".age")?.rsplit_once('.')?;
         let (id, audience) = digests.split_once('-')?;
         Some(Self {
@@ -90,8 +88,10 @@ impl SealedEntry {
             key_id: id,
             audience,
         } = self;
-        Path::new(layout::SEALED_DIR)
-            .join(format!("{}.{id}-{audience}.age", fs::to_slash_path(path)))
+        Path::new(layout::SEALED_DIR).join(format!(
+            "{}.{id}-{audience}.age",
+            fabkube_fs::to_slash_path(path)
+        ))
     }
 
     /// Whether this file seals that key. Only the folders of their paths are compared, because a
@@ -138,14 +138,14 @@ pub(crate) fn short_digest(text: &str) -> String {
 fn header_line(store: &Store, path: &Path) -> String {
     format!(
         "# {}{}\n",
-        fs::to_slash_path(path),
+        fabkube_fs::to_slash_path(path),
         environment_suffix(store)
     )
 }
 
 /// `@` and the [`short_digest`] of the name of the store's environment; empty without one.
 fn environment_suffix(store: &Store) -> String {
-    environments::project_of_environment_dir(fs::parent(store.dir().real_path()))
+    environments::project_of_environment_dir(fabkube_fs::parent(store.dir().real_path()))
         .and_then(|project| project.environment)
         .map_or_else(String::new, |name| format!("@{}", short_digest(&name)))
 }
@@ -251,7 +251,7 @@ fn recipients_with_digest(lists: &[&[Recipient]]) -> (Vec<Recipient>, String) {
 
 /// Seals all keys in the store for exactly this audience. Files that already have it stay
 /// unchanged.
-pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, Stop> {
+pub fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, Stop> {
     let keys = read_stored_keys(store)?;
     let old_entries = list_sealed_entries(store)?;
     let owners = recipients_with_digest(&[audience.owners]);
@@ -352,7 +352,7 @@ fn warn_of_unreadable_keys(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let needs_sealing = |path: &PathBuf| {
-        fs::is_key_file(path)
+        fabkube_fs::is_key_file(path)
             && !sealed_key_paths.contains(path)
             && !layout::is_in_replaced_network(path)
     };

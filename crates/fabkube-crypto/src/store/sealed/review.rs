@@ -5,20 +5,19 @@ use super::{
     SealedEntry, list_sealed_entries, short_digest, unsealed_keys_problem,
     warn_of_ignored_sealed_files,
 };
-use crate::crypto::store::layout;
-use crate::crypto::store::reader::{self, StoredOrg};
-use crate::crypto::x509::profile::Usage;
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::network::{Network, Org};
-use fabkube_model::store::Store;
-use fabkube_model::words::count;
-use fabkube_model::{advice, command, fs};
+use crate::store::layout;
+use crate::store::reader::{self, StoredOrg};
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_network::{Network, Org};
+use fabkube_project::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// Warns of what would stop a deployer, if the project seals its keys. `ungenerated_items` names
 /// the keys, blocks and ports that the project still lacks.
-pub(crate) fn warn_if_undeployable(
+pub fn warn_if_undeployable(
     network: &Network,
     store: &Store,
     ungenerated_items: &[String],
@@ -89,12 +88,12 @@ fn paths_without_sealed_file(
     // A key file can have any name, so only its folder is compared.
     let sealed_dirs_and_key_ids: BTreeSet<_> = sealed_entries
         .iter()
-        .map(|entry| (fs::parent(&entry.key_path), &entry.key_id))
+        .map(|entry| (fabkube_fs::parent(&entry.key_path), &entry.key_id))
         .collect();
     let mut paths = Vec::new();
     for (path, public_key) in public_keys_by_path {
         let key_id = short_digest(&public_key);
-        let is_sealed = sealed_dirs_and_key_ids.contains(&(fs::parent(&path), &key_id));
+        let is_sealed = sealed_dirs_and_key_ids.contains(&(fabkube_fs::parent(&path), &key_id));
         if !is_sealed {
             paths.push(path);
         }

@@ -3,12 +3,11 @@
 use super::backup_key::BackupPublicFile;
 use super::encryption::{DecryptFailure, Identities};
 use super::{SealedEntry, StoredKey, header_line, key_id, list_sealed_entries, read_stored_keys};
-use crate::crypto::store::{layout, spare_keys};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::SecretBytes;
-use fabkube_model::network::Network;
-use fabkube_model::store::Store;
-use fabkube_model::{advice, command, guard};
+use crate::store::{layout, spare_keys};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_fs::{SecretBytes, key_detection};
+use fabkube_network::Network;
+use fabkube_project::store::Store;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -25,7 +24,7 @@ pub struct UnsealCounts {
 
 /// Restores the keys that are missing, and that these identities can open. Checks all against
 /// their certificates before it writes the first. Other keys in their places are set aside.
-pub(crate) fn unseal(
+pub fn unseal(
     network: &Network,
     store: &Store,
     identities: &Identities,
@@ -88,7 +87,7 @@ fn check_destination(store: &Store, key_path: &Path, problems: &mut Problems) ->
     // This fails if a link would redirect the key.
     store.dir().writable_path(key_path)?;
     if let Some(file) = store.read_secret(key_path)?
-        && !guard::contains_private_key(file.expose())
+        && !key_detection::contains_private_key(file.expose())
     {
         problems.push(conflicting_file_problem(store, key_path));
     }

@@ -3,10 +3,10 @@
 //! damaged.
 
 use super::{Attributes, CertificateFields, ExtendedUsage};
-use crate::crypto::x509::canonical::{
+use crate::x509::canonical::{
     is_canonical, is_canonical_element, is_canonical_policy_list, is_list_of,
 };
-use crate::crypto::x509::der::{
+use crate::x509::der::{
     self, BOOLEAN, CONSTRUCTED_0, CONSTRUCTED_1, CONSTRUCTED_2, OCTET_STRING, OID, PRIMITIVE_0,
     PRIMITIVE_1,
 };

@@ -4,7 +4,7 @@ pub(crate) mod signature;
 pub(super) mod extensions;
 mod parse;
 
-use fabkube_model::lock::CertificateLock;
+use fabkube_project::lock::CertificateLock;
 use fabric_proto::pem;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -203,17 +203,17 @@ impl Certificate {
     /// A hash of the whole certificate in hex, which tells apart certificates for the same key, so
     /// that a diff shows every change. It has 128 bits, because an attacker could forge a match
     /// with fewer.
-    pub(crate) fn checksum(&self) -> String {
+    pub fn checksum(&self) -> String {
         hex::encode(&Sha256::digest(&self.der)[..16])
     }
 
     /// The certificate as one PEM block, without the rest of its file.
-    pub(crate) fn pem_block(&self) -> String {
+    pub fn pem_block(&self) -> String {
         pem::write("CERTIFICATE", &self.der)
     }
 
     /// All certificates of a PEM file, as TLS reads it; none if [`Self::parse`] refuses the file.
-    pub(crate) fn parse_all(bytes: &[u8]) -> Vec<Self> {
+    pub fn parse_all(bytes: &[u8]) -> Vec<Self> {
         let blocks = pem::certificates(bytes).unwrap_or_default();
         blocks
             .into_iter()
@@ -273,7 +273,7 @@ impl Certificate {
     }
 
     /// Whether one of these CAs has issued this certificate, or is planned to.
-    pub(crate) fn is_issued_by_one_of<'a>(
+    pub fn is_issued_by_one_of<'a>(
         &self,
         authorities: impl IntoIterator<Item = &'a Certificate>,
     ) -> bool {
@@ -284,7 +284,7 @@ impl Certificate {
 
     /// Whether the key of one of these CAs has certainly signed this certificate. Unlike
     /// [`Self::is_issued_by_one_of`], this is false if fabkube cannot verify the algorithm.
-    pub(crate) fn is_signed_by_one_of<'a>(
+    pub fn is_signed_by_one_of<'a>(
         &self,
         authorities: impl IntoIterator<Item = &'a Certificate>,
     ) -> bool {

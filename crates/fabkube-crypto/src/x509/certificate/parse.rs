@@ -3,11 +3,11 @@
 
 use super::signature::{OID_ED25519, Signature};
 use super::{CertificateFields, Issuance, KeyKind, extensions, fingerprint};
-use crate::crypto::x509::canonical::{
+use crate::x509::canonical::{
     FIELD_TAGS, is_canonical, is_well_formed_algorithm_identifier, unsigned_bytes,
 };
-use crate::crypto::x509::der::{self, INTEGER};
-use crate::crypto::x509::name::Name;
+use crate::x509::der::{self, INTEGER};
+use crate::x509::name::Name;
 use std::collections::BTreeMap;
 use x509_parser::asn1_rs::{Any, FromDer, Tag};
 use x509_parser::certificate::X509Certificate;

@@ -1,8 +1,8 @@
 //! Verifies the signatures of certificates.
 
 use super::{Certificate, KeyKind};
-use crate::crypto::x509::canonical::is_well_formed_algorithm_identifier;
-use crate::crypto::x509::der::{self, BIT_STRING, SEQUENCE};
+use crate::x509::canonical::is_well_formed_algorithm_identifier;
+use crate::x509::der::{self, BIT_STRING, SEQUENCE};
 use p256::ecdsa::signature::hazmat::PrehashVerifier;
 use ring::signature::{
     ECDSA_P256_SHA256_ASN1, ECDSA_P256_SHA384_ASN1, ECDSA_P384_SHA256_ASN1, ECDSA_P384_SHA384_ASN1,

@@ -5,7 +5,7 @@ use super::der;
 use super::key::signer::{RingSigner, fill_random};
 use super::key::{PrivateKey, PublicKey};
 use super::profile::{CertProfile, MIN_CA_LIFETIME, Purpose};
-use fabkube_model::diag::Stop;
+use fabkube_diagnostics::Stop;
 use fabric_proto::pem;
 use rcgen::string::{Ia5String, PrintableString};
 use rcgen::{
@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use time::OffsetDateTime;
 
-pub(crate) use fabkube_model::clock::now;
+pub(crate) use fabkube_project::clock::now;
 
 const BASIC_CONSTRAINTS: &[u64] = &[2, 5, 29, 19];
 

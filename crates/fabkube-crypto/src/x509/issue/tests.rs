@@ -1,9 +1,9 @@
 //! Tests new keys and certificates. `tests/it/crypto` compares them with those of cryptogen.
 
 use super::*;
-use crate::crypto::x509::key::signer::new_key;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::network::{KeyAlgorithm, Org, sample};
+use crate::x509::key::signer::new_key;
+use crate::x509::profile::{Member, Usage};
+use fabkube_network::{KeyAlgorithm, Org, sample};
 use p256::ecdsa::Signature;
 use p256::pkcs8::DecodePrivateKey;
 use time::Duration;

@@ -195,7 +195,7 @@ impl fmt::Debug for PrivateKey {
 
 /// Derives a password, so that it need not be stored: HKDF-SHA256 over the private scalar of an
 /// identity's key, with `purpose` as info; 32 hex digits. Its digest is known without the key.
-pub(crate) fn derive_password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
+pub fn derive_password(identity: &Certificate, key: &Secret, purpose: &str) -> Secret {
     let value = key
         .expose()
         .and_then(|text| PrivateKey::parse_without_public_key(text.as_bytes()))

@@ -5,9 +5,9 @@
 //! operation, or as long as a CA issues. p256 wipes its keys.
 
 use super::{Algorithm, Encoding, PrivateKey, PublicKey};
-use crate::crypto::x509::der;
-use fabkube_model::diag::Stop;
-use fabkube_model::network::KeyAlgorithm;
+use crate::x509::der;
+use fabkube_diagnostics::Stop;
+use fabkube_network::KeyAlgorithm;
 use p256::ecdsa::Signature;
 use p256::ecdsa::signature::hazmat::PrehashSigner;
 use p256::pkcs8::{DecodePrivateKey, EncodePrivateKey};

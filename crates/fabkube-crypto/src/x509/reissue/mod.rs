@@ -7,7 +7,7 @@ use super::issue::{self, Issuer};
 use super::key::PrivateKey;
 use super::key::signer::RingSigner;
 use super::profile::{CertProfile, Purpose};
-use fabkube_model::diag::Stop;
+use fabkube_diagnostics::Stop;
 use fabric_proto::pem;
 use time::OffsetDateTime;
 

@@ -1,10 +1,10 @@
 //! Tests for reissuing certificates of fabkube and of other tools.
 
 use super::*;
-use crate::crypto::x509::issue;
-use crate::crypto::x509::key::signer::new_key;
-use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::network::{KeyAlgorithm, Org, sample};
+use crate::x509::issue;
+use crate::x509::key::signer::new_key;
+use crate::x509::profile::{Member, Usage};
+use fabkube_network::{KeyAlgorithm, Org, sample};
 
 fn org() -> Org {
     let mut org = sample::two_orgs().orgs.remove(1);
@@ -89,7 +89,7 @@ fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
     let old = Certificate::parse(OF_FABRIC_CA.as_bytes()).unwrap();
     assert!(
         old.subject_text.contains(" + OU=")
-            && old.key_kind == crate::crypto::KeyKind::Ecdsa("P-384".into()),
+            && old.key_kind == crate::KeyKind::Ecdsa("P-384".into()),
         "{old:?}"
     );
     let profile = CertProfile::for_member(&org, Member::User(&org.users[0]), Usage::Identity);

@@ -1,13 +1,12 @@
 //! Installs packages, and sends the transactions of both chaincode lifecycles.
 
 use super::{Error, Executor, ignore_already_exists};
-use crate::cluster::run_concurrently;
-use crate::engine::Caller;
-use crate::engine::ledger::at_node;
-use crate::ledger::NodeFailure;
-use crate::reconcile::action::LifecycleCall;
-use fabkube_generate::channel::to_instantiation;
-use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
+use crate::controller::ledger::at_node;
+use crate::controller::{Caller, NodeFailure};
+use fabkube_channel::to_instantiation;
+use fabkube_kubernetes::run_concurrently;
+use fabkube_pipeline::desired::{DesiredChaincode, DesiredNode};
+use fabkube_reconcile::action::LifecycleCall;
 use fabric_client::deliver::Commit;
 use fabric_client::peer::PeerClient;
 use fabric_client::proposal::{EndorsedTransaction, Invocation};

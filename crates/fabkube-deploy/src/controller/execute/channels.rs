@@ -1,12 +1,12 @@
 //! Joins and leaves channels.
 
 use super::{Error, Executor, ignore_already_exists};
-use crate::cluster::REQUEST_TIMEOUT;
-use crate::engine::ledger::{POLL_PERIOD, at_node};
-use crate::ledger::NodeFailure;
-use crate::reconcile::action::JoinSource;
-use fabkube_generate::desired::{DesiredNode, Key};
-use fabkube_model::network::{Listener, Role};
+use crate::controller::NodeFailure;
+use crate::controller::ledger::{POLL_PERIOD, at_node};
+use fabkube_kubernetes::REQUEST_TIMEOUT;
+use fabkube_network::{Listener, Role};
+use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_reconcile::action::JoinSource;
 use fabric_client::deliver::BlockPosition;
 use fabric_client::participation::Participation;
 use std::time::Duration;

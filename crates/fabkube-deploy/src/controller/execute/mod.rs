@@ -7,17 +7,17 @@ mod proposals;
 mod snapshots;
 mod updates;
 
-pub(crate) use proposals::ProposalHandler;
+pub use proposals::ProposalHandler;
 
 use super::ledger::at_node;
 use super::{Deployment, Live};
-use crate::cluster::{self, Script, WriteMode};
-use crate::ledger::NodeFailure;
-use crate::reconcile::Observed;
-use crate::reconcile::action::{Action, Step, UpdateDelivery};
-use fabkube_generate::crypto::Credentials;
-use fabkube_generate::desired::{DesiredNode, Key};
-use fabkube_model::network::{Paths, Role};
+use crate::controller::NodeFailure;
+use fabkube_crypto::Credentials;
+use fabkube_kubernetes::{Script, WriteMode};
+use fabkube_network::{Paths, Role};
+use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::action::{Action, Step, UpdateDelivery};
 use fabric_client::proposal::EndorsedTransaction;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -37,7 +37,7 @@ const MARK_UNJOINS_SCRIPT: &str = r#"dir=$1; shift; mkdir -p "$dir"; rm -f "$dir
 pub enum Error {
     /// A request to Kubernetes has failed.
     #[error(transparent)]
-    Cluster(#[from] cluster::Error),
+    Cluster(#[from] fabkube_kubernetes::Error),
     /// A call to a peer or an orderer has failed.
     #[error(transparent)]
     Node(#[from] NodeFailure),

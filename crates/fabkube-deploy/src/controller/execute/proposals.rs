@@ -1,12 +1,12 @@
 //! Updates that need the signatures of other companies, and travel as files.
 
 use super::{Error, Executor};
-use crate::engine::{Deployment, Journal, Live};
-use crate::reconcile::Observed;
-use crate::reconcile::action::{Action, Step};
-use fabkube_generate::channel::{ProposalState, RunningConfig, SignableUpdate};
-use fabkube_model::diag::{Place, Problems};
-use fabkube_model::network::Role;
+use crate::controller::{Deployment, Journal, Live};
+use fabkube_channel::{ProposalState, RunningConfig, SignableUpdate};
+use fabkube_diagnostics::{Place, Problems};
+use fabkube_network::Role;
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::action::{Action, Step};
 use fabric_proto::signer::Signer;
 use std::rc::Rc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ const LEASE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Reviews, signs and submits proposals: channel updates that need the signatures of other
 /// companies, and travel as files.
-pub(crate) struct ProposalHandler<'a> {
+pub struct ProposalHandler<'a> {
     executor: Executor<'a>,
 }
 

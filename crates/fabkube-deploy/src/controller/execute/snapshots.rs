@@ -1,10 +1,10 @@
 //! Joins a peer to a channel with a snapshot of another peer.
 
 use super::{Error, Executor, ignore_already_exists, peer_script};
-use crate::engine::ledger::{POLL_PERIOD, at_node};
-use crate::ledger::NodeFailure;
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::network::Paths;
+use crate::controller::NodeFailure;
+use crate::controller::ledger::{POLL_PERIOD, at_node};
+use fabkube_network::Paths;
+use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::peer::PeerClient;
 
 // Each script gets a folder as `$1`.

@@ -1,14 +1,14 @@
 //! Creates and updates channels.
 
 use super::{Error, Executor};
-use crate::cluster::{Backoff, REQUEST_TIMEOUT};
-use crate::engine::ledger::at_node;
-use crate::ledger::NodeFailure;
-use crate::reconcile::record::PublishedSignature;
-use fabkube_generate::channel::{Edit, ProposalState, RunningConfig, SignableUpdate};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::diag::{Place, Problems};
-use fabkube_model::network::Role;
+use crate::controller::NodeFailure;
+use crate::controller::ledger::at_node;
+use fabkube_channel::{Edit, ProposalState, RunningConfig, SignableUpdate};
+use fabkube_diagnostics::{Place, Problems};
+use fabkube_kubernetes::{Backoff, REQUEST_TIMEOUT};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::DesiredNode;
+use fabkube_reconcile::record::PublishedSignature;
 use fabric_client::proposal::EndorsedTransaction;
 use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
 use fabric_proto::signer::Signer;

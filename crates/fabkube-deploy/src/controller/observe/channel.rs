@@ -1,15 +1,15 @@
 //! The questions about one channel, which any of its nodes can answer.
 
 use super::node::{Client, NodeProbe};
-use crate::cluster::run_concurrently;
-use crate::engine::Live;
-use crate::reconcile::observed::{
+use crate::controller::Live;
+use fabkube_channel::{ForeignRight, Membership, RunningConfig, WantedConfig};
+use fabkube_kubernetes::run_concurrently;
+use fabkube_network::{Lifecycle, Role};
+use fabkube_pipeline::desired::{self, PlanFacts};
+use fabkube_reconcile::observed::{
     ComparedConfig, ObservedChaincode, ObservedChannel, ObservedDefinition, OrgApprovals,
     QueryResult,
 };
-use fabkube_generate::channel::{ForeignRight, Membership, RunningConfig, WantedConfig};
-use fabkube_generate::desired::{self, PlanFacts};
-use fabkube_model::network::{Lifecycle, Role};
 use fabric_client::Error;
 use fabric_client::peer::{Approvals, PeerClient};
 use fabric_proto::configtx::Config;
@@ -238,7 +238,7 @@ async fn instantiated_definition(
     // policy names the orgs that were members at instantiation.
     instantiated.init_required = desired_definition.init_required;
     let no_explicit_policy = None;
-    let default_policy = fabkube_generate::channel::encode_endorsement(no_explicit_policy);
+    let default_policy = fabkube_channel::encode_endorsement(no_explicit_policy);
     if desired_definition.validation_parameter == default_policy {
         instantiated.validation_parameter = default_policy;
     }

@@ -1,10 +1,10 @@
-//! Fetches the hashes by which [`crate::reconcile::check_damage`] compares ledgers.
+//! Fetches the hashes by which [`fabkube_reconcile::check_damage`] compares ledgers.
 
 use super::node::NodeProbe;
-use crate::cluster::run_concurrently;
-use crate::engine::is_unanswered;
-use crate::reconcile::observed::ObservedLedger;
-use fabkube_model::network::Role;
+use crate::controller::is_unanswered;
+use fabkube_kubernetes::run_concurrently;
+use fabkube_network::Role;
+use fabkube_reconcile::observed::ObservedLedger;
 use fabric_client::Error;
 use fabric_client::deliver::BlockStream;
 use fabric_proto::block::BlockHashes;

@@ -1,13 +1,13 @@
 //! The observation for a plan: the nodes and channels, and also objects, volume claims and records.
 
-use crate::cluster::{self, run_concurrently};
-use crate::engine::{Deployment, Live, ObjectStates};
-use crate::reconcile::observed::{Inventory, ObjectState, ObservedChannel};
-use crate::reconcile::record::Record;
-use crate::reconcile::{Observed, RunScope};
-use fabkube_generate::crypto::key_fingerprint;
-use fabkube_generate::desired::{Desired, Key, ObjectKey, ProjectFacts};
-use fabkube_model::network::names;
+use crate::controller::{Deployment, Live, ObjectStates};
+use fabkube_crypto::key_fingerprint;
+use fabkube_kubernetes::run_concurrently;
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Desired, Key, ObjectKey, ProjectFacts};
+use fabkube_reconcile::observed::{Inventory, ObjectState, ObservedChannel};
+use fabkube_reconcile::record::Record;
+use fabkube_reconcile::{Observed, RunScope};
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,18 +18,18 @@ impl Live {
     pub async fn observe_for_plan(
         &self,
         deployment: &Deployment,
-    ) -> Result<Observed, cluster::Error> {
+    ) -> Result<Observed, fabkube_kubernetes::Error> {
         self.observe_for_plan_reusing_objects(deployment, None)
             .await
     }
 
     /// Observes everything that a plan needs. `cached_objects` are the states from an earlier
     /// observation, to reuse if no object was written since; with `None`, they are compared anew.
-    pub(in crate::engine) async fn observe_for_plan_reusing_objects(
+    pub(in crate::controller) async fn observe_for_plan_reusing_objects(
         &self,
         deployment: &Deployment,
         cached_objects: Option<ObjectStates>,
-    ) -> Result<Observed, cluster::Error> {
+    ) -> Result<Observed, fabkube_kubernetes::Error> {
         let scope = self.scope();
         let inventory_request = async {
             let mut inventory = self.read_inventory().await?;
@@ -73,7 +73,7 @@ impl Live {
         &self,
         deployment: &Deployment,
         inventory: &Inventory,
-    ) -> Result<ObjectStates, cluster::Error> {
+    ) -> Result<ObjectStates, fabkube_kubernetes::Error> {
         let desired = &self.desired;
         let scope = self.scope();
         let mut searched = scope.project_namespaces();
@@ -83,7 +83,7 @@ impl Live {
             }
         }
 
-        let namespaces = cluster::SearchedNamespaces {
+        let namespaces = fabkube_kubernetes::SearchedNamespaces {
             searched,
             required: scope.managed_namespaces(),
         };
@@ -104,10 +104,10 @@ impl Live {
         &self,
         namespace: &str,
         deployment: &Deployment,
-    ) -> Result<bool, cluster::Error> {
+    ) -> Result<bool, fabkube_kubernetes::Error> {
         let network = &self.desired.name;
         let files = match self.cluster.secret_files(network, namespace).await {
-            Err(cluster::Error::Forbidden(_)) => return Ok(false),
+            Err(fabkube_kubernetes::Error::Forbidden(_)) => return Ok(false),
             result => result?,
         };
 
@@ -122,9 +122,7 @@ impl Live {
 
     /// Observes the workloads, volume claims and records, without any call to a node. Fails if a
     /// namespace that this run may change is hidden.
-    pub(in crate::engine) async fn observe_without_nodes(
-        &self,
-    ) -> Result<Observed, cluster::Error> {
+    pub async fn observe_without_nodes(&self) -> Result<Observed, fabkube_kubernetes::Error> {
         let mut observed = super::observe_cluster(self).await?;
         check_managed_namespaces_visible(self.scope(), &observed)?;
         observed.inventory = self.read_inventory().await?;
@@ -133,7 +131,7 @@ impl Live {
 
     /// Reads the volume claims and fabkube's bookkeeping, such as records and signatures.
     /// Leaves [`Inventory::objects`] and [`Inventory::bundle_checksums`] empty.
-    pub(crate) async fn read_inventory(&self) -> Result<Inventory, cluster::Error> {
+    pub async fn read_inventory(&self) -> Result<Inventory, fabkube_kubernetes::Error> {
         let desired = &self.desired;
         let scope = self.scope();
         let managed_namespaces = &scope.managed_namespaces();
@@ -156,7 +154,9 @@ impl Live {
             // An agent must also know what its partners have recorded.
             let must_be_readable = managed_namespaces.contains(namespace) || scope.is_agent();
             let answer = match tokio::try_join!(claims, self.cluster.read_bookkeeping(namespace)) {
-                Err(cluster::Error::Forbidden(_)) if !must_be_readable => Ok(Default::default()),
+                Err(fabkube_kubernetes::Error::Forbidden(_)) if !must_be_readable => {
+                    Ok(Default::default())
+                }
                 answer => answer,
             };
             (namespace, answer)
@@ -210,7 +210,9 @@ impl Live {
     }
 
     /// Reads the checksums of the operators' bundles and of this run's bundle, by the bundle's key.
-    async fn read_bundle_checksums(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
+    async fn read_bundle_checksums(
+        &self,
+    ) -> Result<BTreeMap<Key, String>, fabkube_kubernetes::Error> {
         let scope = self.scope();
         let operator_name = names::operator(&self.desired.name);
         let mut bundle_keys: BTreeSet<_> = readable_namespaces(scope)
@@ -224,7 +226,7 @@ impl Live {
             let must_be_readable =
                 scope.is_agent() || scope.managed_namespaces().contains(key.namespace.as_str());
             match self.cluster.bundle_checksum(&key).await {
-                Err(cluster::Error::Forbidden(_)) if !must_be_readable => Ok(None),
+                Err(fabkube_kubernetes::Error::Forbidden(_)) if !must_be_readable => Ok(None),
                 Err(error) => Err(error),
                 Ok(checksum) => Ok(checksum.map(|checksum| (key, checksum))),
             }
@@ -308,13 +310,13 @@ fn msp_ids_in<'a>(desired: &'a Desired, namespace: &str) -> impl Iterator<Item =
 fn check_managed_namespaces_visible(
     scope: RunScope<'_>,
     observed: &Observed,
-) -> Result<(), cluster::Error> {
+) -> Result<(), fabkube_kubernetes::Error> {
     let hidden_reason = scope
         .managed_namespaces()
         .into_iter()
         .find_map(|namespace| observed.forbidden_namespaces.get(namespace));
     match hidden_reason {
-        Some(reason) => Err(cluster::Error::Forbidden(reason.clone())),
+        Some(reason) => Err(fabkube_kubernetes::Error::Forbidden(reason.clone())),
         None => Ok(()),
     }
 }

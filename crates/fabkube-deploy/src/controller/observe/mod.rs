@@ -9,13 +9,13 @@ mod packages;
 mod status;
 
 use super::Live;
-use crate::cluster::{self, CONCURRENCY, run_concurrently};
-use crate::reconcile::Observed;
-use crate::reconcile::observed::{ObservedPod, StaleSecret};
-use fabkube_generate::channel::WantedConfig;
-use fabkube_generate::crypto::{Revocations, key_fingerprint};
-use fabkube_generate::desired::{Key, PlanFacts, digest};
-use fabkube_model::network::Role;
+use fabkube_channel::WantedConfig;
+use fabkube_crypto::{Revocations, key_fingerprint};
+use fabkube_kubernetes::{CONCURRENCY, run_concurrently};
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{Key, PlanFacts, digest};
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::observed::{ObservedPod, StaleSecret};
 use futures_util::{StreamExt, stream};
 use node::{Client, NodeProbe};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,10 +29,10 @@ impl Live {
     /// Observes the workloads, nodes and channels, and compares channels with the wanted `configs`,
     /// by channel name. Fails only if the cluster does not answer; all other failures are part of
     /// the observation.
-    pub(super) async fn observe(
+    pub async fn observe(
         &self,
         configs: &BTreeMap<String, WantedConfig>,
-    ) -> Result<Observed, cluster::Error> {
+    ) -> Result<Observed, fabkube_kubernetes::Error> {
         let mut observed = observe_cluster(self).await?;
         self.node_backend
             .observe(self, configs, &mut observed)
@@ -155,7 +155,7 @@ async fn raise_to_announced_heights(
 
 /// Observes the workloads, and the CAs and revocations in the orgs' Secrets. Asks only Kubernetes,
 /// and no node.
-pub(super) async fn observe_cluster(live: &Live) -> Result<Observed, cluster::Error> {
+pub async fn observe_cluster(live: &Live) -> Result<Observed, fabkube_kubernetes::Error> {
     let desired = &live.desired;
     let scope = live.scope();
     let mut observed = Observed {
@@ -179,7 +179,7 @@ pub(super) async fn observe_cluster(live: &Live) -> Result<Observed, cluster::Er
     let mut answers = stream::iter(requests).buffer_unordered(CONCURRENCY);
     while let Some((namespace, answer)) = answers.next().await {
         match answer {
-            Err(cluster::Error::Forbidden(reason)) => {
+            Err(fabkube_kubernetes::Error::Forbidden(reason)) => {
                 observed
                     .forbidden_namespaces
                     .insert(namespace.to_owned(), reason);
@@ -198,7 +198,10 @@ pub(super) async fn observe_cluster(live: &Live) -> Result<Observed, cluster::Er
 }
 
 /// Notes the CAs and the revocations in each org's Secret, if this run can read it.
-async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(), cluster::Error> {
+async fn observe_org_secrets(
+    live: &Live,
+    observed: &mut Observed,
+) -> Result<(), fabkube_kubernetes::Error> {
     let scope = live.scope();
     let requests = live
         .desired
@@ -209,7 +212,9 @@ async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(),
     for (org, answer) in run_concurrently(requests).await {
         let files = match answer {
             // Skipping is safe: the nodes' TLS certificates also show whose network this is.
-            Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
+            Err(
+                fabkube_kubernetes::Error::NotFound(_) | fabkube_kubernetes::Error::Forbidden(_),
+            ) => continue,
             answer => answer?,
         };
         let fingerprints = files
@@ -235,7 +240,7 @@ async fn observe_outdated_secrets(
     live: &Live,
     facts: &PlanFacts,
     observed: &mut Observed,
-) -> Result<(), cluster::Error> {
+) -> Result<(), fabkube_kubernetes::Error> {
     for node in live.scope().managed_nodes() {
         let may_be_outdated = observed
             .pod(node)
@@ -247,7 +252,10 @@ async fn observe_outdated_secrets(
         for (secret_name, certificate_digest) in facts.secret_digests_of(node) {
             let secret_key = Key::new(&node.key.namespace, secret_name);
             let files = match live.cluster.read_secret(&secret_key).await {
-                Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => BTreeMap::new(),
+                Err(
+                    fabkube_kubernetes::Error::NotFound(_)
+                    | fabkube_kubernetes::Error::Forbidden(_),
+                ) => BTreeMap::new(),
                 answer => answer?,
             };
             // The digest does not cover CRLs, so also check that no mounted file is missing.

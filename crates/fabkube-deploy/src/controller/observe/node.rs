@@ -2,15 +2,15 @@
 
 use super::operations::query_operations;
 use super::packages::{installed_packages, query_runnable};
-use crate::cluster::run_concurrently;
-use crate::engine::{Live, Session};
-use crate::reconcile::observed::{
+use crate::controller::{Live, Session};
+use fabkube_crypto::key_fingerprint;
+use fabkube_kubernetes::run_concurrently;
+use fabkube_network::{FabricVersion, Listener, Role};
+use fabkube_pipeline::desired;
+use fabkube_reconcile::observed::{
     ObservedLedger, ObservedNode, ObservedPod, PodState, QueryResult,
 };
-use crate::reconcile::retry;
-use fabkube_generate::crypto::key_fingerprint;
-use fabkube_generate::desired;
-use fabkube_model::network::{FabricVersion, Listener, Role};
+use fabkube_reconcile::retry;
 use fabric_client::Error;
 use fabric_client::deliver::{BlockPosition, BlockStream};
 use fabric_client::operations::{NodeMetrics, OperationsClient};

@@ -1,9 +1,9 @@
 //! Queries a node's operations service.
 
-use crate::engine::Live;
-use crate::reconcile::observed::{ObservedPod, PodState};
-use fabkube_generate::desired::DesiredNode;
-use fabkube_model::network::{Listener, Role};
+use crate::controller::Live;
+use fabkube_network::{Listener, Role};
+use fabkube_pipeline::desired::DesiredNode;
+use fabkube_reconcile::observed::{ObservedPod, PodState};
 use fabric_client::operations::{NodeMetrics, OperationsClient};
 
 /// The answers of an operations service. All are optional: users can disable metrics, or reserve

@@ -1,7 +1,7 @@
 //! Asks a peer which chaincode packages it has, and whether it can run them.
 
-use crate::reconcile::observed::{PackageUse, Packages, QueryResult, Runnable};
-use fabkube_generate::desired::{self, Desired};
+use fabkube_pipeline::desired::{self, Desired};
+use fabkube_reconcile::observed::{PackageUse, Packages, QueryResult, Runnable};
 use fabric_client::Error;
 use fabric_client::peer::PeerClient;
 

@@ -1,11 +1,11 @@
 //! The observation for the status, which must not blame a node for a failed port-forward.
 
-use crate::cluster::{self, run_concurrently};
-use crate::engine::{Live, is_unanswered};
-use crate::reconcile::Observed;
-use crate::reconcile::history::RunKind;
-use fabkube_generate::crypto::Certificate;
-use fabkube_generate::desired::{DesiredNode, Key};
+use crate::controller::{Live, is_unanswered};
+use fabkube_crypto::Certificate;
+use fabkube_kubernetes::run_concurrently;
+use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_reconcile::Observed;
+use fabkube_reconcile::history::RunKind;
 use fabric_client::Error;
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ impl Live {
     /// If the API server drops or stalls a port-forward, that looks like a failure of the node. So
     /// a node has only failed if it gives no answer twice, and if a new port-forward can be opened
     /// afterwards.
-    pub async fn observe_for_status(&self) -> Result<Observed, cluster::Error> {
+    pub async fn observe_for_status(&self) -> Result<Observed, fabkube_kubernetes::Error> {
         let no_wanted_configs = BTreeMap::new();
         let mut observed = self.observe(&no_wanted_configs).await?;
         let first_attempt_errors = errors_of_silent_nodes(&mut observed);
@@ -79,7 +79,10 @@ impl Live {
 
     /// Notes the Secrets and ConfigMaps that workloads mount, but that do not exist. A pod keeps
     /// running without them, so its state does not show their loss.
-    async fn add_missing_mounts(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
+    async fn add_missing_mounts(
+        &self,
+        observed: &mut Observed,
+    ) -> Result<(), fabkube_kubernetes::Error> {
         let mut mounted_names = BTreeMap::<_, Vec<&String>>::new();
         for workload in &self.desired.workloads {
             let Some(observed_workload) = observed.workloads.get(&workload.key) else {
@@ -96,7 +99,7 @@ impl Live {
 
         for ((kind, namespace), names) in mounted_names {
             let existing_names = match self.cluster.object_names(kind, namespace).await {
-                Err(cluster::Error::Forbidden(_)) => continue,
+                Err(fabkube_kubernetes::Error::Forbidden(_)) => continue,
                 answer => answer?,
             };
             for name in names {
@@ -113,7 +116,10 @@ impl Live {
 
     /// Adds the certificates in the network's Secrets to the observation, if a record lists any
     /// revocation.
-    async fn add_certificates(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
+    async fn add_certificates(
+        &self,
+        observed: &mut Observed,
+    ) -> Result<(), fabkube_kubernetes::Error> {
         // The certificates are only needed to find revoked ones that are still in use.
         let has_revocations = observed
             .inventory
@@ -155,7 +161,7 @@ impl Live {
 
     /// Adds the Lease holders, Jobs, operators' last history entries, pods, volume claims and
     /// records of all namespaces to the observation.
-    async fn add_activity(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
+    async fn add_activity(&self, observed: &mut Observed) -> Result<(), fabkube_kubernetes::Error> {
         let cluster = &self.cluster;
         let network = &self.desired.name;
         let namespaces = self.desired.namespaces();
@@ -225,10 +231,13 @@ impl Live {
 /// Turns a forbidden request or an unreadable record into the default value, for facts that the
 /// status can do without.
 fn default_if_unreadable<T: Default>(
-    answer: Result<T, cluster::Error>,
-) -> Result<T, cluster::Error> {
+    answer: Result<T, fabkube_kubernetes::Error>,
+) -> Result<T, fabkube_kubernetes::Error> {
     match answer {
-        Err(cluster::Error::Forbidden(_) | cluster::Error::UnreadableRecord(_)) => Ok(T::default()),
+        Err(
+            fabkube_kubernetes::Error::Forbidden(_)
+            | fabkube_kubernetes::Error::UnreadableRecord(_),
+        ) => Ok(T::default()),
         answer => answer,
     }
 }

@@ -1,11 +1,9 @@
 //! The state, and the history of keys.
 
 use super::{LedgerIndex, decode_height, encode_height};
-use crate::ledger::key::{KeySelection, LedgerKey};
 use crate::ledger::source::Error;
 use crate::ledger::summary::Summary;
-use crate::ledger::value::Value;
-use crate::ledger::value::policy_text;
+use fabkube_deploy::world_state::{KeySelection, LedgerKey, Value, policy_text};
 use fabric_proto::definition::StoredDefinition;
 use fabric_proto::effects::{Height, StateKey};
 use rusqlite::{OptionalExtension, Row, params};

@@ -11,7 +11,7 @@ pub use keys::{KeyChange, StateEntry};
 use super::activity::{BlockActivity, ChannelActivity, Count, TransactionGroup};
 use super::source::Error;
 use super::summary::{LedgerIdentity, Summary, format_rfc3339, sender_signature_verdict};
-use fabkube_model::words::list_at_most;
+use fabkube_diagnostics::words::list_at_most;
 use fabric_proto::block::ValidationCode;
 use fabric_proto::common::Block;
 use fabric_proto::effects::Height;

@@ -7,7 +7,7 @@ pub use limits::{
     check_label_value, check_namespace, check_qualified_name, check_subdomain,
 };
 
-use crate::network::{FabricCaSecrets, Labels, NodeSecrets, OrgSecrets, PodSecurity, Role};
+use crate::{FabricCaSecrets, Labels, NodeSecrets, OrgSecrets, PodSecurity, Role};
 use limits::is_lower_alphanumeric;
 use sha2::{Digest, Sha256};
 

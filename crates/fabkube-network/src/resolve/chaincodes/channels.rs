@@ -1,12 +1,12 @@
 //! How channels define a chaincode: which orgs run it there, and who has to endorse.
 
 use super::{ChaincodeReader, endorsement};
-use crate::diag::Code;
-use crate::input::network_file::ChaincodeChannelEntry;
-use crate::input::non_empty_text;
-use crate::network::{ChaincodeChannel, Channel, Endorsement, Lifecycle, OrgId};
-use crate::words::list_names_or_fallback;
-use crate::yaml::Spanned;
+use crate::{ChaincodeChannel, Channel, Endorsement, Lifecycle, OrgId};
+use fabkube_diagnostics::Code;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_project::network_file::ChaincodeChannelEntry;
+use fabkube_project::non_empty_text;
+use fabkube_yaml::Spanned;
 
 impl ChaincodeReader<'_> {
     /// Reads the chaincode's definition in one channel. `explicit_installing_orgs` is the

@@ -3,12 +3,12 @@
 //! approve a definition that cannot be committed.
 
 use super::endorsement;
-use crate::diag::{Code, Place, Problem};
-use crate::input::network_file::{CollectionEndorsementEntry, CollectionEntry};
-use crate::input::{is_non_empty, place_or_fallback};
-use crate::network::resolve::context::Context;
-use crate::network::{Collection, Endorsement, Policy, Rule};
-use crate::yaml::{Mapping, Spanned, Value};
+use crate::resolve::context::Context;
+use crate::{Collection, Endorsement, Policy, Rule};
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::network_file::{CollectionEndorsementEntry, CollectionEntry};
+use fabkube_project::{is_non_empty, place_or_fallback};
+use fabkube_yaml::{Mapping, Spanned, Value};
 use std::collections::BTreeMap;
 
 const DEFAULT_REQUIRED_PEERS: i64 = 0;

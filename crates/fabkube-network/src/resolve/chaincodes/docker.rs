@@ -1,18 +1,18 @@
 //! The Docker that builds and runs chaincodes: one beside each peer, one for all peers of an org,
 //! or the one of the peers' machines.
 
-use crate::diag::Code;
-use crate::input::choices::Sharing;
-use crate::input::is_non_empty;
-use crate::input::values::{DindSettings, DockerSocketSettings, NodeSettings};
-use crate::network::addresses::port;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
+use crate::addresses::port;
+use crate::resolve::context::Context;
+use crate::resolve::pod::{self, settings};
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{
     ChaincodeRuntime, Dind, Docker, DockerHost, DockerServer, MachineDocker, Paths, PodSecurity,
     names,
 };
+use fabkube_diagnostics::Code;
+use fabkube_project::choices::Sharing;
+use fabkube_project::is_non_empty;
+use fabkube_project::values::{DindSettings, DockerSocketSettings, NodeSettings};
 
 /// The default volume size of a Docker that peers share. It always has a volume, because a peer
 /// builds a chaincode only once while it runs (fabric `core/chaincode/container_runtime.go`,

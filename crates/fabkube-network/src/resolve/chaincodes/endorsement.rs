@@ -1,9 +1,9 @@
 //! Endorsement policies: a signature rule, or a policy of the channel.
 
-use crate::diag::Code;
-use crate::network::resolve::context::Context;
-use crate::network::{Channel, Endorsement, Policy};
-use crate::yaml::Spanned;
+use crate::resolve::context::Context;
+use crate::{Channel, Endorsement, Policy};
+use fabkube_diagnostics::Code;
+use fabkube_yaml::Spanned;
 
 /// Reads an endorsement policy; `None` if it is invalid, which is reported.
 pub(super) fn read_policy(

@@ -2,17 +2,15 @@
 //! or from sources that they build. `servers` builds the servers.
 
 use super::{ChaincodeReader, servers};
-use crate::diag::{Code, Place};
-use crate::input::choices::{RuntimeKind, Sharing};
-use crate::input::non_empty_text;
-use crate::input::sources::SourceFolder;
-use crate::network::addresses::port;
-use crate::network::resolve::pod::settings;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
-    ChaincodeRuntime, Image, Install, Language, OrgId, PackageContent, ServerTls, names,
-};
-use crate::yaml::Spanned;
+use crate::addresses::port;
+use crate::resolve::pod::settings;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{ChaincodeRuntime, Image, Install, Language, OrgId, PackageContent, ServerTls, names};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::choices::{RuntimeKind, Sharing};
+use fabkube_project::non_empty_text;
+use fabkube_project::sources::SourceFolder;
+use fabkube_yaml::Spanned;
 use std::path::Path;
 
 /// The language of a chaincode that sets none, as in PIVT's charts.

@@ -1,15 +1,15 @@
 //! The builder that runs chaincodes as Kubernetes Jobs (fabric-builder-k8s): whether an org's peers
 //! support it, and where the Jobs run.
 
-use crate::diag::Code;
-use crate::input::values::{ChaincodeSettings, is_default};
-use crate::input::{is_non_empty, place_or_fallback};
-use crate::network::fabric::versions;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::resolve::roster::placement::is_system_namespace;
-use crate::network::{K8sBuilder, Org, Tls, names};
+use crate::fabric::versions;
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::resolve::topology::placement::is_system_namespace;
+use crate::{K8sBuilder, Org, Tls, names};
+use fabkube_diagnostics::Code;
+use fabkube_project::values::{ChaincodeSettings, is_default};
+use fabkube_project::{is_non_empty, place_or_fallback};
 
 /// The fabric-builder-k8s settings for an org's peers. Reports peers that cannot use the builder,
 /// and an unusable namespace.

@@ -12,17 +12,17 @@ mod names;
 pub(super) mod runtime;
 mod servers;
 
-use crate::diag::Code;
-use crate::input::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
-use crate::input::non_empty_text;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
+use crate::resolve::context::Context;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{
     Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, CreatedBy, Install,
     Lifecycle, OrgId, OrgKind, PackageContent,
 };
-use crate::words::list_names_or_fallback;
-use crate::yaml::Spanned;
+use fabkube_diagnostics::Code;
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_project::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
+use fabkube_project::non_empty_text;
+use fabkube_yaml::Spanned;
 use runtime::Runtimes;
 use std::collections::BTreeMap;
 

@@ -1,10 +1,10 @@
 //! Checks the names and versions of chaincodes.
 
 use super::ChaincodeReader;
-use crate::diag::Code;
-use crate::input::place_or_fallback;
-use crate::network::{Chaincode, names};
-use crate::yaml::Spanned;
+use crate::{Chaincode, names};
+use fabkube_diagnostics::Code;
+use fabkube_project::place_or_fallback;
+use fabkube_yaml::Spanned;
 
 /// The names of Fabric's system chaincodes (fabric `core/chaincode/lifecycle/scc.go`,
 /// systemChaincodeNames).

@@ -1,13 +1,13 @@
 //! Where peers run chaincodes: as set in values.yaml, or by default as the Fabric version allows.
 
 use super::{docker, k8s_builder};
-use crate::diag::{Code, Place, Problem};
-use crate::input::choices::RuntimeKind;
-use crate::network::fabric::versions;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
+use crate::fabric::versions;
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::choices::RuntimeKind;
 
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
 pub(crate) fn warn_of_docker(cx: &Context<'_>, org_domain: &str, host: &DockerHost) {

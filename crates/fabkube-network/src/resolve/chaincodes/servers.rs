@@ -2,23 +2,23 @@
 //! what the peers install.
 
 use super::{ChaincodeReader, locked_revision};
-use crate::diag::{Code, Problem};
-use crate::guard;
-use crate::input::choices::{PodAntiAffinity, PullPolicy, Sharing};
-use crate::input::network_file::ChaincodeEntry;
-use crate::input::non_empty_text;
-use crate::input::sources::{self, BuildSources};
-use crate::input::values::{ChaincodeSettings, NodeSettings};
-use crate::network::addresses::{self, port};
-use crate::network::kubernetes::image_reference;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
+use crate::addresses::{self, port};
+use crate::kubernetes::image_reference;
+use crate::resolve::context::Context;
+use crate::resolve::pod::{self, settings};
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{
     AffinityMode, AffinityNamespaces, Chaincode, ChaincodeServer, ChaincodeTls, EnvVar, Image,
     ImageBuild, OrgId, PackageContent, Stage, names,
 };
-use crate::yaml::{OrderedMap, Spanned};
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_fs::key_detection;
+use fabkube_project::choices::{PodAntiAffinity, PullPolicy, Sharing};
+use fabkube_project::network_file::ChaincodeEntry;
+use fabkube_project::non_empty_text;
+use fabkube_project::sources::{self, BuildSources};
+use fabkube_project::values::{ChaincodeSettings, NodeSettings};
+use fabkube_yaml::{OrderedMap, Spanned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -485,7 +485,7 @@ fn build_arguments(cx: &Context<'_>, settings: &ChaincodeSettings) -> BTreeMap<S
 fn has_credentials(name: &str, value: &str) -> bool {
     let name = name.to_lowercase();
     let secret_suffixes = ["token", "_auth", "_key"];
-    guard::may_hold_password(&name)
+    key_detection::may_hold_password(&name)
         || secret_suffixes.iter().any(|suffix| name.ends_with(suffix))
         || value.to_lowercase().contains("password=")
         || value.split([' ', ',', '|']).any(has_user_info)

@@ -7,15 +7,14 @@ use super::profiles::{
     is_followed_channel, unknown_profile_problem,
 };
 use super::system_channel::{SystemChannel, find_system_channel, wanted_system_channel};
-use crate::diag::{Code, Problem, Problems};
-use crate::input::configtx::{ConfigTx, Profile};
-use crate::input::network_file::ChannelEntry;
-use crate::input::{Inputs, place_or_fallback};
-use crate::lock::Lock;
-use crate::network::fabric::versions::CapabilityLevel;
-use crate::network::{CreatedBy, MspVersion, check_channel_name};
-use crate::yaml::Spanned;
-use crate::{advice, command};
+use crate::fabric::versions::CapabilityLevel;
+use crate::{CreatedBy, MspVersion, check_channel_name};
+use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
+use fabkube_project::configtx::{ConfigTx, Profile};
+use fabkube_project::lock::Lock;
+use fabkube_project::network_file::ChannelEntry;
+use fabkube_project::{Inputs, place_or_fallback};
+use fabkube_yaml::Spanned;
 use std::path::Path;
 
 /// The channels that the files define.

@@ -2,12 +2,12 @@
 //! `network::fabric::versions` has the data.
 
 use super::{WantedChannel, WantedChannels};
-use crate::diag::{Code, Place, Problems};
-use crate::input::configtx::ConfigTx;
-use crate::input::{Inputs, is_non_empty};
-use crate::network::fabric::versions;
-use crate::network::{CreatedBy, FabricVersion};
-use crate::yaml::Spanned;
+use crate::fabric::versions;
+use crate::{CreatedBy, FabricVersion};
+use fabkube_diagnostics::{Code, Place, Problems};
+use fabkube_project::configtx::ConfigTx;
+use fabkube_project::{Inputs, is_non_empty};
+use fabkube_yaml::Spanned;
 
 /// The Fabric version as the user wrote it, in `--fabric-version` or else in values.yaml; empty if
 /// it is not set.

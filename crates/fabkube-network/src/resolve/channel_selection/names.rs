@@ -1,10 +1,10 @@
 //! Names for channels that network.yaml does not name, derived from the names of their profiles.
 
 use super::WantedChannel;
-use crate::diag::{Code, Problem, help_with_new_network_hint};
-use crate::lock::Lock;
-use crate::network::channel::{MAX_CHANNEL_NAME_LENGTH, is_channel_name_char};
-use crate::yaml::Spanned;
+use crate::channel::{MAX_CHANNEL_NAME_LENGTH, is_channel_name_char};
+use fabkube_diagnostics::{Code, Problem, help_with_new_network_hint};
+use fabkube_project::lock::Lock;
+use fabkube_yaml::Spanned;
 
 /// The name of the channel if a single profile has no valid channel name.
 pub(super) const DEFAULT_CHANNEL: &str = "mychannel";

@@ -1,15 +1,15 @@
 //! A single channel and its profile: the kinds of channel that a profile can define, and the
 //! problems with their names.
 
-use crate::diag::{Code, Place, Problem};
-use crate::input::configtx::{ConfigTx, Profile};
-use crate::input::network_file::ChannelEntry;
-use crate::input::non_empty_text;
-use crate::lock::Lock;
-use crate::network::fabric::versions::CapabilityLevel;
-use crate::network::{CreatedBy, check_channel_name};
-use crate::words::list_names_or_fallback;
-use crate::yaml::Spanned;
+use crate::fabric::versions::CapabilityLevel;
+use crate::{CreatedBy, check_channel_name};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::configtx::{ConfigTx, Profile};
+use fabkube_project::lock::Lock;
+use fabkube_project::network_file::ChannelEntry;
+use fabkube_project::non_empty_text;
+use fabkube_yaml::Spanned;
 
 /// A channel to build from its profile.
 pub(crate) struct WantedChannel<'a> {

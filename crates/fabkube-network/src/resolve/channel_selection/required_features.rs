@@ -1,11 +1,11 @@
 //! The features that the files need, with the Fabric releases that support each.
 
 use super::WantedChannel;
-use crate::diag::Place;
-use crate::input::configtx::ConfigTx;
-use crate::network::CreatedBy;
-use crate::network::fabric::versions::{self, ReleaseRange};
-use crate::project::AddressForm;
+use crate::CreatedBy;
+use crate::fabric::versions::{self, ReleaseRange};
+use fabkube_diagnostics::Place;
+use fabkube_project::AddressForm;
+use fabkube_project::configtx::ConfigTx;
 
 /// The features that the files need, with the releases that support each.
 pub(crate) struct RequiredFeatures {

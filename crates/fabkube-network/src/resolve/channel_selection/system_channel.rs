@@ -5,14 +5,14 @@ use super::profiles::{
     invalid_name_problem, is_followed_channel, is_standalone_channel, is_system_channel,
     needs_system_channel, orderer_type, unknown_profile_problem,
 };
-use crate::diag::{Code, Problems};
-use crate::input::Inputs;
-use crate::input::configtx::{ConfigTx, Profile};
-use crate::input::crypto_config::CryptoConfig;
-use crate::input::network_file::ChannelEntry;
-use crate::lock::Lock;
-use crate::network::{CreatedBy, check_channel_name};
-use crate::yaml::Spanned;
+use crate::{CreatedBy, check_channel_name};
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_project::Inputs;
+use fabkube_project::configtx::{ConfigTx, Profile};
+use fabkube_project::crypto_config::CryptoConfig;
+use fabkube_project::lock::Lock;
+use fabkube_project::network_file::ChannelEntry;
+use fabkube_yaml::Spanned;
 
 /// The default name of a system channel (fabric 1.4 `common/genesis`).
 const DEFAULT_SYSTEM_CHANNEL: &str = "testchainid";

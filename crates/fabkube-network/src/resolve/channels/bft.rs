@@ -4,13 +4,13 @@
 use super::ProfileReader;
 use super::consenters::{RequiredKey, check_duplicate_consenter};
 use super::orderer::{read_duration, read_number_or_zero};
-use crate::diag::{Code, Place};
-use crate::input::configtx::{self, SmartBft};
-use crate::input::is_non_empty;
-use crate::network::fabric::units;
-use crate::network::resolve::context::Context;
-use crate::network::{BftConsenter, BftOptions, Consensus, LeaderRotation};
-use crate::yaml::Spanned;
+use crate::fabric::units;
+use crate::resolve::context::Context;
+use crate::{BftConsenter, BftOptions, Consensus, LeaderRotation};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::configtx::{self, SmartBft};
+use fabkube_project::is_non_empty;
+use fabkube_yaml::Spanned;
 
 impl ProfileReader<'_> {
     /// Reads the BFT consenters and SmartBFT options of an Orderer section; `None` if

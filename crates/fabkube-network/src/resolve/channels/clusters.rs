@@ -1,10 +1,10 @@
 //! The ports at which consenters reach each other in a network without TLS. `ports` decides who
 //! listens there.
 
-use crate::network::addresses::port;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::reach::exposure::Exposures;
-use crate::network::{Channel, Listener, NodeId, Tls};
+use crate::addresses::port;
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::exposure::Exposures;
+use crate::{Channel, Listener, NodeId, Tls};
 use std::collections::BTreeSet;
 
 /// Moves consenters whose port clients also use to the cluster port, in a network without TLS:

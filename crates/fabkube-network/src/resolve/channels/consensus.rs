@@ -5,14 +5,14 @@
 use super::ProfileReader;
 use super::consenters::check_duplicate_consenter;
 use super::orderer::{read_duration, read_size_or_count};
-use crate::diag::{Code, Place};
-use crate::input::configtx::{self, EtcdRaftOptions};
-use crate::input::{is_non_empty, non_empty_text};
-use crate::network::fabric::versions;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{Consensus, Consenter, RaftOptions};
-use crate::yaml::Spanned;
+use crate::fabric::versions;
+use crate::resolve::context::Context;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{Consensus, Consenter, RaftOptions};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::configtx::{self, EtcdRaftOptions};
+use fabkube_project::{is_non_empty, non_empty_text};
+use fabkube_yaml::Spanned;
 
 impl ProfileReader<'_> {
     /// Reads the consensus of an Orderer section; `None` if its `OrdererType` is unknown or it

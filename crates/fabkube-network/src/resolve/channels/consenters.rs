@@ -2,12 +2,12 @@
 //! of its host.
 
 use super::{ProfileReader, StorePath};
-use crate::diag::{Code, Place, Problem};
-use crate::input::{configtx, is_non_empty};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::reach::hosts::ResolvedHost;
-use crate::network::{CertificateSource, Consenter, HostPort, NodeId, OrdererConfig, Role};
-use crate::yaml::Spanned;
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::hosts::ResolvedHost;
+use crate::{CertificateSource, Consenter, HostPort, NodeId, OrdererConfig, Role};
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::{configtx, is_non_empty};
+use fabkube_yaml::Spanned;
 
 /// A key that a consenter must have, by its name in messages.
 pub(super) struct RequiredKey {

@@ -3,12 +3,12 @@
 
 use super::ProfileReader;
 use super::members::Section;
-use crate::diag::Code;
-use crate::input::configtx::OrganizationEntry;
-use crate::input::network_file::ChannelEntry;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ApplicationConfig, Channel, ChannelConfig, CreatedBy, MemberOrg};
-use crate::yaml::Spanned;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{ApplicationConfig, Channel, ChannelConfig, CreatedBy, MemberOrg};
+use fabkube_diagnostics::Code;
+use fabkube_project::configtx::OrganizationEntry;
+use fabkube_project::network_file::ChannelEntry;
+use fabkube_yaml::Spanned;
 
 impl ProfileReader<'_> {
     /// Builds a followed channel, which belongs to other companies, from its imported block and our

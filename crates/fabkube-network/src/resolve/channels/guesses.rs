@@ -2,13 +2,13 @@
 //! that fits. `hosts` knows the names of nodes.
 
 use super::ProfileReader;
-use crate::diag::{Code, Place, Problem, Severity};
-use crate::input::configtx::OrganizationEntry;
-use crate::network::resolve::reach::hosts::ResolvedHost;
-use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::resolve::wanted::WantedChannel;
-use crate::network::{HostPort, Role, Stage, addresses};
-use crate::yaml::Spanned;
+use crate::resolve::channel_selection::WantedChannel;
+use crate::resolve::endpoints::hosts::ResolvedHost;
+use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
+use crate::{HostPort, Role, Stage, addresses};
+use fabkube_diagnostics::{Code, Place, Problem, Severity};
+use fabkube_project::configtx::OrganizationEntry;
+use fabkube_yaml::Spanned;
 
 /// A host counts as a misspelt name if at most `MAX_TYPOS` letters are wrong, and at most one in
 /// `LETTERS_PER_TYPO`.
@@ -42,7 +42,7 @@ impl ProfileReader<'_> {
             .iter()
             .flat_map(|node| &node.cryptogen_sans)
             .filter(|name| is_typo(host, name))
-            .min_by_key(|name| crate::diag::edit_distance(host, name));
+            .min_by_key(|name| fabkube_diagnostics::edit_distance(host, name));
         let Some(intended_host) = closest_name else {
             return false;
         };
@@ -257,7 +257,7 @@ fn is_typo(host: &str, name: &str) -> bool {
     let host = without_digits(host);
     let name = without_digits(name);
     let max_distance = MAX_TYPOS.min(name.len() / LETTERS_PER_TYPO);
-    host != name && crate::diag::edit_distance(&host, &name) <= max_distance
+    host != name && fabkube_diagnostics::edit_distance(&host, &name) <= max_distance
 }
 
 #[cfg(test)]

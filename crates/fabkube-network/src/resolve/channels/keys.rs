@@ -1,8 +1,8 @@
 //! The names in a channel's configuration tree.
 
-use crate::diag::Code;
-use crate::network::resolve::context::Context;
-use crate::yaml::Spanned;
+use crate::resolve::context::Context;
+use fabkube_diagnostics::Code;
+use fabkube_yaml::Spanned;
 
 /// Reports an invalid name of a group, value or policy in a channel's configuration (fabric
 /// `common/configtx/validator.go`). configtxgen accepts all names, orderers do not.

@@ -2,10 +2,10 @@
 //! all profiles before any profile is read. `hosts` knows the names of nodes.
 
 use super::{HostFallback, ProfileReader};
-use crate::diag::{Code, Place};
-use crate::input::configtx::Profile;
-use crate::network::resolve::reach::hosts::ResolvedHost;
-use crate::network::{HostPort, NodeId, Role};
+use crate::resolve::endpoints::hosts::ResolvedHost;
+use crate::{HostPort, NodeId, Role};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::configtx::Profile;
 
 impl ProfileReader<'_> {
     /// Records which of our orderers each consenter's address in a profile means, judging by the

@@ -3,17 +3,17 @@
 use super::consenters::join_with_and;
 use super::policies::PolicyOwner;
 use super::{HostFallback, ProfileReader, keys};
-use crate::diag::{Code, Place, Problem};
-use crate::input::configtx::{self, OrganizationEntry};
-use crate::input::{is_non_empty, non_empty_text, place_or_fallback};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::reach::hosts::ResolvedHost;
-use crate::network::resolve::roster::drafts::NodeDraft;
-use crate::network::{
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::hosts::ResolvedHost;
+use crate::resolve::topology::drafts::NodeDraft;
+use crate::{
     Address, AnchorPeer, ChannelConfig, CreatedBy, HostPort, MemberOrg, MspSource, NodeId, OrgKind,
     Policy, PrincipalRole, Role,
 };
-use crate::yaml::Spanned;
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::configtx::{self, OrganizationEntry};
+use fabkube_project::{is_non_empty, non_empty_text, place_or_fallback};
+use fabkube_yaml::Spanned;
 
 /// The section of a profile that lists orgs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -17,21 +17,21 @@ mod profile;
 mod sanity;
 mod unsure;
 
-use crate::diag::{Code, Place, Problem, Severity};
-use crate::input::ConfigTxFile;
-use crate::input::configtx::ConfigTx;
-use crate::network::fabric::versions::{self, ConfigtxgenDefaults};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::reach::exposure::{self, Exposures};
-use crate::network::resolve::reach::hosts::{self, HostIndex, ResolvedHost};
-use crate::network::resolve::roster::Roster;
-use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::resolve::roster::orgs::RosterCompleteness;
-use crate::network::resolve::wanted::{RequiredFeatures, version_dependent_keys};
-use crate::network::{
+use crate::fabric::versions::{self, ConfigtxgenDefaults};
+use crate::resolve::channel_selection::{RequiredFeatures, version_dependent_keys};
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::exposure::{self, Exposures};
+use crate::resolve::endpoints::hosts::{self, HostIndex, ResolvedHost};
+use crate::resolve::topology::Roster;
+use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
+use crate::resolve::topology::orgs::RosterCompleteness;
+use crate::{
     Address, Addressing, Channel, HostPort, Listener, NodeId, OrgKind, Role, StandaloneOrg,
     addresses,
 };
+use fabkube_diagnostics::{Code, Place, Problem, Severity};
+use fabkube_project::ConfigTxFile;
+use fabkube_project::configtx::ConfigTx;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use unsure::HostFallback;

@@ -4,13 +4,13 @@
 use super::ProfileReader;
 use super::members::Section;
 use super::policies::PolicyOwner;
-use crate::diag::{Code, Problem};
-use crate::input::{configtx, non_empty_text};
-use crate::network::fabric::units;
-use crate::network::fabric::versions::{CapabilityLevel, EmptyLists};
-use crate::network::resolve::context::Context;
-use crate::network::{Address, BatchSize, Capabilities, Consensus, HostPort, OrdererConfig, Role};
-use crate::yaml::Spanned;
+use crate::fabric::units;
+use crate::fabric::versions::{CapabilityLevel, EmptyLists};
+use crate::resolve::context::Context;
+use crate::{Address, BatchSize, Capabilities, Consensus, HostPort, OrdererConfig, Role};
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_project::{configtx, non_empty_text};
+use fabkube_yaml::Spanned;
 
 const MIB: u32 = 1024 * 1024;
 

@@ -2,11 +2,11 @@
 
 use super::ProfileReader;
 use super::members::Section;
-use crate::diag::{Code, Place, Problem};
-use crate::input::configtx::{ConfigTx, OrganizationEntry};
-use crate::network::{CreatedBy, StandaloneOrg};
-use crate::words::list_names_or_fallback;
-use crate::yaml::Spanned;
+use crate::{CreatedBy, StandaloneOrg};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::configtx::{ConfigTx, OrganizationEntry};
+use fabkube_yaml::Spanned;
 
 impl ProfileReader<'_> {
     /// Finds an organization by its `Name` or `ID` in configtx.yaml, or by the name or domain of

@@ -2,12 +2,12 @@
 //! `network::fabric::policy` has the grammar.
 
 use super::ProfileReader;
-use crate::diag::{Code, Place};
-use crate::input::configtx::PolicySpec;
-use crate::input::place_or_fallback;
-use crate::network::fabric::versions::DefaultPolicies;
-use crate::network::{ImplicitRule, Policy, Principal, PrincipalRole, Rule};
-use crate::yaml::{OrderedMap, Spanned};
+use crate::fabric::versions::DefaultPolicies;
+use crate::{ImplicitRule, Policy, Principal, PrincipalRole, Rule};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::configtx::PolicySpec;
+use fabkube_project::place_or_fallback;
+use fabkube_yaml::{OrderedMap, Spanned};
 
 /// The group to which policies belong.
 #[derive(Clone, Copy, Debug)]

@@ -4,16 +4,16 @@
 use super::members::{self, Section};
 use super::policies::PolicyOwner;
 use super::{ProfileReader, keys};
-use crate::diag::{Code, Place, Problem};
-use crate::input::{configtx, non_empty_text};
-use crate::network::fabric::versions::{self, CapabilityLevel};
-use crate::network::resolve::wanted::WantedChannel;
-use crate::network::{
+use crate::fabric::versions::{self, CapabilityLevel};
+use crate::resolve::channel_selection::WantedChannel;
+use crate::{
     Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
     OrgId, OrgKind, Stage, enables_v2_lifecycle,
 };
-use crate::words::list_names_or_fallback;
-use crate::yaml::{OrderedMap, Spanned};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::{configtx, non_empty_text};
+use fabkube_yaml::{OrderedMap, Spanned};
 
 impl ProfileReader<'_> {
     /// Builds a channel from its profile and reports its problems; `None` if a required section is

@@ -4,14 +4,14 @@
 
 use super::ProfileReader;
 use super::policies::example_role;
-use crate::diag::{Code, Place, Problem};
-use crate::input::configtx::{PolicySpec, Profile};
-use crate::network::resolve::context::Context;
-use crate::network::{
+use crate::resolve::context::Context;
+use crate::{
     BftConsenter, ChannelConfig, Consensus, MemberOrg, OrdererConfig, Policy, enables_v2_lifecycle,
 };
-use crate::words::count;
-use crate::yaml::{OrderedMap, Spanned};
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::configtx::{PolicySpec, Profile};
+use fabkube_yaml::{OrderedMap, Spanned};
 use std::collections::BTreeSet;
 
 impl ProfileReader<'_> {

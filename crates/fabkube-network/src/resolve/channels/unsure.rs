@@ -2,8 +2,8 @@
 //! names like our own, and of Services in other namespaces.
 
 use super::ProfileReader;
-use crate::diag::{Code, Place};
-use crate::network::{HostPort, NodeId, Role, addresses};
+use crate::{HostPort, NodeId, Role, addresses};
+use fabkube_diagnostics::{Code, Place};
 
 /// How the host of a Service that does not exist is treated.
 #[derive(Clone, Copy)]

@@ -1,8 +1,8 @@
 //! Warns of private data collections that peers accept, but that do not work as users expect.
 
-use crate::diag::Code;
-use crate::network::Network;
-use crate::network::resolve::context::Context;
+use crate::Network;
+use crate::resolve::context::Context;
+use fabkube_diagnostics::Code;
 
 /// Reports collections that the clients of all orgs can read.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {

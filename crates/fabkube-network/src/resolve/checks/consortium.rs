@@ -1,11 +1,8 @@
 //! Warns of problems that only arise in a network with other companies.
 
-use crate::diag::{Code, Problem};
-use crate::network::resolve::context::Context;
-use crate::network::{
-    Channel, Consensus, ExposedBy, MemberOrg, Network, Node, is_cluster_internal,
-};
-use crate::yaml;
+use crate::resolve::context::Context;
+use crate::{Channel, Consensus, ExposedBy, MemberOrg, Network, Node, is_cluster_internal};
+use fabkube_diagnostics::{Code, Problem};
 use std::collections::BTreeMap;
 
 /// Warns of a partner that the network policies block, and of a company that can halt a BFT channel
@@ -48,7 +45,7 @@ fn blocked_partner_warning(
     // is assumed to allow it.
     let source_texts: Vec<String> = allowed_sources
         .iter()
-        .map(|source| yaml::to_text(&source.to_value()))
+        .map(|source| fabkube_yaml::to_text(&source.to_value()))
         .collect();
     let any_source_mentions = |key: &str| source_texts.iter().any(|source| source.contains(key));
     let may_allow_proxy =

@@ -1,19 +1,18 @@
 //! Warns of Fabric settings that are valid alone, but contradict the rest of the network.
 
-use crate::advice::Advice;
-use crate::diag::{Code, Place, Problem};
-use crate::network::fabric::units::format_go_duration;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::workloads::counterparts::{
+use crate::fabric::units::format_go_duration;
+use crate::resolve::context::Context;
+use crate::resolve::workloads::counterparts::{
     BLOCK_GOSSIP, DIGEST_WAIT_TIME, ENDORSEMENT_TIMEOUT, EXECUTE_TIMEOUT, LEADER_ELECTION,
     MAX_PEER_COUNT_KEY, ORG_LEADER, PULL_INTERVAL, REQUIRED_PEER_COUNT_KEY, RESPONSE_WAIT_TIME,
     STATE_TRANSFER, TIMER_PAIRS, Timer, TimerPair,
 };
-use crate::network::{
+use crate::{
     Chaincode, Network, Node, Org, OrgKind, Overrides, PackageContent, Role, StateDatabase,
 };
-use crate::words::count;
-use crate::{advice, command};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem, advice, command};
 
 /// Warns of Fabric settings of nodes that contradict each other or the rest of the network.
 /// Messages name settings and not nodes, so that each mistake is reported once.

@@ -2,14 +2,14 @@
 //! with limits.
 
 use super::ordering;
-use crate::diag::{Code, Problem, Severity};
-use crate::input::is_non_empty;
-use crate::network::fabric::versions;
-use crate::network::resolve::chaincodes::runtime;
-use crate::network::resolve::context::{Context, tls_setting};
-use crate::network::resolve::wanted;
-use crate::network::resolve::workloads::cli;
-use crate::network::{ChaincodeRuntime, Channel, Org};
+use crate::fabric::versions;
+use crate::resolve::chaincodes::runtime;
+use crate::resolve::channel_selection;
+use crate::resolve::context::{Context, tls_setting};
+use crate::resolve::workloads::cli;
+use crate::{ChaincodeRuntime, Channel, Org};
+use fabkube_diagnostics::{Code, Problem, Severity};
+use fabkube_project::is_non_empty;
 
 /// Reports a Fabric version that is too old and orderers that would not work. Warns of CLI pods
 /// without `osnadmin`, of Docker, and of disabled TLS.
@@ -27,7 +27,7 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
 
 fn check_fabric_version(cx: &Context<'_>) {
     if cx.version < versions::OLDEST_DEPLOYABLE {
-        let version_setting = wanted::version_setting(cx.inputs);
+        let version_setting = channel_selection::version_setting(cx.inputs);
         let min_version = versions::OLDEST_DEPLOYABLE;
         let message = format!(
             "Fabric {} is too old: fabkube runs nodes of Fabric {min_version} and later",

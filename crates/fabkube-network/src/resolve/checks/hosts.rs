@@ -1,9 +1,8 @@
 //! Checks that each host leads to one node, and to the right one.
 
-use crate::diag::Code;
-use crate::network::resolve::context::Context;
-use crate::network::{Addressing, Node, Org};
-use crate::{advice, command};
+use crate::resolve::context::Context;
+use crate::{Addressing, Node, Org};
+use fabkube_diagnostics::{Code, advice, command};
 use std::collections::BTreeMap;
 
 /// Reports two nodes that share a host with `addressing: domain`: DNS resolves a host to one

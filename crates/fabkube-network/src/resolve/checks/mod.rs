@@ -15,10 +15,10 @@ mod unused;
 use super::chaincodes::k8s_builder;
 use super::cluster::{namespaces, network_policies};
 use super::context::Context;
-use super::roster::Roster;
-use super::roster::orgs::RosterCompleteness;
-use crate::diag::Stop;
-use crate::network::{Network, Stage};
+use super::topology::Roster;
+use super::topology::orgs::RosterCompleteness;
+use crate::{Network, Stage};
+use fabkube_diagnostics::Stop;
 
 /// Runs all checks of the finished network. Those of the deployment as a whole run only if there
 /// are no errors so far. Fails if any error has been reported.

@@ -1,9 +1,9 @@
 //! Checks that the orderers of a deployment start and serve their channels.
 
-use crate::diag::Code;
-use crate::network::fabric::versions;
-use crate::network::resolve::context::Context;
-use crate::network::{Channel, Consensus, CreatedBy, Node, Org, Role};
+use crate::fabric::versions;
+use crate::resolve::context::Context;
+use crate::{Channel, Consensus, CreatedBy, Node, Org, Role};
+use fabkube_diagnostics::Code;
 
 /// Reports orderers that would not start, or would not serve their channels. The channels must have
 /// no other errors.

@@ -1,10 +1,10 @@
 //! Checks that settings belong to orgs and nodes that exist.
 
-use crate::diag::{Code, Place, lookalike_msp_id_warnings};
-use crate::input::values::OrgSettings;
-use crate::network::resolve::context::Context;
-use crate::network::{Channel, MspSource, Org, OrgKind};
-use crate::words::list_names_or_fallback;
+use crate::resolve::context::Context;
+use crate::{Channel, MspSource, Org, OrgKind};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, lookalike_msp_id_warnings};
+use fabkube_project::values::OrgSettings;
 use std::collections::BTreeSet;
 
 /// Reports settings in values.yaml for unknown orgs and nodes, which would silently have no effect.

@@ -1,10 +1,10 @@
 //! Warns of limits that refuse a transaction which the channel allows. The defaults refuse none.
 
-use crate::diag::{Code, Place, Problem};
-use crate::network::fabric::units;
-use crate::network::resolve::context::Context;
-use crate::network::{Channel, Network, Node, Org, OrgKind, Role, StateDatabase};
-use crate::yaml::{FreeForm, FreeMap};
+use crate::fabric::units;
+use crate::resolve::context::Context;
+use crate::{Channel, Network, Node, Org, OrgKind, Role, StateDatabase};
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_yaml::{FreeForm, FreeMap};
 
 /// The default of `max_document_size` since CouchDB 3.0, in bytes.
 const COUCHDB_MAX_DOCUMENT_BYTES: u32 = 8_000_000;

@@ -1,9 +1,9 @@
 //! Checks that objects have unique names. `names` builds the names, `orgs` reports duplicate orgs
 //! and nodes.
 
-use crate::diag::{Code, Place, Problem};
-use crate::network::resolve::context::Context;
-use crate::network::{FabricCaSecrets, Namespace, Node, NodeSecrets, Org, OrgSecrets, names};
+use crate::resolve::context::Context;
+use crate::{FabricCaSecrets, Namespace, Node, NodeSecrets, Org, OrgSecrets, names};
+use fabkube_diagnostics::{Code, Place, Problem};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 

@@ -1,10 +1,10 @@
 //! Reports nodes and keys of network.yaml that have no effect. The network works, so none of them
 //! is an error.
 
-use crate::diag::{Code, Problem};
-use crate::input::non_empty_text;
-use crate::network::resolve::context::Context;
-use crate::network::{Channel, CreatedBy, Network, Node, Role};
+use crate::resolve::context::Context;
+use crate::{Channel, CreatedBy, Network, Node, Role};
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_project::non_empty_text;
 
 /// Reports a network without channels, nodes that are in no channel, and keys without effect.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {

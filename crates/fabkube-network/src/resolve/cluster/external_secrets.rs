@@ -1,10 +1,10 @@
 //! Reads the settings for ExternalSecrets.
 
-use crate::input::choices::SecretStoreKind;
-use crate::input::values::ExternalSecretsSettings;
-use crate::network::ExternalSecrets;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
+use crate::ExternalSecrets;
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use fabkube_project::choices::SecretStoreKind;
+use fabkube_project::values::ExternalSecretsSettings;
 
 /// Reads `externalSecrets` of values.yaml, and reports an invalid name or kind of the store.
 pub(crate) fn resolve(cx: &Context<'_>) -> ExternalSecrets {

@@ -1,19 +1,18 @@
 //! The namespaces of a network. `roster::placement` decides which org is in which.
 
 use super::network_policies::PolicyBuilder;
-use crate::diag::{Code, Place, Problem};
-use crate::input::values::is_default;
-use crate::network::agent::AgentConfig;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::NetworkLayout;
-use crate::network::resolve::pod::settings;
-use crate::network::resolve::reach::ordering::Genesis;
-use crate::network::resolve::roster::placement::{NamespacePlacement, is_system_namespace};
-use crate::network::{
+use crate::agent::AgentConfig;
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::ordering::Genesis;
+use crate::resolve::plan::NetworkLayout;
+use crate::resolve::pod::settings;
+use crate::resolve::topology::placement::{NamespacePlacement, is_system_namespace};
+use crate::{
     Addressing, Channel, DisruptionBudget, GenesisSecret, Kafka, LimitRange, Namespace, Org,
     OrgKind, PodSecurity, PodTemplate, Role, names,
 };
-use crate::{advice, command};
+use fabkube_diagnostics::{Code, Place, Problem, advice, command};
+use fabkube_project::values::is_default;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 

@@ -1,13 +1,13 @@
 //! Network policies: who can connect to each pod. Outgoing connections are not restricted.
 
-use crate::input::is_non_empty;
-use crate::input::values::NetworkPolicySettings;
-use crate::network::resolve::context::Context;
-use crate::network::{
+use crate::resolve::context::Context;
+use crate::{
     AllowedClients, ChaincodeRuntime, DockerHost, DockerServer, FabricCa, Ingress, Kafka, Labels,
     Listener, Namespace, NetworkPolicy, Node, Org, PodSource, Port, Role, Workload, agent, names,
 };
-use crate::yaml::{FreeMap, Spanned};
+use fabkube_project::is_non_empty;
+use fabkube_project::values::NetworkPolicySettings;
+use fabkube_yaml::{FreeMap, Spanned};
 use std::collections::BTreeSet;
 
 /// Reports traffic sources in `networkPolicies` that Kubernetes would refuse.

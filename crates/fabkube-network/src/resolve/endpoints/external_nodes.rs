@@ -1,11 +1,11 @@
 //! Makes external nodes reachable if DNS does not resolve their host names. The lock file stores
 //! their addresses.
 
-use crate::diag::Code;
-use crate::lock;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ExternalNode, ExternalService, Redirect, names};
+use crate::resolve::context::Context;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{ExternalNode, ExternalService, Redirect, names};
+use fabkube_diagnostics::Code;
+use fabkube_project::lock;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The external nodes, with the Services and hosts file entries for them.

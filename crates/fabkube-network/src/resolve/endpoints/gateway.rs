@@ -1,11 +1,11 @@
 //! Settings of the gateway Service of a peer org.
 
-use crate::diag::Code;
-use crate::input::choices::SessionAffinityKind;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings::parse_choice;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{OrgKind, SessionAffinity};
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings::parse_choice;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{OrgKind, SessionAffinity};
+use fabkube_diagnostics::Code;
+use fabkube_project::choices::SessionAffinityKind;
 
 /// The longest session affinity that Kubernetes accepts, in seconds (`pkg/apis/core`,
 /// `MaxClientIPServiceAffinitySeconds`).

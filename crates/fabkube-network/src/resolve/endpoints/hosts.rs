@@ -1,8 +1,8 @@
 //! Finds the node that a host in configtx.yaml means.
 
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::{Addressing, HostPort, NodeId, Role, addresses, names};
+use crate::resolve::context::Context;
+use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
+use crate::{Addressing, HostPort, NodeId, Role, addresses, names};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a host in configtx.yaml refers to.

@@ -1,8 +1,8 @@
 //! How orderers start and reach each other, depending on the channels and the Fabric version.
 
-use crate::network::resolve::context::Context;
-use crate::network::resolve::wanted::WantedChannel;
-use crate::network::{CreatedBy, Listener, Probe, Tls, names};
+use crate::resolve::channel_selection::WantedChannel;
+use crate::resolve::context::Context;
+use crate::{CreatedBy, Listener, Probe, Tls, names};
 
 /// Settings that all orderers share.
 #[derive(Clone, Debug)]

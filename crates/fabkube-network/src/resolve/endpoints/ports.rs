@@ -3,12 +3,12 @@
 use super::exposure::{Exposures, ExternalAddress};
 use super::hosts;
 use super::ordering::{ClusterPort, OrderingService};
-use crate::diag::Code;
-use crate::network::addresses::port;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::Roster;
-use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::{Channel, HostPort, Listener, NodeId, Port, Role, ServicePort};
+use crate::addresses::port;
+use crate::resolve::context::Context;
+use crate::resolve::topology::Roster;
+use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
+use crate::{Channel, HostPort, Listener, NodeId, Port, Role, ServicePort};
+use fabkube_diagnostics::Code;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 

@@ -2,12 +2,12 @@
 //! common.
 
 use super::brokers::KafkaLayout;
-use crate::diag::Code;
-use crate::input::values::NodeSettings;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::{AffinityNamespaces, DisruptionBudget, PodSet, names};
-use crate::yaml::{FreeForm, Spanned};
+use crate::resolve::context::Context;
+use crate::resolve::pod::{self, settings};
+use crate::{AffinityNamespaces, DisruptionBudget, PodSet, names};
+use fabkube_diagnostics::Code;
+use fabkube_project::values::NodeSettings;
+use fabkube_yaml::{FreeForm, Spanned};
 use std::collections::BTreeMap;
 
 /// The names and size of one StatefulSet: Kafka's or ZooKeeper's.

@@ -7,13 +7,13 @@ mod ensemble;
 mod tests;
 mod zookeeper;
 
-use crate::diag::{Code, Place};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
-use crate::yaml::Spanned;
+use crate::resolve::context::Context;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
 use brokers::{ClusterDns, KafkaLayout};
 use ensemble::{StatefulSetSpec, pod_hosts, read_replica_count, with_user_properties};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_yaml::Spanned;
 use std::collections::BTreeMap;
 
 /// The default number of brokers behind one Service, and of ZooKeeper servers.

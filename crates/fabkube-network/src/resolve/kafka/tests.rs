@@ -1,7 +1,7 @@
 //! Tests which Kafka pods are created for the brokers in configtx.yaml and the settings.
 
 use super::*;
-use crate::network::sample::by_kafka;
+use crate::sample::by_kafka;
 
 const THREE: &[&str] = &[
     "kafka-0.kafka-headless.default:9092",
@@ -24,7 +24,7 @@ fn larger_blocks_fit_with_their_headers() {
 
 #[test]
 fn orderers_request_as_many_replicas_as_possible() {
-    assert_eq!(crate::network::sample::two_orgs().topic_replicas, None);
+    assert_eq!(crate::sample::two_orgs().topic_replicas, None);
     for (brokers, values, replicas) in [
         (&THREE[..1], "", 1),
         (THREE, "kafka: {replicas: 4}", 3),

@@ -3,13 +3,13 @@
 use super::DEFAULT_POD_COUNT;
 use super::brokers::KafkaLayout;
 use super::ensemble::{StatefulSetSpec, pod_hosts, read_replica_count, with_user_properties};
-use crate::diag::Code;
-use crate::input::values::is_default;
-use crate::network::addresses::port;
-use crate::network::resolve::context::Context;
-use crate::network::{DataPaths, ZooKeeper, ZooKeeperPorts, names};
-use crate::words::count;
-use crate::yaml::Spanned;
+use crate::addresses::port;
+use crate::resolve::context::Context;
+use crate::{DataPaths, ZooKeeper, ZooKeeperPorts, names};
+use fabkube_diagnostics::Code;
+use fabkube_diagnostics::words::count;
+use fabkube_project::values::is_default;
+use fabkube_yaml::Spanned;
 use std::collections::BTreeMap;
 
 /// The key of zookeeper.properties that users cannot set: it names a second folder, which would

@@ -1,12 +1,11 @@
 //! Entries of the pods' hosts files, which take precedence over DNS.
 
-use crate::diag::{Code, Place};
-use crate::input::place_or_fallback;
-use crate::input::values::HostAliasSettings;
-use crate::lock;
-use crate::network::resolve::context::Context;
-use crate::network::{HostAlias, addresses, names};
-use crate::yaml::Spanned;
+use crate::resolve::context::Context;
+use crate::{HostAlias, addresses, names};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::values::HostAliasSettings;
+use fabkube_project::{lock, place_or_fallback};
+use fabkube_yaml::Spanned;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 

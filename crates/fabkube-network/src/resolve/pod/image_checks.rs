@@ -1,13 +1,13 @@
 //! Reports the parts of an image reference with which no pod can start. Kubernetes accepts any text
 //! as an image, and replaces a running pod with one that fails with `InvalidImageName`.
 
-use crate::diag::{Code, Place};
-use crate::input::is_non_empty;
-use crate::input::values::ImageSettings;
-use crate::network::addresses::redact_userinfo;
-use crate::network::kubernetes::image_reference;
-use crate::network::resolve::context::Context;
-use crate::yaml::Spanned;
+use crate::addresses::redact_userinfo;
+use crate::kubernetes::image_reference;
+use crate::resolve::context::Context;
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::is_non_empty;
+use fabkube_project::values::ImageSettings;
+use fabkube_yaml::Spanned;
 
 /// Reports an invalid registry, and returns whether it is valid. An empty setting is valid.
 pub(crate) fn check_registry(cx: &Context<'_>, setting: &Spanned<String>) -> bool {

@@ -1,10 +1,10 @@
 //! Kubernetes' rules for labels and annotations, wherever the user writes them.
 
 use super::to_string_map;
-use crate::diag::Code;
-use crate::network::resolve::context::Context;
-use crate::network::{Labels, names};
-use crate::yaml::{OrderedMap, Spanned};
+use crate::resolve::context::Context;
+use crate::{Labels, names};
+use fabkube_diagnostics::Code;
+use fabkube_yaml::{OrderedMap, Spanned};
 use std::collections::BTreeMap;
 
 /// The help for an invalid value of a label.

@@ -1,10 +1,10 @@
 //! The user's labels and annotations for objects, such as `commonLabels`.
 
-use crate::diag::Code;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::labels::{checked_annotations, checked_labels};
-use crate::network::{Labels, names};
-use crate::yaml::{OrderedMap, Spanned};
+use crate::resolve::context::Context;
+use crate::resolve::pod::labels::{checked_annotations, checked_labels};
+use crate::{Labels, names};
+use fabkube_diagnostics::Code;
+use fabkube_yaml::{OrderedMap, Spanned};
 use std::collections::BTreeMap;
 
 /// The user's `commonLabels` for all objects. Reports invalid and reserved ones.

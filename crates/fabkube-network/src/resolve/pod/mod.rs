@@ -12,20 +12,17 @@ mod security_context;
 pub(super) mod settings;
 mod tolerations;
 
-use crate::diag::Code;
-use crate::input::choices::PodAntiAffinity;
-use crate::input::place_or_fallback;
-use crate::input::values::{EnvSettings, NodeSettings, is_default};
-use crate::network::managed;
-use crate::network::pod::{
-    COMMON_VOLUMES, OPTIONAL_VOLUMES, RESERVED_ANNOTATIONS, RESERVED_CONTAINERS,
-};
-use crate::network::resolve::context::Context;
-use crate::network::{
+use crate::pod::{COMMON_VOLUMES, OPTIONAL_VOLUMES, RESERVED_ANNOTATIONS, RESERVED_CONTAINERS};
+use crate::resolve::context::Context;
+use crate::{
     AffinityMode, AffinityNamespaces, AntiAffinity, EnvVar, Image, Labels, PodOptions, PodSecurity,
-    PodTemplate, Workload, names,
+    PodTemplate, Workload, managed, names,
 };
-use crate::yaml::{FreeForm, FreeMap, Mapping, OrderedMap, Spanned, Value};
+use fabkube_diagnostics::Code;
+use fabkube_project::choices::PodAntiAffinity;
+use fabkube_project::place_or_fallback;
+use fabkube_project::values::{EnvSettings, NodeSettings, is_default};
+use fabkube_yaml::{FreeForm, FreeMap, Mapping, OrderedMap, Spanned, Value};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -3,14 +3,12 @@
 //! meet, because Kubernetes would refuse other pods. `render` checks the pods of templates.
 
 use super::references::user_containers;
-use crate::diag::{Code, Place};
-use crate::input::values::NodeSettings;
-use crate::network::PodSecurity;
-use crate::network::pod_security::{
-    self, APPARMOR_ANNOTATION_PREFIX, PodSecurityViolations, name_field,
-};
-use crate::network::resolve::context::Context;
-use crate::yaml::{FreeForm, FreeMap, OrderedMap, Spanned};
+use crate::PodSecurity;
+use crate::pod_security::{self, APPARMOR_ANNOTATION_PREFIX, PodSecurityViolations, name_field};
+use crate::resolve::context::Context;
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::values::NodeSettings;
+use fabkube_yaml::{FreeForm, FreeMap, OrderedMap, Spanned};
 
 /// The Pod Security level that a user's container needs, in a pod that otherwise meets
 /// `restricted`. Warns if it is not `restricted`.

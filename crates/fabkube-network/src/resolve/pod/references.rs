@@ -1,10 +1,10 @@
 //! Finds duplicate names, and the volumes that are mounted, in the user's additions to a pod.
 
 use super::text_field;
-use crate::diag::Code;
-use crate::input::values::NodeSettings;
-use crate::network::resolve::context::Context;
-use crate::yaml::{FreeForm, FreeMap, Spanned};
+use crate::resolve::context::Context;
+use fabkube_diagnostics::Code;
+use fabkube_project::values::NodeSettings;
+use fabkube_yaml::{FreeForm, FreeMap, Spanned};
 use std::collections::BTreeMap;
 
 /// Reports duplicates among the user's containers, volumes, mount paths, variables and ports.

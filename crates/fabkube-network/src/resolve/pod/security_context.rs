@@ -2,11 +2,11 @@
 //! contradiction between the user's own fields is an error.
 
 use super::references::user_containers;
-use crate::diag::Code;
-use crate::input::values::NodeSettings;
-use crate::network::pod_security::{added_capabilities, security_context_of};
-use crate::network::resolve::context::Context;
-use crate::yaml::{FreeForm, FreeMap, Mapping, OrderedMap, Spanned, Value};
+use crate::pod_security::{added_capabilities, security_context_of};
+use crate::resolve::context::Context;
+use fabkube_diagnostics::Code;
+use fabkube_project::values::NodeSettings;
+use fabkube_yaml::{FreeForm, FreeMap, Mapping, OrderedMap, Spanned, Value};
 
 const RUN_AS_NON_ROOT: &str = "runAsNonRoot";
 const ALLOW_ESCALATION: &str = "allowPrivilegeEscalation";

@@ -5,19 +5,18 @@ use super::image_checks::{
     check_tag_or_digest,
 };
 use super::metadata;
-use crate::advice::Advice;
-use crate::diag::Code;
-use crate::input::choices::PullPolicy;
-use crate::input::is_non_empty;
-use crate::input::values::{ImageSettings, ResourceSettings, StorageSettings};
-use crate::network::fabric::versions;
-use crate::network::kubernetes::image_reference::{self, ImageReference};
-use crate::network::kubernetes::structures;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod;
-use crate::network::{FabricVersion, Image, Resources, Storage, names, parse_quantity};
-use crate::yaml::{OrderedMap, Spanned, VariantName, Variants};
-use crate::{advice, command};
+use crate::fabric::versions;
+use crate::kubernetes::image_reference::{self, ImageReference};
+use crate::kubernetes::structures;
+use crate::resolve::context::Context;
+use crate::resolve::pod;
+use crate::{FabricVersion, Image, Resources, Storage, names, parse_quantity};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, advice, command};
+use fabkube_project::choices::PullPolicy;
+use fabkube_project::is_non_empty;
+use fabkube_project::values::{ImageSettings, ResourceSettings, StorageSettings};
+use fabkube_yaml::{OrderedMap, Spanned, VariantName, Variants};
 
 /// The default tag of an image whose settings must have a tag or a digest.
 pub(crate) const NO_DEFAULT_TAG: &str = "";
@@ -347,8 +346,8 @@ pub(super) fn priority_class(cx: &Context<'_>, name: &Spanned<String>) -> Option
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::network::resolve::testing::in_context;
-    use crate::network::sample;
+    use crate::resolve::testing::in_context;
+    use crate::sample;
 
     #[test]
     fn a_quantity_is_a_number_and_a_suffix() {

@@ -2,12 +2,12 @@
 //! `pkg/apis/core/validation`).
 
 use super::labels;
-use crate::diag::{Code, Place};
-use crate::input::non_empty_text;
-use crate::input::values::TolerationSettings;
-use crate::network::resolve::context::Context;
-use crate::network::{Toleration, names};
-use crate::yaml::Spanned;
+use crate::resolve::context::Context;
+use crate::{Toleration, names};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::non_empty_text;
+use fabkube_project::values::TolerationSettings;
+use fabkube_yaml::Spanned;
 
 /// Reads the user's tolerations, and reports those that Kubernetes refuses.
 pub(super) fn resolve(

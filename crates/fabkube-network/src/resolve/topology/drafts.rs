@@ -1,12 +1,12 @@
 //! Orgs and nodes by name, before they get addresses and settings.
 
-use crate::diag::{Code, Place};
-use crate::input::is_non_empty;
-use crate::lock::{self, DeployedOrgs, Lock};
-use crate::network::resolve::context::Context;
-use crate::network::{
+use crate::resolve::context::Context;
+use crate::{
     CertificateAuthority, KeyAlgorithm, NodeId, NodeOus, OrgId, OrgKind, Role, User, names,
 };
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::is_non_empty;
+use fabkube_project::lock::{self, DeployedOrgs, Lock};
 
 /// An org before its nodes have addresses and settings.
 #[derive(Debug)]

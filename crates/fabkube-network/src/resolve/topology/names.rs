@@ -1,8 +1,8 @@
 //! The names of an org: its short name, its name in Kubernetes, and its MSP ID.
 
-use crate::input::configtx::ConfigTx;
-use crate::input::crypto_config::OrgSpec;
-use crate::network::{OrgKind, names};
+use crate::{OrgKind, names};
+use fabkube_project::configtx::ConfigTx;
+use fabkube_project::crypto_config::OrgSpec;
 
 /// An org's `Name` in crypto-config.yaml, or else the first label of its Domain.
 pub(super) fn short_name(spec: &OrgSpec) -> &str {
@@ -50,7 +50,7 @@ pub(super) fn msp_id(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::yaml::Spanned;
+    use fabkube_yaml::Spanned;
 
     #[test]
     fn every_org_name_maps_to_a_kubernetes_name() {

@@ -3,11 +3,11 @@
 use super::drafts::{NodeDraft, NodeSource, OrgDraft};
 use super::go_template;
 use super::orgs::{OrgExpander, check_file_name, report_ignored, report_invalid_template};
-use crate::diag::{Code, Place, Problem, Severity};
-use crate::input::crypto_config::NodeSpec;
-use crate::input::{non_empty_or, place_or_fallback};
-use crate::network::{KeyAlgorithm, NodeId, names};
-use crate::yaml::Spanned;
+use crate::{KeyAlgorithm, NodeId, names};
+use fabkube_diagnostics::{Code, Place, Problem, Severity};
+use fabkube_project::crypto_config::NodeSpec;
+use fabkube_project::{non_empty_or, place_or_fallback};
+use fabkube_yaml::Spanned;
 
 impl OrgExpander<'_> {
     /// Adds the org's nodes from crypto-config.yaml: first those of `Specs`, then those of

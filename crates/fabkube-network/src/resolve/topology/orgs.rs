@@ -4,16 +4,16 @@
 use super::drafts::OrgDraft;
 use super::go_template::{self, TemplateError};
 use super::names::{default_kubernetes_name, msp_id, short_name};
-use crate::diag::{Code, Place, Stop};
-use crate::input::crypto_config::OrgSpec;
-use crate::input::{is_non_empty, non_empty_or, place_or_fallback};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::placement::NamespacePlacement;
-use crate::network::{
+use crate::resolve::context::Context;
+use crate::resolve::topology::placement::NamespacePlacement;
+use crate::{
     CertificateAuthority, FabricVersion, KeyAlgorithm, MspVersion, NodeOus, OrgId, OrgKind,
     Subject, names,
 };
-use crate::yaml::Spanned;
+use fabkube_diagnostics::{Code, Place, Stop};
+use fabkube_project::crypto_config::OrgSpec;
+use fabkube_project::{is_non_empty, non_empty_or, place_or_fallback};
+use fabkube_yaml::Spanned;
 
 /// Whether the roster has all orgs and nodes of crypto-config.yaml. If not, references to them in
 /// other files cannot be checked.

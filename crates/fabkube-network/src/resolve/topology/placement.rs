@@ -1,14 +1,14 @@
 //! Chooses the namespace of each org. `cluster::namespaces` builds the namespaces.
 
 use super::drafts::OrgDraft;
-use crate::diag::{Code, Place, Problem, closest_match};
-use crate::input::choices::NamespaceMode;
-use crate::input::values::NamespaceSettings;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
-use crate::network::{AffinityNamespaces, names};
-use crate::words::list_names_or_fallback;
-use crate::yaml::{OrderedMap, Spanned, VariantName};
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use crate::{AffinityNamespaces, names};
+use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, Place, Problem, closest_match};
+use fabkube_project::choices::NamespaceMode;
+use fabkube_project::values::NamespaceSettings;
+use fabkube_yaml::{OrderedMap, Spanned, VariantName};
 
 /// The rule that gives each org its namespace.
 #[derive(Debug)]

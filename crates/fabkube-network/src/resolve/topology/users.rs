@@ -1,13 +1,13 @@
 //! The users of an org: those of cryptogen, and the named ones of values.yaml.
 
 use super::orgs::{OrgExpander, check_file_name, report_ignored};
-use crate::diag::{Code, Place};
-use crate::input::choices::UserRole;
-use crate::input::is_non_empty;
-use crate::input::values::UserSettings;
-use crate::network::resolve::pod::settings::parse_choice;
-use crate::network::{KeyAlgorithm, NamedUser, NodeOus, OrgKind, User, names};
-use crate::yaml::Spanned;
+use crate::resolve::pod::settings::parse_choice;
+use crate::{KeyAlgorithm, NamedUser, NodeOus, OrgKind, User, names};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::choices::UserRole;
+use fabkube_project::is_non_empty;
+use fabkube_project::values::UserSettings;
+use fabkube_yaml::Spanned;
 
 impl OrgExpander<'_> {
     /// The org's users: `User1` to `UserN` of a peer org, the named users of values.yaml, and

@@ -1,17 +1,16 @@
 //! The settings of the operator, flows and backups. `network::agent` builds their pods.
 
 use super::monitoring;
-use crate::diag::{Code, Problem};
-use crate::input::values::BackupSettings;
-use crate::input::{self, is_non_empty};
-use crate::network::agent::{AgentConfig, Operator, missing_image_problem};
-use crate::network::backup::{BackupConfig, BackupLocation, Schedule};
-use crate::network::kubernetes::cron;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::{Image, Org, PodTemplate, addresses, names};
-use crate::yaml::Spanned;
-use crate::{advice, command};
+use crate::agent::{AgentConfig, Operator, missing_image_problem};
+use crate::backup::{BackupConfig, BackupLocation, Schedule};
+use crate::kubernetes::cron;
+use crate::resolve::context::Context;
+use crate::resolve::pod::{self, settings};
+use crate::{Image, Org, PodTemplate, addresses, names};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_project::is_non_empty;
+use fabkube_project::values::BackupSettings;
+use fabkube_yaml::Spanned;
 use std::collections::BTreeMap;
 
 /// The help for names of objects that backups use.
@@ -289,7 +288,7 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
     } else if is_non_empty(&s3.url) {
         BackupLocation::S3 {
             url: s3_url,
-            region: input::non_empty_or(&s3.region, "us-east-1").to_owned(),
+            region: fabkube_project::non_empty_or(&s3.region, "us-east-1").to_owned(),
             secret: s3_secret,
         }
     } else if is_non_empty(claim) {
@@ -298,7 +297,7 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
         }
     } else {
         BackupLocation::Folder {
-            path: input::non_empty_or(folder, "backups").into(),
+            path: fabkube_project::non_empty_or(folder, "backups").into(),
         }
     }
 }

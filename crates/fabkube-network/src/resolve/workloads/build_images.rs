@@ -1,11 +1,11 @@
 //! The images with which Docker builds and runs chaincodes.
 
 use super::counterparts::set_config_value;
-use crate::input::is_non_empty;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
-use crate::network::{EnvVar, FabricVersion, Overrides};
-use crate::yaml::Value;
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use crate::{EnvVar, FabricVersion, Overrides};
+use fabkube_project::is_non_empty;
+use fabkube_yaml::Value;
 use std::collections::BTreeMap;
 
 /// The images with which a peer's Docker builds and runs chaincodes, by their key under `chaincode`

@@ -1,15 +1,13 @@
 //! The CLI pods of orgs: which nodes they reach, with which identity and which root certificates.
 
-use crate::diag::Code;
-use crate::input::values::CliSettings;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::NetworkLayout;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::reach::ports::ClusterEndpoint;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
-    CliPaths, CliPod, EnvVar, Image, Listener, Org, OrgKind, OrgRoot, ServicePort, names,
-};
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::ports::ClusterEndpoint;
+use crate::resolve::plan::NetworkLayout;
+use crate::resolve::pod::{self, settings};
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{CliPaths, CliPod, EnvVar, Image, Listener, Org, OrgKind, OrgRoot, ServicePort, names};
+use fabkube_diagnostics::Code;
+use fabkube_project::values::CliSettings;
 use std::collections::BTreeMap;
 
 const CLI_PATHS: CliPaths = CliPaths::STANDARD;

@@ -1,10 +1,10 @@
 //! Fabric settings that depend on each other. If the user sets only one, the other one of the same
 //! node follows it. `checks::counterparts` reports the contradictions that remain.
 
-use crate::input::values::NodeSettings;
-use crate::network::fabric::units;
-use crate::network::{Features, Overrides, Role};
-use crate::yaml::{self, FreeForm, FreeMap, Spanned, Value};
+use crate::fabric::units;
+use crate::{Features, Overrides, Role};
+use fabkube_project::values::NodeSettings;
+use fabkube_yaml::{FreeForm, FreeMap, Spanned, Value};
 
 /// The key in core.yaml that makes an org's peers elect the leader that gets blocks from orderers.
 pub(crate) const LEADER_ELECTION: &str = "peer.gossip.useLeaderElection";
@@ -151,7 +151,7 @@ fn add_flattened_keys(overrides: &mut Overrides, prefix: &str, map: &FreeMap) {
             leaf => {
                 let text = leaf
                     .scalar_text()
-                    .unwrap_or_else(|| yaml::to_text(&leaf.to_value()));
+                    .unwrap_or_else(|| fabkube_yaml::to_text(&leaf.to_value()));
                 overrides.set(&key, Spanned::new(text, name.place.clone()));
             }
         }
@@ -272,7 +272,9 @@ pub(crate) fn set_config_value(config: &mut Value, key: &str, value: Value) {
             .filter(|name| name.eq_ignore_ascii_case(segment))
             .last();
         let name = Value::from(existing_spelling.unwrap_or(segment));
-        current = map.entry(name).or_insert(yaml::Mapping::new().into());
+        current = map
+            .entry(name)
+            .or_insert(fabkube_yaml::Mapping::new().into());
     }
     *current = value;
 }

@@ -2,15 +2,15 @@
 //! calls them. Settings that all nodes share are in the templates of core.yaml and orderer.yaml.
 
 use super::{operations, state_database};
-use crate::input::values::NodeSettings;
-use crate::network::addresses::port;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::reach::ordering::{ClusterPort, OrderingService};
-use crate::network::resolve::roster::drafts::NodeDraft;
-use crate::network::{
+use crate::addresses::port;
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::ordering::{ClusterPort, OrderingService};
+use crate::resolve::topology::drafts::NodeDraft;
+use crate::{
     ChaincodeRuntime, DockerHost, EnvVar, OperationsPort, Overrides, Paths, Role, StateDatabase,
     Tls,
 };
+use fabkube_project::values::NodeSettings;
 
 const PATHS: Paths = Paths::STANDARD;
 

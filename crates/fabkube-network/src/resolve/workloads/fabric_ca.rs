@@ -2,17 +2,15 @@
 //! which it issues certificates.
 
 use super::monitoring;
-use crate::diag::{Code, Place, closest_match};
-use crate::input::choices::CaLogLevel;
-use crate::network::addresses::{self, port};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::reach::ports::{self, ListenerAddress};
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
-    Exposure, FabricCa, FabricCaPaths, KeyAlgorithm, Listener, Port, ServicePort, names,
-};
-use crate::yaml::{FreeForm, FreeMap, Spanned};
+use crate::addresses::{self, port};
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::ports::{self, ListenerAddress};
+use crate::resolve::pod::{self, settings};
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{Exposure, FabricCa, FabricCaPaths, KeyAlgorithm, Listener, Port, ServicePort, names};
+use fabkube_diagnostics::{Code, Place, closest_match};
+use fabkube_project::choices::CaLogLevel;
+use fabkube_yaml::{FreeForm, FreeMap, Spanned};
 
 /// The sections of fabric-ca-server-config.yaml (fabric-ca `cmd/fabric-ca-server/config.go` and the
 /// fields of `lib/serverconfig.go`).

@@ -2,12 +2,11 @@
 //! own settings, and against the keys of the Fabric version (`config_keys`). Values are left to
 //! Fabric.
 
-use crate::diag::{Code, Place, Problem, closest_match};
-use crate::network::fabric::config_keys::{ConfigKeys, KeyMatch};
-use crate::network::managed;
-use crate::network::resolve::context::Context;
-use crate::network::{EnvVar, FabricVersion, Role};
-use crate::yaml::{FreeForm, FreeMap, Value};
+use crate::fabric::config_keys::{ConfigKeys, KeyMatch};
+use crate::resolve::context::Context;
+use crate::{EnvVar, FabricVersion, Role, managed};
+use fabkube_diagnostics::{Code, Place, Problem, closest_match};
+use fabkube_yaml::{FreeForm, FreeMap, Value};
 
 /// The settings of a node, in both forms that Fabric reads.
 pub(super) struct NodeConfig {

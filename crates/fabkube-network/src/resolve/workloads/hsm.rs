@@ -1,12 +1,12 @@
 //! The hardware security module (HSM) token with a node's signing key. Fabric does not read TLS
 //! keys from one.
 
-use crate::diag::Code;
-use crate::input::is_non_empty;
-use crate::input::values::HsmSettings;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
-use crate::network::{EnvVar, Role};
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use crate::{EnvVar, Role};
+use fabkube_diagnostics::Code;
+use fabkube_project::is_non_empty;
+use fabkube_project::values::HsmSettings;
 
 /// The PKCS #11 variables for a node's HSM token; empty if `hsm` is not set. Reports incomplete
 /// settings. Fabric reads the variables only if core.yaml or orderer.yaml has their keys.

@@ -1,23 +1,23 @@
 //! Monitoring, as far as it is enabled: which nodes Prometheus scrapes, alerts, and the dashboard.
 //! `operations` sets what a node reports.
 
-use crate::diag::Code;
-use crate::input::choices::MetricsProvider;
-use crate::input::is_non_empty;
-use crate::input::values::{MonitoringSettings, ServiceMonitorSettings};
-use crate::network::monitoring::{
+use crate::monitoring::{
     Dashboard, MonitoredClaims, MonitoredQuorum, Monitoring, NetworkRule, OrgMonitoring,
     OrgPrometheusRule, Relabeling, ScrapeTls, ServiceMonitor,
 };
-use crate::network::names::COMPONENT_LABEL;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
+use crate::names::COMPONENT_LABEL;
+use crate::resolve::context::Context;
+use crate::resolve::pod;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{
     Channel, FabricCa, Kafka, Labels, MetricsConfig, Node, Org, PodSet, Role, SharedService,
     StateDatabase, names,
 };
-use crate::yaml::{OrderedMap, Spanned, VariantName};
+use fabkube_diagnostics::Code;
+use fabkube_project::choices::MetricsProvider;
+use fabkube_project::is_non_empty;
+use fabkube_project::values::{MonitoringSettings, ServiceMonitorSettings};
+use fabkube_yaml::{OrderedMap, Spanned, VariantName};
 
 /// Pairs of a label of a node's Service and the label of its time series that gets the value.
 const RELABELINGS: [(&str, &str); 4] = [

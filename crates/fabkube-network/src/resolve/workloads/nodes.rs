@@ -4,21 +4,21 @@
 use super::build_images::chaincode_build_images;
 use super::environment::{self, NodeInputs};
 use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
-use crate::diag::{Code, Place};
-use crate::input::choices::{JoinBy, Rollout};
-use crate::input::values::NodeSettings;
-use crate::network::resolve::chaincodes::runtime;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::NetworkLayout;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::resolve::roster::placement;
-use crate::network::{
+use crate::resolve::chaincodes::runtime;
+use crate::resolve::context::Context;
+use crate::resolve::plan::NetworkLayout;
+use crate::resolve::pod::{self, settings};
+use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
+use crate::resolve::topology::placement;
+use crate::{
     AffinityNamespaces, ChaincodeRuntime, EnvVar, Listener, Node, OperationsPort, Overrides, Paths,
     PodSecurity, Probe, Probes, Role, ServicePort, SharedService, StateDatabase, Workload,
     addresses, names,
 };
-use crate::yaml::Value;
+use fabkube_diagnostics::{Code, Place};
+use fabkube_project::choices::{JoinBy, Rollout};
+use fabkube_project::values::NodeSettings;
+use fabkube_yaml::Value;
 use std::collections::BTreeMap;
 
 /// Builds the nodes of one org.

@@ -1,17 +1,17 @@
 //! Logs and metrics of a node. `monitoring` builds the objects that watch them.
 
-use crate::diag::Code;
-use crate::input::choices::MetricsProvider;
-use crate::input::is_non_empty;
-use crate::input::values::{MetricsSettings, NodeSettings};
-use crate::network::addresses::port;
-use crate::network::fabric::log_spec;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
-use crate::network::{
+use crate::addresses::port;
+use crate::fabric::log_spec;
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use crate::{
     EnvVar, HostPort, MetricsConfig, OperationsPort, OperationsTls, Paths, Role, StateDatabase,
 };
-use crate::yaml::{Spanned, VariantName};
+use fabkube_diagnostics::Code;
+use fabkube_project::choices::MetricsProvider;
+use fabkube_project::is_non_empty;
+use fabkube_project::values::{MetricsSettings, NodeSettings};
+use fabkube_yaml::{Spanned, VariantName};
 
 /// The metrics of a node, and the TLS of its operations port.
 pub(super) fn resolve(cx: &Context<'_>, metrics: &MetricsSettings) -> OperationsPort {

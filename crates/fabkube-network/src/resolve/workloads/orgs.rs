@@ -2,18 +2,18 @@
 
 use super::nodes::NodeBuilder;
 use super::{cli, fabric_ca, monitoring, operations, state_database};
-use crate::input::is_non_empty;
-use crate::network::addresses::port;
-use crate::network::resolve::chaincodes::docker;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::NetworkLayout;
-use crate::network::resolve::reach::gateway;
-use crate::network::resolve::reach::ports::{self, ListenerAddress};
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{
+use crate::addresses::port;
+use crate::resolve::chaincodes::docker;
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::gateway;
+use crate::resolve::endpoints::ports::{self, ListenerAddress};
+use crate::resolve::plan::NetworkLayout;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{
     AdminSecrets, DisruptionBudget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService,
     User, agent, names,
 };
+use fabkube_project::is_non_empty;
 
 /// Builds every org of the roster with its nodes and other workloads, and reports invalid settings.
 pub(crate) fn build(cx: &Context<'_>, layout: &NetworkLayout<'_>) -> Vec<Org> {

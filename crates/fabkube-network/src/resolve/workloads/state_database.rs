@@ -1,14 +1,14 @@
 //! The state database of each peer, and the peer's variables for it. `settings` has the settings of
 //! pods.
 
-use crate::diag::Code;
-use crate::input::choices::{CouchDbLogLevel, DatabaseKind};
-use crate::input::values::{CouchDbSettings, NodeSettings};
-use crate::network::addresses::{port, redact_userinfo};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::{CouchDb, EnvVar, ExternalCouchDb, HostPort, StateDatabase};
-use crate::yaml::{FreeForm, FreeMap, Spanned, VariantName};
+use crate::addresses::{port, redact_userinfo};
+use crate::resolve::context::Context;
+use crate::resolve::pod::{self, settings};
+use crate::{CouchDb, EnvVar, ExternalCouchDb, HostPort, StateDatabase};
+use fabkube_diagnostics::Code;
+use fabkube_project::choices::{CouchDbLogLevel, DatabaseKind};
+use fabkube_project::values::{CouchDbSettings, NodeSettings};
+use fabkube_yaml::{FreeForm, FreeMap, Spanned, VariantName};
 use std::collections::BTreeMap;
 
 /// The state database of a peer. `credentials_secret` is the name of the peer's own Secret for

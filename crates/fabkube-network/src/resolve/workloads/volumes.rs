@@ -1,7 +1,7 @@
 //! The volumes that fabkube adds to a node's pod, the claims for them, and where its container
 //! mounts them. `pod` adds the user's own volumes.
 
-use crate::network::{
+use crate::{
     ChaincodeRuntime, DockerHost, OperationsPort, Paths, Role, StateDatabase, Storage, VolumeClaim,
 };
 

@@ -1,10 +1,10 @@
 //! The chaincodes of network.json: their definitions, and who approves and commits them.
 
 use super::endorsers::{JobEndpoint, endorser_groups, orgs_with_nodes};
-use crate::channel::definition_json;
+use crate::assemble::bundle::OrgPackage;
 use crate::desired::{self, version_subject};
-use crate::pipeline::assemble::bundle::OrgPackage;
-use fabkube_model::network::{
+use fabkube_channel::definition_json;
+use fabkube_network::{
     Chaincode, ChaincodeInChannel, Channel, Endorsement, Lifecycle, Network, Org, addresses,
     chaincodes_in_channels, names,
 };

@@ -3,15 +3,15 @@
 use super::chaincodes::{self, JobChaincode, SHARED_CHANNEL_REASON};
 use super::config_maps::Files;
 use super::endorsers::{JobEndpoint, external_root_file, orgs_with_nodes};
-use crate::channel::{
-    self, ChannelStart, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart,
-};
+use crate::Generated;
+use crate::assemble::bundle::BundleContent;
 use crate::desired::{self, Digests, org_joins_channel, sanitize_subject};
-use crate::pipeline::Generated;
-use crate::pipeline::assemble::bundle::BundleContent;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{
+use fabkube_channel::{
+    ChannelStart, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart,
+};
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::{
     Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Rule, names,
 };
 use rayon::prelude::*;
@@ -112,7 +112,7 @@ struct PartEntry<'a> {
 }
 
 /// The data and files of a channel that are the same for the Jobs of all namespaces.
-pub(in crate::pipeline::assemble) struct PreparedChannel<'a> {
+pub(in crate::assemble) struct PreparedChannel<'a> {
     pub channel: &'a Channel,
     /// The channel's genesis block or creation transaction, the transactions for anchor peers, and
     /// the TLS roots of imported orderers, by file name.
@@ -143,7 +143,7 @@ struct Quorum {
 
 impl<'a> PreparedChannel<'a> {
     /// Prepares all channels of a network. A system channel comes first.
-    pub(in crate::pipeline::assemble) fn prepare_all(
+    pub(in crate::assemble) fn prepare_all(
         generated: &'a Generated,
         content: &'a BundleContent,
         faults_by_channel: &'a BTreeMap<String, Faults>,
@@ -181,7 +181,9 @@ impl<'a> PreparedChannel<'a> {
         let mut files = Files::new();
         let mut genesis_header = None;
         let initial_state = if channel.created_by == CreatedBy::Transaction {
-            let creation_tx = channel::without_timestamp(&channel::creation_transaction(channel)?)?;
+            let creation_tx = fabkube_channel::without_timestamp(
+                &fabkube_channel::creation_transaction(channel)?,
+            )?;
             files.insert(format!("{name}.tx"), creation_tx);
             let system_config = network
                 .system_channel()
@@ -330,7 +332,7 @@ impl<'a> PreparedChannel<'a> {
     /// The settings that differ between the genesis block and the files, and that the scripts
     /// cannot change, each with the digest of its value in the files. `obstacle` in
     /// `templates/job/_record.jq` has the same rules.
-    pub(in crate::pipeline::assemble) fn refused_edits(&self) -> BTreeMap<&str, &str> {
+    pub(in crate::assemble) fn refused_edits(&self) -> BTreeMap<&str, &str> {
         let mut editable_subjects = BTreeSet::new();
         let mut new_org_prefixes = Vec::new();
         for (part, signing_namespace) in self.parts_with_signing_namespace() {
@@ -443,8 +445,8 @@ impl<'a> PreparedChannel<'a> {
         let consenter_count = consensus.consenters().len();
         let required_votes = match consensus {
             Consensus::Solo | Consensus::Kafka { .. } => return None,
-            Consensus::Raft { .. } => channel::raft_quorum(consenter_count),
-            Consensus::Bft { .. } => channel::bft_quorum(consenter_count),
+            Consensus::Raft { .. } => fabkube_channel::raft_quorum(consenter_count),
+            Consensus::Bft { .. } => fabkube_channel::bft_quorum(consenter_count),
         };
         Some(Quorum {
             consenter_count,

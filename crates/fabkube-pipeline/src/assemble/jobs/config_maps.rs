@@ -1,7 +1,7 @@
 //! Packs the files of Jobs into ConfigMaps.
 
-use crate::render::{ConfigMapData, MAX_CONFIG_MAP_SIZE, config_map_parts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_render::{ConfigMapData, MAX_CONFIG_MAP_SIZE, config_map_parts};
 use std::collections::BTreeMap;
 
 /// The contents of files, by name.

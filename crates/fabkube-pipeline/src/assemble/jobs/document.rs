@@ -2,15 +2,15 @@
 
 use super::chaincodes::package_file;
 use super::channels::JobChannel;
+use crate::Generated;
+use crate::assemble::bundle::BundleContent;
 use crate::desired::Desired;
-use crate::pipeline::Generated;
-use crate::pipeline::assemble::bundle::BundleContent;
-use crate::render::Object;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_model::network::agent::{Agent, admin_folder};
-use fabkube_model::network::{
+use fabkube_network::agent::{Agent, admin_folder};
+use fabkube_network::{
     JoinBy, Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
 };
+use fabkube_render::Object;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 

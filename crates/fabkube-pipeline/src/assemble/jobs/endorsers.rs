@@ -1,6 +1,6 @@
 //! Chooses the peers that endorse the transactions of a Job.
 
-use fabkube_model::network::{
+use fabkube_network::{
     ApplicationConfig, MemberOrg, MspSource, Network, Node, Org, OrgId, OrgRoot, Rule, names,
 };
 use serde::Serialize;

@@ -4,14 +4,14 @@ use super::channels::PreparedChannel;
 use super::config_maps::{Files, config_map_data, split_into_config_maps};
 use super::endorsers::external_root_file;
 use super::{JobRenderer, chaincodes, document};
-use crate::crypto::{KeyKind, MspFolder};
-use crate::pipeline::Generated;
-use crate::pipeline::assemble::bundle::BundleContent;
-use crate::render::{Object, Scripts, Templates};
-use fabkube_model::diag::{Place, Problem, Problems, Stop};
-use fabkube_model::guard;
-use fabkube_model::network::agent::Agent;
-use fabkube_model::network::{Network, Org, OrgKind, OrgRoot, names};
+use crate::Generated;
+use crate::assemble::bundle::BundleContent;
+use fabkube_crypto::{KeyKind, MspFolder};
+use fabkube_diagnostics::{Place, Problem, Problems, Stop};
+use fabkube_fs::key_detection;
+use fabkube_network::agent::Agent;
+use fabkube_network::{Network, Org, OrgKind, OrgRoot, names};
+use fabkube_render::{Object, Scripts, Templates};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -57,7 +57,7 @@ impl<'a> ScriptFiles<'a> {
             .chain(&common_files)
             .chain(&configs);
         for (name, bytes) in public_files {
-            if guard::contains_private_key(bytes) {
+            if key_detection::contains_private_key(bytes) {
                 let problem =
                     Problem::key_in_public_text(&format!("the file `{name}` of the Jobs"));
                 problems.push(problem.at(&Place::file(Path::new(name))));

@@ -10,12 +10,12 @@ mod files;
 pub(super) use channels::PreparedChannel;
 
 use super::bundle::BundleContent;
+use crate::Generated;
 use crate::desired::digest;
-use crate::pipeline::Generated;
-use crate::render::{Object, Renderer, Scope, Scripts, Templates};
-use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::agent::Agent;
-use fabkube_model::network::names;
+use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::agent::Agent;
+use fabkube_network::names;
+use fabkube_render::{Object, Renderer, Scope, Scripts, Templates};
 use files::ScriptFiles;
 use sha2::{Digest, Sha256};
 

@@ -3,23 +3,16 @@
 use super::lessons::{approve, upgrade};
 use super::policies::two_of;
 use super::*;
-use crate::reconcile::RunMode;
-use crate::reconcile::action::UpdateDelivery;
-use crate::reconcile::record::PublishedSignature;
-use fabkube_generate::desired::{DesiredOrg, Key};
-use fabkube_model::network::Rule;
+use fabkube_network::Rule;
+use fabkube_pipeline::desired::{DesiredOrg, Key};
+use fabkube_reconcile::RunMode;
+use fabkube_reconcile::action::UpdateDelivery;
+use fabkube_reconcile::record::PublishedSignature;
 
 /// The plan is that of the only operator.
 fn operated(change: impl FnOnce(&mut World)) -> Case {
     let mut case = Case::new(change);
-    case.input.limits.mode = RunMode::Agent {
-        bundle: key("operator"),
-    };
-    case.observed.inventory.objects.clear();
-    case.observed
-        .inventory
-        .bundle_checksums
-        .insert(key("operator"), String::new());
+    case.hand_to_operator();
     case
 }
 

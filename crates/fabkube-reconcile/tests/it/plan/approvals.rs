@@ -1,9 +1,9 @@
 //! Approvals of packages that the files have never had.
 
 use super::*;
-use crate::reconcile::action::ActionKind;
-use fabkube_generate::desired::{Digests, digest};
-use fabkube_model::network::names;
+use fabkube_network::names;
+use fabkube_pipeline::desired::{Digests, digest};
+use fabkube_reconcile::action::ActionKind;
 
 /// Both orgs run packages that others have approved, and fabkube has no record.
 fn move_in(world: &mut World) {

@@ -1,10 +1,10 @@
 //! The quorum, in the rare cases that few random histories reach.
 
 use super::*;
-use crate::reconcile::observed::PodState;
-use crate::reconcile::quorum::{Quorum, Vote};
-use fabkube_generate::channel::ConsenterEntry;
-use fabkube_model::network::CreatedBy;
+use fabkube_channel::ConsenterEntry;
+use fabkube_network::CreatedBy;
+use fabkube_reconcile::observed::PodState;
+use fabkube_reconcile::quorum::{Quorum, Vote};
 
 const NOTHING: [&str; 0] = [];
 const REMOVAL: [&str; 1] = ["remove consenter o2: one"];

@@ -1,8 +1,8 @@
 //! Rights that other companies have over our organizations.
 
 use super::*;
-use crate::reconcile::status::{Cause, Status};
-use fabkube_generate::channel::{ForeignRight, GrantingSetting};
+use fabkube_channel::{ForeignRight, GrantingSetting};
+use fabkube_reconcile::status::{Cause, Status};
 
 impl Case {
     fn add_right(&mut self, right: ForeignRight) {
@@ -39,7 +39,7 @@ fn a_right_is_reported_and_delays_nothing() {
     assert!(plan.is_empty());
     assert_eq!(plan.foreign_rights_problems[0].code, Code::ForeignRights);
 
-    let now = fabkube_model::clock::now();
+    let now = fabkube_project::clock::now();
     let status = Status::new(case.input.scope(), &case.input.project, &case.observed, now);
     assert_eq!(status.problems[0].cause, Cause::ForeignRights);
 }

@@ -1,9 +1,9 @@
 //! The order of revocations and new keys.
 
 use super::*;
-use crate::reconcile::observed::{PodState, Runnable};
-use fabkube_generate::desired::RetiredCaFacts;
-use fabkube_model::lock::{CaRotation, RotationStage};
+use fabkube_pipeline::desired::RetiredCaFacts;
+use fabkube_project::lock::{CaRotation, RotationStage};
+use fabkube_reconcile::observed::{PodState, Runnable};
 
 impl Case {
     /// Gives consenters new keys in the files. Their Secrets and StatefulSets are not applied yet.
@@ -286,8 +286,8 @@ fn only_a_person_changes_the_key_for_backups() {
         .desired
         .allowed_hazards
         .insert(step.hazards[0].id.as_str().into());
-    let of_agent =
-        crate::reconcile::plan::Planner::new(&case.input, &case.observed).restrict_to_agent(plan);
+    case.hand_to_operator();
+    let of_agent = case.plan();
     assert_eq!(of_agent.ready_steps().count(), 0);
     assert_eq!(of_agent.obstacles[0].code, Code::NoConsent);
 }

@@ -1,9 +1,9 @@
 //! What real networks have taught about joins, definitions, updates and restarts.
 
 use super::*;
-use crate::reconcile::action::LifecycleCall;
-use crate::reconcile::observed::{ObservedLedger, PodState};
-use fabkube_model::network::Lifecycle;
+use fabkube_network::Lifecycle;
+use fabkube_reconcile::action::LifecycleCall;
+use fabkube_reconcile::observed::{ObservedLedger, PodState};
 
 impl Case {
     pub(crate) fn ledger(&mut self, node: &str) -> &mut ObservedLedger {

@@ -1,8 +1,8 @@
 //! The marks that tie volumes to their network.
 
 use super::*;
-use crate::reconcile::status::{Cause, Finding, Status};
-use fabkube_generate::desired::DesiredOrg;
+use fabkube_pipeline::desired::DesiredOrg;
+use fabkube_reconcile::status::{Cause, Finding, Status};
 use time::OffsetDateTime;
 
 /// The simulation has neither first blocks nor an org for each node.
@@ -64,7 +64,7 @@ fn only_destroy_accepts_an_org_without_a_ca() {
         let completed = case
             .observed
             .desired_with_cas_from_marks(&case.input.desired);
-        crate::reconcile::other_network_problem(&completed, &case.observed).is_some()
+        fabkube_reconcile::other_network_problem(&completed, &case.observed).is_some()
     };
     let mut case = marked();
     case.input.desired.orgs[0].ca_fingerprints.clear();

@@ -15,20 +15,20 @@ mod secrets;
 mod unrecorded;
 mod unread;
 
-use super::{Plan, plan};
-use crate::reconcile::action::{Action, JoinSource, Step, Wait};
-use crate::reconcile::observed::{self, Claim};
-use crate::reconcile::record::Migration;
-use crate::reconcile::{Observed, PlanInput, RunMode};
-use crate::simulation::files::{self, key};
-use crate::simulation::{Consent, World};
-use fabkube_generate::channel::{
+use fabkube_channel::{
     ChannelSettings, Comparison, ConsensusState, Edit, MspContent, MspPart, OrdererType,
     SettingContent, SettingKey, SettingPart,
 };
-use fabkube_generate::desired::{DesiredVolume, ObjectKey};
-use fabkube_model::diag::Code;
-use fabkube_model::network::{FabricVersion, JoinBy, Storage};
+use fabkube_diagnostics::Code;
+use fabkube_network::{FabricVersion, JoinBy, Storage};
+use fabkube_pipeline::desired::{DesiredVolume, ObjectKey};
+use fabkube_reconcile::action::{Action, JoinSource, Step, Wait};
+use fabkube_reconcile::observed::{self, Claim};
+use fabkube_reconcile::plan::{Plan, plan};
+use fabkube_reconcile::record::Migration;
+use fabkube_reconcile::{Observed, PlanInput, RunMode};
+use fabkube_simulation::files::{self, key};
+use fabkube_simulation::{Consent, World};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
@@ -70,6 +70,18 @@ impl Case {
             }
         }
         plan(&self.input, &self.observed)
+    }
+
+    /// Makes the next plan that of the only operator.
+    fn hand_to_operator(&mut self) {
+        self.input.limits.mode = RunMode::Agent {
+            bundle: key("operator"),
+        };
+        self.observed.inventory.objects.clear();
+        self.observed
+            .inventory
+            .bundle_checksums
+            .insert(key("operator"), String::new());
     }
 
     fn add_manifest(&mut self, object: ObjectKey) {

@@ -1,8 +1,8 @@
 //! Objects that may be somebody else's.
 
 use super::*;
-use crate::reconcile::observed::{ObjectChange, ObjectState};
-use fabkube_generate::desired::{Key, ObjectKey};
+use fabkube_pipeline::desired::{Key, ObjectKey};
+use fabkube_reconcile::observed::{ObjectChange, ObjectState};
 
 fn service(namespace: &str) -> ObjectKey {
     ObjectKey {

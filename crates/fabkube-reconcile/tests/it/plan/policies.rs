@@ -2,8 +2,8 @@
 
 use super::lessons::approve;
 use super::*;
-use fabkube_model::diag::Problem;
-use fabkube_model::network::Rule;
+use fabkube_diagnostics::Problem;
+use fabkube_network::Rule;
 
 pub(super) fn two_of(org: &str) -> Rule {
     let rules = vec![Rule::member_of(org); 2];

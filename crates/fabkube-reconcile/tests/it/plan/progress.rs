@@ -1,10 +1,10 @@
 //! When a run gives up.
 
 use super::*;
-use crate::reconcile::observed::PodState;
-use crate::reconcile::progress::{Attempt, Consent, Ending, RunState};
-use crate::reconcile::status::Status;
-use fabkube_model::diag::Problem;
+use fabkube_diagnostics::Problem;
+use fabkube_reconcile::observed::PodState;
+use fabkube_reconcile::progress::{Attempt, Consent, Ending, RunState};
+use fabkube_reconcile::status::Status;
 use std::time::Duration;
 use time::OffsetDateTime;
 
@@ -92,7 +92,7 @@ fn a_change_that_is_undone_again_and_again_ends_a_run() {
         progress.record_plan_or_end(update(), &Consent::All);
         ending
     });
-    let (_, reason) = crate::engine::outcome_and_reason(&ending.unwrap());
+    let (_, reason) = fabkube_deploy::controller::outcome_and_reason(&ending.unwrap());
     assert!(reason.unwrap().contains("`rival` undoes it"));
 }
 

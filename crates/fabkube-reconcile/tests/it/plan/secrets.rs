@@ -1,7 +1,7 @@
 //! Secrets that another controller owns, and whose data differs from the files.
 
 use super::*;
-use crate::reconcile::observed::{Controller, ObjectState, StaleSecret};
+use fabkube_reconcile::observed::{Controller, ObjectState, StaleSecret};
 
 impl Case {
     /// Makes the Secret of a node stale. `kind` is that of its controller.

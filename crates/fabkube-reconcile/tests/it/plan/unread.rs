@@ -1,9 +1,9 @@
 //! Plans for channels that they cannot read, or have no record of.
 
 use super::*;
-use crate::reconcile::progress::{Consent, Ending, RunState};
-use fabkube_generate::desired::Digests;
-use fabkube_model::network::names;
+use fabkube_network::names;
+use fabkube_pipeline::desired::Digests;
+use fabkube_reconcile::progress::{Consent, Ending, RunState};
 use std::time::Duration;
 
 /// The consent of `--yes --allow-destructive`.

@@ -1,7 +1,7 @@
 //! What `status` says of scheduled backups.
 
 use super::*;
-use crate::reconcile::observed::{ObservedCronJob, ObservedJob, ScheduledBackups};
+use fabkube_reconcile::observed::{ObservedCronJob, ObservedJob, ScheduledBackups};
 
 fn nightly(hours_since_success: i64, states: Vec<JobState>) -> ObservedCronJob {
     let job = |state| ObservedJob {

@@ -5,20 +5,23 @@ mod backups;
 mod pods;
 mod waiting;
 
-use super::*;
-use crate::reconcile::observed::{
+use fabkube_channel::{Membership, OrdererType};
+use fabkube_crypto::EntryRole;
+use fabkube_diagnostics::Place;
+use fabkube_network::{CreatedBy, FabricVersion, Lifecycle};
+use fabkube_pipeline::desired::{
+    self, ChannelFacts, Desired, PlanFacts, ProjectFacts, SettingDigests,
+};
+use fabkube_reconcile::observed::{
     self, JobState, ObservedDefinition, ObservedLedger, ObservedPod, PodState, Runnable,
 };
-use crate::reconcile::{PlanInput, RunLimits};
-use crate::simulation::files::{Files, key};
-use fabkube_generate::channel::{Membership, OrdererType};
-use fabkube_generate::crypto::EntryRole;
-use fabkube_generate::desired::{self, ChannelFacts, PlanFacts, ProjectFacts, SettingDigests};
-use fabkube_model::diag::Place;
-use fabkube_model::network::{CreatedBy, FabricVersion, Lifecycle};
+use fabkube_reconcile::status::*;
+use fabkube_reconcile::{Observed, PlanInput, RunLimits};
+use fabkube_simulation::files::{Files, key};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle;
 use std::collections::BTreeSet;
+use time::OffsetDateTime;
 
 const NOW: OffsetDateTime = OffsetDateTime::UNIX_EPOCH;
 const ORDERERS: [&str; 3] = ["o0", "o1", "o2"];
@@ -353,7 +356,7 @@ fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
     let mut case = healthy();
     case.input.desired.orgs[0].msp_id = "a".into();
     let revoked = BTreeSet::from(["01 of ca".to_owned()]);
-    let record = crate::reconcile::record::Record {
+    let record = fabkube_reconcile::record::Record {
         ca_fingerprints: ["ours".into()].into(),
         revoked: [("a".into(), revoked.clone())].into(),
         ..Default::default()

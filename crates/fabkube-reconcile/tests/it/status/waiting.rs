@@ -12,7 +12,7 @@ fn waiting_lasts_until_the_network_has_the_files() {
             .map(|finding| finding.subjects.join(" "))
     };
     let mut case = healthy();
-    let record = key(&fabkube_model::network::names::digests_config_map(
+    let record = key(&fabkube_network::names::digests_config_map(
         "sample", "trade",
     ));
     let digests = desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
@@ -96,7 +96,7 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
         .digests
         .insert("trade".into(), desired::Digests::parse("2 BatchTimeout"));
     let recorded = desired::Digests::parse("1 BatchTimeout").with_unfinished_mark();
-    let name = fabkube_model::network::names::digests_config_map(&case.input.desired.name, "trade");
+    let name = fabkube_network::names::digests_config_map(&case.input.desired.name, "trade");
     case.observed.inventory.channel_digests = [(key(&name), recorded)].into();
     let mut status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
     status.check_files_are_deployed(&case.rendered(), &case.observed);
@@ -110,7 +110,7 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
 #[test]
 fn a_removed_channel_is_not_an_unfinished_change() {
     let mut case = healthy();
-    let name = fabkube_model::network::names::digests_config_map("sample", "removed");
+    let name = fabkube_network::names::digests_config_map("sample", "removed");
     let digests = desired::Digests::default().with_unfinished_mark();
     case.observed.inventory.channel_digests = [(key(&name), digests)].into();
     case.expect("Healthy");

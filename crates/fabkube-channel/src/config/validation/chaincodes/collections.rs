@@ -1,13 +1,11 @@
 //! Tries to write to the private data collections of a chaincode.
 
 use super::{ChaincodeTrial, msp_ids};
-use crate::channel::config::policy::signature_policy;
-use crate::channel::config::trial::evaluator::{ChannelSigner, satisfies_signature_policy};
-use fabkube_model::diag::{Code, Problem, Severity};
-use fabkube_model::network::{
-    Collection, Lifecycle, OrgId, Policy, Principal, PrincipalRole, Rule,
-};
-use fabkube_model::words::count;
+use crate::config::policy::signature_policy;
+use crate::config::validation::evaluator::{ChannelSigner, satisfies_signature_policy};
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Problem, Severity};
+use fabkube_network::{Collection, Lifecycle, OrgId, Policy, Principal, PrincipalRole, Rule};
 
 impl ChaincodeTrial<'_> {
     /// The reasons why writes to a collection would fail.

@@ -10,18 +10,15 @@ use super::references::{absolute_policy_path, acl_policy};
 use super::requirements::{
     APPLICATION_READERS, APPLICATION_WRITERS, BLOCK_VALIDATION, CHANNEL_READERS, CHANNEL_WRITERS,
 };
-use crate::channel::config::consensus::is_bft;
-use crate::channel::config::policy::{
-    accept_all_policy, application_policy, find_policy, signature_policy,
-};
-use crate::crypto::OwnCertificates;
-use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{
+use crate::config::consensus::is_bft;
+use crate::config::policy::{accept_all_policy, application_policy, find_policy, signature_policy};
+use fabkube_crypto::OwnCertificates;
+use fabkube_diagnostics::words::{count, list_at_most};
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::{
     ChaincodeInChannel, Channel, Collection, Endorsement, Lifecycle, MemberOrg, Network, OrgId,
     PackageContent, Policy, chaincodes_in_channels,
 };
-use fabkube_model::words::{count, list_at_most};
-use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 
 const LIFECYCLE_ENDORSEMENT: &str = "/Channel/Application/LifecycleEndorsement";

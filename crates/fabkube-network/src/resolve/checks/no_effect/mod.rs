@@ -4,11 +4,11 @@
 
 mod rules;
 
-use crate::diag::{Code, Place, Problem};
-use crate::input::values::ChangedSetting;
-use crate::network::resolve::context::Context;
-use crate::network::{Network, Node, Org, Role};
-use crate::words::list_at_most;
+use crate::resolve::context::Context;
+use crate::{Network, Node, Org, Role};
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_project::values::ChangedSetting;
 use rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 

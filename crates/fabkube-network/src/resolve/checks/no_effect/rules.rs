@@ -1,15 +1,15 @@
 //! The settings that each component ignores, and when. The first rule that applies is reported.
 //! The test `settings::effects` finds the settings that are missing here.
 
-use crate::input::choices::{
+use crate::resolve::context::Context;
+use crate::{Listener, Network, Node, Org, Role, StateDatabase};
+use fabkube_project::choices::{
     ExposeType, MetricsProvider, NamespaceMode, RuntimeKind, SessionAffinityKind,
 };
-use crate::input::values::{
+use fabkube_project::values::{
     ChangedSetting, ExposureSettings, ImageSettings, NodeSettings, is_default,
 };
-use crate::input::{is_non_empty, non_empty_text};
-use crate::network::resolve::context::Context;
-use crate::network::{Listener, Network, Node, Org, Role, StateDatabase};
+use fabkube_project::{is_non_empty, non_empty_text};
 
 const CHANGE_TYPE_HELP: &str =
     "remove the setting, or change `expose.type` (`fabkube explain exposure`)";

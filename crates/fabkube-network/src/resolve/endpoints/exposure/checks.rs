@@ -1,14 +1,13 @@
 //! Checks single settings of `expose` against the rules of Kubernetes and Fabric.
 
-use crate::diag::{Code, Place};
-use crate::input::choices::TrafficPolicy;
-use crate::input::values::RouteParentSettings;
-use crate::network::kubernetes::cidr;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::settings;
-use crate::network::{RouteParent, addresses, names};
-use crate::yaml::{Spanned, VariantName};
-use crate::{advice, command};
+use crate::kubernetes::cidr;
+use crate::resolve::context::Context;
+use crate::resolve::pod::settings;
+use crate::{RouteParent, addresses, names};
+use fabkube_diagnostics::{Code, Place, advice, command};
+use fabkube_project::choices::TrafficPolicy;
+use fabkube_project::values::RouteParentSettings;
+use fabkube_yaml::{Spanned, VariantName};
 use std::net::IpAddr;
 
 /// Reads a port setting; `None` if it is 0, which means not set, or invalid, which is reported.

@@ -7,11 +7,11 @@ mod taken;
 mod target;
 
 use super::ordering::OrderingService;
-use crate::input::choices::ExposeType;
-use crate::input::values::ExposureSettings;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{Exposure, HostPort, Listener, NodeId, OrgId, PortAllocation};
+use crate::resolve::context::Context;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{Exposure, HostPort, Listener, NodeId, OrgId, PortAllocation};
+use fabkube_project::choices::ExposeType;
+use fabkube_project::values::ExposureSettings;
 use std::collections::BTreeMap;
 use target::ExposureTarget;
 

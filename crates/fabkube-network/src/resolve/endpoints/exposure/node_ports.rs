@@ -1,12 +1,11 @@
 //! Chooses node ports: the declared port, the one in the lock file, or the first free one. A port
 //! never changes later.
 
-use crate::advice;
-use crate::diag::{Code, Place, Problem, Severity, help_with_new_network_hint};
-use crate::lock::NodePorts;
-use crate::network::resolve::context::Context;
-use crate::network::{Listener, PortAllocation};
-use crate::yaml::Spanned;
+use crate::resolve::context::Context;
+use crate::{Listener, PortAllocation};
+use fabkube_diagnostics::{Code, Place, Problem, Severity, advice, help_with_new_network_hint};
+use fabkube_project::lock::NodePorts;
+use fabkube_yaml::Spanned;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -169,8 +168,8 @@ fn read_range(cx: &Context<'_>, range: &Spanned<String>) -> Option<RangeInclusiv
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::network::resolve::testing::in_context;
-    use crate::network::sample;
+    use crate::resolve::testing::in_context;
+    use crate::sample;
 
     const RANGE: &str = "30000-30009";
     const NO_LOCK: NodePorts = NodePorts::new();

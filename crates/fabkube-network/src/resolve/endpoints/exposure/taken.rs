@@ -2,10 +2,10 @@
 //! node's name.
 
 use super::{Exposures, Owner};
-use crate::diag::{Code, Place};
-use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ExposedBy, Exposure, HostPort, addresses};
+use crate::resolve::context::Context;
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{ExposedBy, Exposure, HostPort, addresses};
+use fabkube_diagnostics::{Code, Place};
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 

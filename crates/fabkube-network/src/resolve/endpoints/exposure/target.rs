@@ -2,22 +2,21 @@
 
 use super::checks::{self, RoutedByName};
 use super::node_ports::PortRequest;
-use crate::diag::{Code, Place};
-use crate::input::choices::ExposeType;
-use crate::input::is_non_empty;
-use crate::input::values::ExposureSettings;
-use crate::network::addresses::port;
-use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::reach::ordering::OrderingService;
-use crate::network::resolve::reach::{gateway, ports};
-use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::{
+use crate::addresses::port;
+use crate::resolve::context::Context;
+use crate::resolve::endpoints::ordering::OrderingService;
+use crate::resolve::endpoints::{gateway, ports};
+use crate::resolve::pod::{self, settings};
+use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
+use crate::{
     Backend, ExposedBy, ExposedPort, Exposure, Labels, Listener, Role, SelectedPods,
     SessionAffinity, Tls, names,
 };
-use crate::yaml::Spanned;
-use crate::{advice, command};
+use fabkube_diagnostics::{Code, Place, advice, command};
+use fabkube_project::choices::ExposeType;
+use fabkube_project::is_non_empty;
+use fabkube_project::values::ExposureSettings;
+use fabkube_yaml::Spanned;
 
 /// The TLS port of Ingress controllers and Gateways.
 const HTTPS_PORT: u16 = 443;

@@ -4,11 +4,11 @@
 #[cfg(test)]
 mod tests;
 
-use crate::diag::{Code, Place};
-use crate::network::fabric::versions;
-use crate::network::resolve::context::Context;
-use crate::network::{HostPort, addresses, names};
-use crate::yaml::Spanned;
+use crate::fabric::versions;
+use crate::resolve::context::Context;
+use crate::{HostPort, addresses, names};
+use fabkube_diagnostics::{Code, Place};
+use fabkube_yaml::Spanned;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The Kafka cluster that the lists of brokers describe.

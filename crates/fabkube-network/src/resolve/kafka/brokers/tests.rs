@@ -1,8 +1,8 @@
 //! Tests what lists of Kafka brokers mean.
 
 use super::*;
-use crate::network::resolve::testing::in_context;
-use crate::network::sample;
+use crate::resolve::testing::in_context;
+use crate::sample;
 
 /// The Kafka cluster of these lists, or the messages about them.
 fn read(brokers: &[&str]) -> Result<Option<KafkaLayout>, Vec<String>> {
