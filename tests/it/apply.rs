@@ -297,7 +297,7 @@ fn administrators_can_sign_in_the_run_that_generates_their_keys() {
         fabkube_deploy::DeployOptions::new(fabkube_project::Project::in_dir(project.path()));
     let prepared = fabkube_deploy::prepare(options, &mut Problems::new()).unwrap();
     assert!(!project.join("crypto-config").exists());
-    assert_eq!(prepared.deployment.administrators.len(), 3);
+    assert_eq!(prepared.apply_inputs.administrators.len(), 3);
 }
 
 #[test]

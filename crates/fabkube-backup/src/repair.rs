@@ -3,7 +3,7 @@
 
 use crate::transfer::{BackupStore, Error, RepairOutcome, VolumeRun};
 use fabkube_deploy::{CommandState, DeployTarget, Question, UserInterface, run_until};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::damage::{self, Cure, Damage, NodeFault};
@@ -16,7 +16,7 @@ use std::rc::Rc;
 /// are rebuilt.
 pub async fn repair(
     mut target: DeployTarget,
-    node: Option<&Key>,
+    node: Option<&NamespacedName>,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
     let mut state = CommandState::new(RunKind::Repair, &target.options.project);
@@ -38,7 +38,7 @@ enum RepairEnding {
 /// interrupts.
 async fn repair_until_healthy(
     target: &mut DeployTarget,
-    selected_node: Option<&Key>,
+    selected_node: Option<&NamespacedName>,
     state: &mut CommandState,
     user: &impl UserInterface,
 ) -> Result<RepairEnding, Error> {
@@ -49,7 +49,7 @@ async fn repair_until_healthy(
     let mut suspected_node = selected_node;
     loop {
         target.live.check_no_unfinished_restore().await?;
-        let observed = target.live.observe_for_plan(&target.deployment).await?;
+        let observed = target.live.observe_for_plan(&target.apply_inputs).await?;
         let mut plan = fabkube_reconcile::plan(&target.input, &observed);
         if !plan.refusals.is_empty() {
             return Err(fabkube_deploy::Error::Refused(plan.refusals).into());
@@ -109,8 +109,8 @@ async fn repair_until_healthy(
 /// is none, the databases of `suspected_node` count as damaged.
 fn damage_to_cure(
     plan: &Plan,
-    selected_node: Option<&Key>,
-    suspected_node: Option<&Key>,
+    selected_node: Option<&NamespacedName>,
+    suspected_node: Option<&NamespacedName>,
 ) -> Vec<Damage> {
     let mut damage = plan.damage.clone();
     match selected_node {

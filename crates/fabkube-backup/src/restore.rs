@@ -6,7 +6,7 @@ use crate::session::BackupSession;
 use crate::transfer::{
     Error, MissingStatefulSets, RestorableSubset, Restoration, UnusableCopies, VolumeRun,
 };
-use fabkube_deploy::controller::Live;
+use fabkube_deploy::controller::NetworkClient;
 use fabkube_deploy::{
     AppliedBy, CommandState, DeployTarget, Message, Prepared, Question, UserInterface,
     discarding_warnings, prepare_despite_faults, read_retired_keys, run_until,
@@ -15,7 +15,7 @@ use fabkube_diagnostics::words::{list_all, list_at_most};
 use fabkube_diagnostics::{advice, command};
 use fabkube_kubernetes::Manifests;
 use fabkube_network::names;
-use fabkube_pipeline::desired::{CouchDbLocation, Desired, Key};
+use fabkube_pipeline::desired::{CouchDbLocation, Desired, NamespacedName};
 use fabkube_reconcile::history::RunKind;
 use fabkube_reconcile::progress::Ending;
 use std::collections::BTreeSet;
@@ -89,7 +89,7 @@ impl BackupSession {
             None
         };
         let mut updated_manifests = match &full_build {
-            Some(full_build) if must_update_manifests => full_build.deployment.manifests.clone(),
+            Some(full_build) if must_update_manifests => full_build.apply_inputs.manifests.clone(),
             _ => Manifests::default(),
         };
         for (orderer, keys) in &adjustments.retired_keys {
@@ -103,7 +103,9 @@ impl BackupSession {
         user.confirm(Question::DataLoss(&data_loss)).await?;
 
         let manifests_to_deploy = match &full_build {
-            Some(full_build) if deploys_missing_workloads => Some(&full_build.deployment.manifests),
+            Some(full_build) if deploys_missing_workloads => {
+                Some(&full_build.apply_inputs.manifests)
+            }
             _ => None,
         };
         let restoration = Restoration {
@@ -141,7 +143,7 @@ impl BackupSession {
 
     async fn wait_for_catch_up(
         &self,
-        live: &Live,
+        live: &NetworkClient,
         restored_subset: &RestorableSubset<'_>,
         user: &impl UserInterface,
     ) -> Result<(), Error> {
@@ -217,7 +219,7 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
     }
 }
 
-fn announce_missing_workloads(workloads: &BTreeSet<&Key>, user: &impl UserInterface) {
+fn announce_missing_workloads(workloads: &BTreeSet<&NamespacedName>, user: &impl UserInterface) {
     let max_listed = 3;
     user.note(&format!(
         "note: the restore first deploys {}; to leave that to Helm, Kustomize, Argo CD or Flux, \

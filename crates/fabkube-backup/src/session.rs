@@ -3,7 +3,7 @@
 use crate::plan::{BackupIndex, IndexFile, KeyedHash, SCHEDULED_PREFIX};
 use crate::transfer::{BackupStore, Error, VolumeRun, pool_folder, unfreed_parts_warning};
 use fabkube_crypto::{BackupKey, Wallet};
-use fabkube_deploy::controller::{Live, LoadedAgent};
+use fabkube_deploy::controller::{LoadedAgent, NetworkClient};
 use fabkube_deploy::{
     DeployOptions, Message, Prepared, Question, UserInterface, discarding_warnings,
     read_retired_keys,
@@ -13,7 +13,7 @@ use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Cluster;
 use fabkube_network::{Network, backup as settings};
 use fabkube_pipeline::commands;
-use fabkube_pipeline::desired::{Key, digest};
+use fabkube_pipeline::desired::{NamespacedName, digest};
 use fabkube_reconcile::{PlanInput, RunScope};
 use indicatif::HumanBytes;
 use rand_core::{OsRng, RngCore};
@@ -38,7 +38,7 @@ pub struct BackupSession {
     pub(crate) options: DeployOptions,
     pub(crate) network: Network,
     /// Access to the running network, or why there is none. Not every command needs a cluster.
-    live: Result<Live, fabkube_kubernetes::Error>,
+    live: Result<NetworkClient, fabkube_kubernetes::Error>,
 }
 
 impl BackupSession {
@@ -84,7 +84,7 @@ impl BackupSession {
         store.key = backup_key;
 
         Ok(Self {
-            live: cluster.map(|cluster| Live::for_plans(&input, wallets, cluster)),
+            live: cluster.map(|cluster| NetworkClient::for_plans(&input, wallets, cluster)),
             input,
             store,
             options,
@@ -98,7 +98,7 @@ impl BackupSession {
         Ok(())
     }
 
-    pub(crate) fn live(&self) -> Result<&Live, fabkube_kubernetes::Error> {
+    pub(crate) fn live(&self) -> Result<&NetworkClient, fabkube_kubernetes::Error> {
         self.live.as_ref().map_err(Clone::clone)
     }
 
@@ -323,7 +323,7 @@ fn check_admin_keys_present(scope: RunScope<'_>, wallet_per_org: &[Wallet]) -> R
 
 /// Fails if the records in the cluster name another key for backups than the store has. Old files
 /// still have valid proofs, and kubectl replaces the CronJob's Secret without asking.
-async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error> {
+async fn check_backup_key(live: &NetworkClient, store: &BackupStore) -> Result<(), Error> {
     let mut records = Vec::new();
     for namespace in live.scope().managed_namespaces() {
         records.extend(live.cluster.read_bookkeeping(namespace).await?.records);
@@ -370,7 +370,7 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
 /// scheduled backups of its series except the newest `keep_count`.
 pub async fn run_scheduled_backup(
     agent: &LoadedAgent,
-    secret_ref: &Key,
+    secret_ref: &NamespacedName,
     location: &settings::BackupLocation,
     keep_count: usize,
     user: &impl UserInterface,
@@ -442,7 +442,7 @@ fn failed_expiry_problem(backup_name: &str, reason: &str) -> Problem {
 /// Deletes the expired backups whose names begin with `prefix`, and frees their parts, while it
 /// holds the Leases. Tells the user which backups `keep` does not count.
 async fn prune_backups(
-    live: &Live,
+    live: &NetworkClient,
     store: &BackupStore,
     prefix: &str,
     keep_count: usize,
@@ -480,7 +480,7 @@ async fn prune_backups(
 }
 
 async fn create_backup(
-    live: &Live,
+    live: &NetworkClient,
     input: &PlanInput,
     store: &BackupStore,
     name: &str,

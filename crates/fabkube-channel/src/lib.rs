@@ -62,7 +62,7 @@ pub use update::changes::{ConfigChange, changes_between};
 pub use update::compute::{ChannelUpdate, UpdateFormat};
 pub use update::control::{ForeignRight, GrantingSetting, OwnOrg};
 pub use update::current::{ConsensusState, RunningConfig, TargetConfig};
-pub use update::desired::{LocalParts, WantedConfig, local_parts, wanted_configs};
+pub use update::desired::{DesiredConfig, LocalParts, desired_configs, local_parts};
 pub use update::edit::Edit;
 pub use update::faults::Faults;
 pub use update::order::{Operation, UpdateGroup, UpdateOrder};

@@ -24,7 +24,7 @@ pub async fn plan(
     target.adopt_cluster_ca_stages().await?;
     for proposal in received_proposals {
         let observed = target.observe_own_network().await?;
-        let handler = ProposalHandler::new(&target.live, &target.deployment, &observed);
+        let handler = ProposalHandler::new(&target.live, &target.apply_inputs, &observed);
         proposals::review(&handler, proposal, user).await?;
     }
 
@@ -139,7 +139,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
     async fn review_and_sign(&mut self, proposal: SignableUpdate) -> Result<(), Error> {
         let target = &self.target;
         let observed = target.observe_own_network().await?;
-        let handler = ProposalHandler::new(&target.live, &target.deployment, &observed);
+        let handler = ProposalHandler::new(&target.live, &target.apply_inputs, &observed);
         let Some(review) = proposals::review(&handler, &proposal, self.user).await? else {
             return Ok(());
         };

@@ -1,12 +1,14 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
-use crate::controller::Deployment;
+use crate::controller::ApplyInputs;
 use fabkube_crypto::{Credentials, RetiredKeys, Wallet};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
 use fabkube_fs::FileMode;
 use fabkube_kubernetes::Manifests;
 use fabkube_network::{CreatedBy, Network, Org};
-use fabkube_pipeline::desired::{Desired, Key, ProjectFacts, SettingDigests, WorkloadSettings};
+use fabkube_pipeline::desired::{
+    Desired, NamespacedName, ProjectFacts, SettingDigests, WorkloadSettings,
+};
 use fabkube_pipeline::{Build, Generated};
 use fabkube_project::lock::{Lock, Replacements};
 use fabkube_project::store::Store;
@@ -94,7 +96,7 @@ pub struct Prepared {
     /// The desired network, the facts for its plans, and the limits of this run.
     pub input: PlanInput,
     /// The manifests, payloads and administrators' keys that carrying out a plan needs.
-    pub deployment: Deployment,
+    pub apply_inputs: ApplyInputs,
 }
 
 /// Loads and builds a project as `render` does, and adds the input for plans and the data that
@@ -153,7 +155,7 @@ pub fn rendered_files(
         .map(|manifest| {
             let namespace = manifest.namespace.as_deref().unwrap_or_default();
             (
-                Key::new(namespace, &manifest.name),
+                NamespacedName::new(namespace, &manifest.name),
                 checksum_only_digests(manifest),
             )
         })
@@ -183,7 +185,7 @@ fn checksum_only_digests(manifest: &Manifest) -> BTreeSet<String> {
     settings.digests()
 }
 
-/// Derives the wallets, the [`PlanInput`] and the [`Deployment`] from a build.
+/// Derives the wallets, the [`PlanInput`] and the [`ApplyInputs`] from a build.
 fn prepare_from_build(
     build: Build,
     options: DeployOptions,
@@ -260,7 +262,7 @@ fn prepare_from_build(
     };
     let input = PlanInput::for_cli(&bundle, channel_facts, cli_run);
 
-    let deployment = Deployment {
+    let apply_inputs = ApplyInputs {
         ca_fingerprints: ca_fingerprints(&stores.old_lock, desired),
         administrators,
         additional_admins,
@@ -272,7 +274,7 @@ fn prepare_from_build(
         generated: build.generated,
         wallets,
         input,
-        deployment,
+        apply_inputs,
     })
 }
 

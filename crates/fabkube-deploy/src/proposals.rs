@@ -162,8 +162,8 @@ pub(crate) async fn write_for_other_orgs(
     journal: &Journal,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
-    let observed = target.live.observe_for_plan(&target.deployment).await?;
-    let handler = ProposalHandler::new(&target.live, &target.deployment, &observed);
+    let observed = target.live.observe_for_plan(&target.apply_inputs).await?;
+    let handler = ProposalHandler::new(&target.live, &target.apply_inputs, &observed);
 
     let mut seen_channels = BTreeSet::new();
     for step in &plan.steps {

@@ -58,7 +58,7 @@ impl CommandState {
             driver: &ClusterDriver {
                 input: &target.input,
                 live: &target.live,
-                deployment: &target.deployment,
+                apply_inputs: &target.apply_inputs,
                 journal: &self.journal,
                 needs_domain_check: Cell::new(true),
             },

@@ -1,6 +1,6 @@
 //! The files as they were read, and access to their network.
 
-use crate::controller::{Deployment, Live};
+use crate::controller::{ApplyInputs, NetworkClient};
 use crate::prepare::{DeployOptions, Prepared};
 use crate::{Error, UserInterface};
 use fabkube_chaincode::image;
@@ -10,7 +10,7 @@ use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::{Cluster, IN_CLUSTER};
 use fabkube_network::{ChaincodeServer, Network};
 use fabkube_pipeline::Stores;
-use fabkube_pipeline::desired::{DesiredOrg, Key};
+use fabkube_pipeline::desired::{DesiredOrg, NamespacedName};
 use fabkube_project::lock::Replacements;
 use fabkube_reconcile::action::{Action, Effect, Step};
 use fabkube_reconcile::{Observed, Plan, PlanInput};
@@ -26,9 +26,9 @@ pub struct DeployTarget {
     /// The desired network, the facts for its plans, and the limits of this run.
     pub input: Rc<PlanInput>,
     /// Access to the running network: the cluster and its Fabric nodes.
-    pub live: Rc<Live>,
+    pub live: Rc<NetworkClient>,
     /// The manifests, payloads and administrators' keys that carrying out a plan needs.
-    pub deployment: Deployment,
+    pub apply_inputs: ApplyInputs,
     /// The stores with the new keys and blocks that exist only in memory; `None` once they are
     /// saved.
     pub(crate) unsaved_stores: Option<Stores>,
@@ -44,7 +44,7 @@ impl DeployTarget {
             generated,
             wallets,
             input,
-            deployment,
+            apply_inputs,
         } = prepared;
         let input = Rc::new(input);
         Self {
@@ -52,9 +52,9 @@ impl DeployTarget {
             network: generated.network,
             ca_rotations: generated.stores.old_lock.ca_rotations.clone(),
             unsaved_stores: Some(generated.stores),
-            live: Rc::new(Live::for_plans(&input, wallets, cluster)),
+            live: Rc::new(NetworkClient::for_plans(&input, wallets, cluster)),
             input,
-            deployment,
+            apply_inputs,
         }
     }
 
@@ -63,7 +63,7 @@ impl DeployTarget {
     /// to be built. Fails if a restore is unfinished.
     pub async fn plan(&self) -> Result<(Plan, Vec<ChaincodeServer>), Error> {
         self.live.check_no_unfinished_restore().await?;
-        let observed = self.live.observe_for_plan(&self.deployment).await?;
+        let observed = self.live.observe_for_plan(&self.apply_inputs).await?;
         let mut plan = fabkube_reconcile::plan(&self.input, &observed);
         if let Some(problem) = self.not_yet_valid_problem() {
             plan.refusals.push(problem);
@@ -137,7 +137,7 @@ impl DeployTarget {
             .map(|workload| &workload.key)
             .collect();
         self.network.servers_with_builds().filter(move |server| {
-            let key = Key::from(&server.workload);
+            let key = NamespacedName::from(&server.workload);
             let runs_current_image = observed.workloads.get(&key).is_some_and(|workload| {
                 workload.image == server.image.reference
                     && workload.is_ready()
@@ -150,7 +150,7 @@ impl DeployTarget {
     /// Observes the running network. Fails if the network or one of its channels is not the one in
     /// the files.
     pub(crate) async fn observe_own_network(&self) -> Result<Observed, Error> {
-        let observed = self.live.observe_for_plan(&self.deployment).await?;
+        let observed = self.live.observe_for_plan(&self.apply_inputs).await?;
         match fabkube_reconcile::other_ledgers_problem(&self.input, &observed) {
             Some(refusal) => Err(refusal.into()),
             None => Ok(observed),
@@ -159,7 +159,7 @@ impl DeployTarget {
 
     /// Before the first run in a remote cluster, advises to name its context in the files.
     pub(crate) async fn suggest_pinning_kube_context(&self, user: &impl UserInterface) {
-        let Live {
+        let NetworkClient {
             cluster, desired, ..
         } = &*self.live;
         let should_pin_context = self.network.kube_context.is_none()

@@ -3,7 +3,7 @@
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Key, digest};
+use fabkube_pipeline::desired::{NamespacedName, digest};
 use kube::api::{GetParams, PostParams};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
@@ -20,7 +20,11 @@ pub enum EventKind {
 impl Cluster {
     /// Reads the JSON text of an agent's bundle from its ConfigMaps. `None` until together they
     /// have the content with this checksum.
-    pub async fn read_bundle(&self, bundle: &Key, checksum: &str) -> Result<Option<String>, Error> {
+    pub async fn read_bundle(
+        &self,
+        bundle: &NamespacedName,
+        checksum: &str,
+    ) -> Result<Option<String>, Error> {
         let config_maps = resource_api("v1", "ConfigMap", &bundle.namespace);
         let mut text = String::new();
         for part_number in 0.. {
@@ -42,7 +46,7 @@ impl Cluster {
 
     /// The checksum of an agent's bundle, from the annotation of its first ConfigMap; `None` if the
     /// bundle does not exist.
-    pub async fn bundle_checksum(&self, bundle: &Key) -> Result<Option<String>, Error> {
+    pub async fn bundle_checksum(&self, bundle: &NamespacedName) -> Result<Option<String>, Error> {
         let config_maps = resource_api("v1", "ConfigMap", &bundle.namespace);
         let request =
             config_maps.get_metadata(&names::bundle_part(&bundle.name, 0), &GetParams::default());
@@ -58,14 +62,14 @@ impl Cluster {
     /// Creates a Kubernetes Event about a Deployment. The message is cut to 1,000 characters.
     pub async fn create_event(
         &self,
-        deployment: &Key,
+        deployment: &NamespacedName,
         kind: EventKind,
         reason: &str,
         message: &str,
     ) -> Result<(), Error> {
         const MAX_MESSAGE_CHARS: usize = 1000;
 
-        let Key { namespace, name } = deployment;
+        let NamespacedName { namespace, name } = deployment;
         // Fetch the Deployment's UID, which `kubectl describe` uses to find its Events.
         let request = resource_api("apps/v1", "Deployment", namespace)
             .get_metadata(name, &GetParams::default());

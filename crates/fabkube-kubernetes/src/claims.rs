@@ -5,7 +5,7 @@ use crate::manifests::{Manifests, resource_api};
 use crate::write::WriteMode;
 use crate::{Cluster, Error, objects, unexpected_error};
 use fabkube_network::parse_quantity;
-use fabkube_pipeline::desired::{DesiredVolume, Key, ObjectKey, VolumeMark};
+use fabkube_pipeline::desired::{DesiredVolume, NamespacedName, ObjectKey, VolumeMark};
 use fabkube_reconcile::observed::Claim;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde::de::IgnoredAny;
@@ -21,7 +21,7 @@ impl Cluster {
     pub async fn mark_claim(
         &self,
         network: &str,
-        claim: &Key,
+        claim: &NamespacedName,
         mark: &VolumeMark,
     ) -> Result<(), Error> {
         let mark = serde_json::to_string(mark).map_err(unexpected_error)?;
@@ -63,7 +63,11 @@ impl Cluster {
         Ok(())
     }
 
-    async fn patch_claim_metadata(&self, claim: &Key, metadata: Value) -> Result<(), Error> {
+    async fn patch_claim_metadata(
+        &self,
+        claim: &NamespacedName,
+        metadata: Value,
+    ) -> Result<(), Error> {
         let patch = Patch::Merge(json!({"metadata": metadata}));
         let claims = resource_api("v1", "PersistentVolumeClaim", &claim.namespace);
         let request = claims.patch(&claim.name, &PatchParams::default(), &patch);
@@ -82,7 +86,7 @@ impl Cluster {
     }
 
     /// All volume claims in a namespace.
-    pub async fn claims(&self, namespace: &str) -> Result<BTreeMap<Key, Claim>, Error> {
+    pub async fn claims(&self, namespace: &str) -> Result<BTreeMap<NamespacedName, Claim>, Error> {
         self.claims_with_resize_check(namespace, &[]).await
     }
 
@@ -92,7 +96,7 @@ impl Cluster {
         &self,
         namespace: &str,
         desired_volumes: &[DesiredVolume],
-    ) -> Result<BTreeMap<Key, Claim>, Error> {
+    ) -> Result<BTreeMap<NamespacedName, Claim>, Error> {
         let path = resource_api("v1", "PersistentVolumeClaim", namespace).url_path;
         let desired_sizes: BTreeMap<_, _> = desired_volumes
             .iter()
@@ -107,7 +111,7 @@ impl Cluster {
         let mut claims = BTreeMap::new();
         let live_claims = self.list(path, &ListParams::default()).await?;
         for objects::PersistentVolumeClaim { metadata, spec, .. } in live_claims {
-            let key = Key::new(namespace, &metadata.name);
+            let key = NamespacedName::new(namespace, &metadata.name);
             let size = spec.resources.requests.get("storage");
             let mut claim = Claim {
                 size: size.cloned().unwrap_or_default(),
@@ -135,7 +139,7 @@ impl Cluster {
     /// Why a dry run cannot resize a claim; `None` if it can.
     async fn resize_refusal_reason(
         &self,
-        claim: &Key,
+        claim: &NamespacedName,
         size: &str,
     ) -> Result<Option<String>, Error> {
         match self.resize_claim(claim, size, WriteMode::DryRun).await {

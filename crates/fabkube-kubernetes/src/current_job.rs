@@ -4,7 +4,7 @@ use crate::manifests::resource_api;
 use crate::workloads::status_message;
 use crate::{Cluster, Error, objects};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::{JobState, ObservedJob};
 use kube::api::ListParams;
 
@@ -89,7 +89,7 @@ impl Cluster {
             .status
             .containers()
             .find(|container| names::is_main_container(&container.name))?;
-        let pod_key = Key::new(namespace, &pod.metadata.name);
+        let pod_key = NamespacedName::new(namespace, &pod.metadata.name);
         self.read_log(&pod_key, &main_container.name, Some(1))
             .await
             .pop()

@@ -1,7 +1,7 @@
 //! Runs programs in containers: for backups, and for the few tasks that Fabric has no call for.
 
 use crate::{Cluster, Error, REQUEST_TIMEOUT};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use k8s_openapi::api::core::v1::Pod;
@@ -18,7 +18,7 @@ const BUFFER_BYTES: usize = 1 << 20;
 /// A shell script to run with `sh -e` in a container. Its arguments are `$1` and following.
 #[derive(Clone, Copy)]
 pub struct Script<'a> {
-    pub pod: &'a Key,
+    pub pod: &'a NamespacedName,
     pub container: &'a str,
     /// The source code of the script.
     pub text: &'static str,

@@ -5,7 +5,7 @@ use crate::labels::MANAGER_NAME;
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects, unexpected_error};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::history::{HistoryEntry, RunOutcome};
 use kube::api::{Patch, PatchParams};
 use serde::de::IgnoredAny;
@@ -41,7 +41,7 @@ impl Cluster {
         namespace: &str,
         entry: &HistoryEntry,
     ) -> Result<(), Error> {
-        let config_map = Key::new(namespace, &names::history_config_map(network));
+        let config_map = NamespacedName::new(namespace, &names::history_config_map(network));
         let stored_entries = self.history_entry_texts(network, namespace).await?;
         let is_config_map_missing = stored_entries.is_none();
         if is_config_map_missing {

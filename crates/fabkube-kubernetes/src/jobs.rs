@@ -5,7 +5,7 @@ use crate::labels::{array_items, name_of};
 use crate::manifests::resource_api;
 use crate::{Backoff, Cluster, Error, objects};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use kube::api::{DeleteParams, ListParams};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -80,7 +80,7 @@ impl Cluster {
     pub async fn try_become_only_agent(
         &self,
         network: &str,
-        this_job: &Key,
+        this_job: &NamespacedName,
     ) -> Result<JobStanding, Error> {
         let namespace = &this_job.namespace;
         let backoff = Backoff::new(CURRENT_JOB_TIMEOUT);

@@ -47,7 +47,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use futures_util::{StreamExt, stream};
 use kube::api::{GetParams, ListParams};
@@ -100,7 +100,7 @@ pub enum Error {
     Unavailable(String),
     /// The connection to a script in this pod broke or stalled.
     #[error("the connection to `{0}` was lost")]
-    Disconnected(Key),
+    Disconnected(NamespacedName),
     /// The API server denied the request (403), because of RBAC or admission. Holds its message.
     #[error("{0}")]
     Forbidden(String),
@@ -128,7 +128,7 @@ pub enum Error {
     UnfinishedRestore(String),
     /// The record or restore marker in this ConfigMap cannot be read.
     #[error("the record in the ConfigMap `{}` is damaged, or from a newer fabkube", .0.qualified())]
-    UnreadableRecord(Key),
+    UnreadableRecord(NamespacedName),
     /// The cluster's DNS domain, which this holds, differs from `clusterDomain` in values.yaml.
     #[error("the cluster's DNS domain is `{0}`, so the nodes cannot reach each other")]
     WrongClusterDomain(String),
@@ -304,7 +304,10 @@ impl Cluster {
 
     /// The decoded values in a Secret, by their keys in `data`. Fails with [`Error::NotFound`] if
     /// the Secret does not exist.
-    pub async fn read_secret(&self, key: &Key) -> Result<BTreeMap<String, Vec<u8>>, Error> {
+    pub async fn read_secret(
+        &self,
+        key: &NamespacedName,
+    ) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let request = Request::new(format!("/api/v1/namespaces/{}/secrets", key.namespace));
         let secret: objects::DataObject = self
             .send(request.get(&key.name, &GetParams::default()))

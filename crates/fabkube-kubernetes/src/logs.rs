@@ -3,7 +3,7 @@
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects};
 use fabkube_network::{Labels, names};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};
@@ -283,13 +283,13 @@ fn cause_of_crash(log: &[String]) -> Vec<String> {
 impl Cluster {
     /// The last warning or error that names a cause, among the last 100 log lines of a peer or an
     /// orderer. `None` if there is none, or the log cannot be read.
-    pub async fn last_warning(&self, pod: &Key, container: &str) -> Option<String> {
+    pub async fn last_warning(&self, pod: &NamespacedName, container: &str) -> Option<String> {
         let lines = self.read_log(pod, container, LAST_LINES).await;
         lines.into_iter().rfind(|line| is_warning_with_cause(line))
     }
 
     /// The log lines that explain a container's crash; empty if its log cannot be read.
-    pub(crate) async fn crash_lines(&self, pod: &Key, container: &str) -> Vec<String> {
+    pub(crate) async fn crash_lines(&self, pod: &NamespacedName, container: &str) -> Vec<String> {
         cause_of_crash(&self.read_log(pod, container, LAST_LINES).await)
     }
 
@@ -336,12 +336,12 @@ impl Cluster {
     }
 
     /// The last 1,000 lines of a container's log; empty if it cannot be read.
-    pub async fn recent_log_lines(&self, pod: &Key, container: &str) -> Vec<String> {
+    pub async fn recent_log_lines(&self, pod: &NamespacedName, container: &str) -> Vec<String> {
         self.read_log(pod, container, Some(TRACE_LINES)).await
     }
 
     /// The lines in the first MiB of a container's log; empty if it cannot be read.
-    pub async fn first_log_lines(&self, pod: &Key, container: &str) -> Vec<String> {
+    pub async fn first_log_lines(&self, pod: &NamespacedName, container: &str) -> Vec<String> {
         self.read_log(pod, container, None).await
     }
 
@@ -349,7 +349,7 @@ impl Cluster {
     /// start. Empty if the log cannot be read.
     pub(crate) async fn read_log(
         &self,
-        pod: &Key,
+        pod: &NamespacedName,
         container: &str,
         tail_lines: Option<i64>,
     ) -> Vec<String> {

@@ -5,7 +5,7 @@ use crate::objects;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_crypto::RetiredKeys;
 use fabkube_network::names;
-use fabkube_pipeline::desired::{DesiredNode, Key, ObjectKey, PlanFacts};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName, ObjectKey, PlanFacts};
 use fabkube_render::Manifest;
 use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde::Deserialize;
@@ -144,8 +144,8 @@ impl Manifests {
 
     /// The manifests of these StatefulSets with 0 replicas, of their own Secrets, and of all
     /// Secrets and ConfigMaps that their pods mount.
-    pub(crate) fn for_stopped_workloads(&self, workloads: &[&Key]) -> Self {
-        let is_stopped = |workload: &Key| workloads.contains(&workload);
+    pub(crate) fn for_stopped_workloads(&self, workloads: &[&NamespacedName]) -> Self {
+        let is_stopped = |workload: &NamespacedName| workloads.contains(&workload);
         let mut mounted_objects = BTreeSet::new();
         let mut needed_manifests = BTreeMap::new();
         for (object, manifest) in &self.by_key {
@@ -166,7 +166,7 @@ impl Manifests {
 
         for (object, manifest) in &self.by_key {
             // Include unmounted Secrets too: pods read some, such as CouchDB's, through `env`.
-            let owning_workload = Key::new(
+            let owning_workload = NamespacedName::new(
                 &object.key.namespace,
                 label_value(manifest, names::NODE_LABEL),
             );

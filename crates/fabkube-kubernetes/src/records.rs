@@ -5,7 +5,7 @@ use crate::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWO
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects, unexpected_error};
 use fabkube_network::{check_channel_name, names};
-use fabkube_pipeline::desired::{Desired, Digests, Key};
+use fabkube_pipeline::desired::{Desired, Digests, NamespacedName};
 use fabkube_reconcile::observed::{Claim, Revision};
 use fabkube_reconcile::record::{PublishedSignature, Record};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
@@ -34,7 +34,7 @@ pub struct RestoreMarker {
     pub backup: String,
     /// The StatefulSets whose volumes the restore replaces.
     #[serde(rename = "sets")]
-    pub stateful_sets: BTreeSet<Key>,
+    pub stateful_sets: BTreeSet<NamespacedName>,
 }
 
 /// What fabkube has stored in the ConfigMaps of one namespace, for all networks.
@@ -48,10 +48,10 @@ pub struct Bookkeeping {
     /// network.
     pub signatures: Vec<(String, Vec<PublishedSignature>)>,
     /// The digests of each channel's applied settings, by the ConfigMap that holds them.
-    pub digests: BTreeMap<Key, Digests>,
+    pub digests: BTreeMap<NamespacedName, Digests>,
     /// The StatefulSets that a backup has stopped, each with its revision after the stop. An entry
     /// has no meaning for any other revision.
-    pub stopped_by_backup: BTreeMap<Key, Revision>,
+    pub stopped_by_backup: BTreeMap<NamespacedName, Revision>,
     /// The value of [`GENESIS_FINGERPRINTS_FILE`] in each ConfigMap that has one, by the
     /// ConfigMap's name.
     fingerprints_by_config_map: BTreeMap<String, String>,
@@ -64,7 +64,7 @@ impl Bookkeeping {
     pub fn without_abandoned_networks(
         mut self,
         desired: &Desired,
-        claims: &BTreeMap<Key, Claim>,
+        claims: &BTreeMap<NamespacedName, Claim>,
     ) -> Self {
         // Without its genesis blocks, this network cannot be told from an abandoned one.
         if desired.genesis_fingerprints.is_empty() {
@@ -137,7 +137,7 @@ impl Cluster {
 
         let mut bookkeeping = Bookkeeping::default();
         for config_map in self.list::<objects::DataObject>(path, &list_params).await? {
-            let key = Key::new(namespace, &config_map.metadata.name);
+            let key = NamespacedName::new(namespace, &config_map.metadata.name);
             let network = config_map.metadata.label(NETWORK_LABEL).to_owned();
             bookkeeping.networks.insert(network.clone());
             if let Some(fingerprints) = config_map.data.get(GENESIS_FINGERPRINTS_FILE) {
@@ -159,7 +159,7 @@ impl Cluster {
                 for (name, revision) in stopped_workloads {
                     bookkeeping
                         .stopped_by_backup
-                        .insert(Key::new(namespace, &name), revision);
+                        .insert(NamespacedName::new(namespace, &name), revision);
                 }
             } else if config_map.data.contains_key(RECORD_FILE) {
                 // Validate the channel name, because it determines which ConfigMap is deleted.
@@ -180,7 +180,7 @@ impl Cluster {
         namespace: &str,
         record: &Record,
     ) -> Result<(), Error> {
-        let key = Key::new(
+        let key = NamespacedName::new(
             namespace,
             &names::record_config_map(&desired.name, &record.channel),
         );
@@ -198,7 +198,7 @@ impl Cluster {
         channel: &str,
         signatures: &[PublishedSignature],
     ) -> Result<(), Error> {
-        let key = Key::new(namespace, &names::signatures_config_map(network, channel));
+        let key = NamespacedName::new(namespace, &names::signatures_config_map(network, channel));
         self.write_bookkeeping_config_map(network, &key, SIGNATURES_FILE, &signatures)
             .await
     }
@@ -207,7 +207,7 @@ impl Cluster {
     pub async fn write_digests(
         &self,
         desired: &Desired,
-        key: &Key,
+        key: &NamespacedName,
         digests: &Digests,
     ) -> Result<(), Error> {
         let data = json!({
@@ -259,7 +259,7 @@ impl Cluster {
     pub(crate) async fn write_bookkeeping_config_map(
         &self,
         network: &str,
-        key: &Key,
+        key: &NamespacedName,
         file: &str,
         content: &impl Serialize,
     ) -> Result<(), Error> {
@@ -271,7 +271,7 @@ impl Cluster {
     async fn write_bookkeeping_data(
         &self,
         network: &str,
-        key: &Key,
+        key: &NamespacedName,
         mut data: Value,
     ) -> Result<(), Error> {
         data["format"] = FORMAT_VERSION.into();
@@ -315,7 +315,7 @@ impl Cluster {
         namespace: &str,
         newly_stopped: &BTreeMap<&str, Revision>,
     ) -> Result<(), Error> {
-        let key = Key::new(namespace, &names::stop_marker(network));
+        let key = NamespacedName::new(namespace, &names::stop_marker(network));
         // Keep the existing entries: an interrupted backup may have left other nodes stopped.
         let already_stopped = self.read_bookkeeping(namespace).await?.stopped_by_backup;
         let mut revisions: BTreeMap<_, _> = already_stopped
@@ -365,7 +365,7 @@ impl Cluster {
         marker: &RestoreMarker,
     ) -> Result<(), Error> {
         for namespace in namespaces {
-            let key = Key::new(namespace, &names::restore_marker(network));
+            let key = NamespacedName::new(namespace, &names::restore_marker(network));
             self.write_bookkeeping_config_map(network, &key, RESTORE_FILE, marker)
                 .await?;
         }
@@ -394,7 +394,7 @@ impl Cluster {
     ) -> Result<Option<RestoreMarker>, Error> {
         for namespace in namespaces {
             let config_maps = resource_api("v1", "ConfigMap", namespace);
-            let key = Key::new(namespace, &names::restore_marker(network));
+            let key = NamespacedName::new(namespace, &names::restore_marker(network));
             if let Some(config_map) = self.get_optional(&config_maps, &key.name).await? {
                 let marker = parse_json_entry(&config_map, RESTORE_FILE)
                     .ok_or(Error::UnreadableRecord(key))?;

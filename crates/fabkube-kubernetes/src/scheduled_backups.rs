@@ -4,7 +4,7 @@ use crate::current_job::last_termination_message;
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::{ObservedCronJob, ObservedJob, ScheduledBackups};
 use kube::api::ListParams;
 use std::cmp::Reverse;
@@ -12,7 +12,7 @@ use time::OffsetDateTime;
 
 impl Cluster {
     /// The state of the backups that the CronJob `key` makes.
-    pub async fn scheduled_backups(&self, key: &Key) -> Result<ScheduledBackups, Error> {
+    pub async fn scheduled_backups(&self, key: &NamespacedName) -> Result<ScheduledBackups, Error> {
         match self.observe_cron_job(key).await {
             Ok(Some(cron_job)) => Ok(ScheduledBackups::Deployed(cron_job)),
             Ok(None) => Ok(ScheduledBackups::Missing),
@@ -21,7 +21,10 @@ impl Cluster {
         }
     }
 
-    async fn observe_cron_job(&self, key: &Key) -> Result<Option<ObservedCronJob>, Error> {
+    async fn observe_cron_job(
+        &self,
+        key: &NamespacedName,
+    ) -> Result<Option<ObservedCronJob>, Error> {
         let api = resource_api("batch/v1", "CronJob", &key.namespace);
         let Some(cron_job) = self
             .get_optional::<objects::CronJob>(&api, &key.name)
@@ -60,7 +63,7 @@ impl Cluster {
     }
 
     /// The Jobs of a CronJob for backups, the newest first.
-    async fn backup_jobs(&self, cron_job: &Key) -> Result<Vec<objects::Job>, Error> {
+    async fn backup_jobs(&self, cron_job: &NamespacedName) -> Result<Vec<objects::Job>, Error> {
         let selector = format!("{}={}", names::COMPONENT_LABEL, names::BACKUP);
         let list_params = ListParams::default().labels(&selector);
         let path = resource_api("batch/v1", "Job", &cron_job.namespace).url_path;

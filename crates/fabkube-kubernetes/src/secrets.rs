@@ -5,7 +5,7 @@ use crate::labels::array_items;
 use crate::manifests::{Manifests, resource_api};
 use crate::{Cluster, Error};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_pipeline::desired::{Key, ObjectKey};
+use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::{Controller, ObjectState, StaleSecret};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -87,7 +87,10 @@ fn refers_to_secret(part: &Value, name: &str) -> bool {
 
 impl Cluster {
     /// The controller that owns a Secret; `None` if it has none, or does not exist.
-    pub async fn secret_controller(&self, secret: &Key) -> Result<Option<Controller>, Error> {
+    pub async fn secret_controller(
+        &self,
+        secret: &NamespacedName,
+    ) -> Result<Option<Controller>, Error> {
         let secrets = resource_api("v1", "Secret", &secret.namespace);
         let live: Option<Value> = self.get_optional(&secrets, &secret.name).await?;
         let object = ObjectKey::new("Secret", &secret.namespace, &secret.name);
@@ -99,8 +102,8 @@ impl Cluster {
     pub async fn unwritable_secrets(
         &self,
         manifests: &Manifests,
-        workloads: &[&Key],
-    ) -> Result<BTreeMap<Key, Controller>, Error> {
+        workloads: &[&NamespacedName],
+    ) -> Result<BTreeMap<NamespacedName, Controller>, Error> {
         let workload_manifests = manifests.for_stopped_workloads(workloads);
         let secrets = workload_manifests
             .by_key

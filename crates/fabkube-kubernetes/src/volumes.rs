@@ -5,7 +5,7 @@ use crate::labels::{NETWORK_LABEL, array_items, label_value, name_of, network_se
 use crate::manifests::resource_api;
 use crate::{Backoff, Cluster, Error, objects};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::Revision;
 use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams, PostParams};
 use kube::core::Request;
@@ -28,7 +28,7 @@ const EXIT_WHEN_IDLE_SCRIPT: &str = r"trap exit TERM; n=0; while [ $n -lt $0 ]; 
 
 /// A StatefulSet as it was read from the cluster.
 pub struct StatefulSet {
-    pub key: Key,
+    pub key: NamespacedName,
     object: Value,
 }
 
@@ -86,14 +86,14 @@ impl StatefulSet {
 
     /// The key of the volume claim that the pod with this ordinal has for the claim template
     /// `volume`.
-    pub fn claim(&self, volume: &str, ordinal: usize) -> Key {
+    pub fn claim(&self, volume: &str, ordinal: usize) -> NamespacedName {
         let name = format!("{volume}-{}-{ordinal}", self.key);
-        Key::new(&self.key.namespace, &name)
+        NamespacedName::new(&self.key.namespace, &name)
     }
 
     /// The keys of the claims that the StatefulSet's first `pods` pods have for
     /// [`Self::data_volumes`].
-    pub fn claim_keys(&self, pods: usize) -> impl Iterator<Item = Key> {
+    pub fn claim_keys(&self, pods: usize) -> impl Iterator<Item = NamespacedName> {
         (0..pods).flat_map(move |pod| {
             self.data_volumes()
                 .map(move |volume| self.claim(volume, pod))
@@ -101,8 +101,8 @@ impl StatefulSet {
     }
 
     /// The key of the pod with this ordinal.
-    pub fn pod(&self, ordinal: usize) -> Key {
-        Key::new(&self.key.namespace, &format!("{}-{ordinal}", self.key))
+    pub fn pod(&self, ordinal: usize) -> NamespacedName {
+        NamespacedName::new(&self.key.namespace, &format!("{}-{ordinal}", self.key))
     }
 
     /// Where the pods have `volume`; `None` if no container mounts it.
@@ -209,7 +209,7 @@ impl StatefulSet {
 
 impl Cluster {
     /// Reads a StatefulSet. Fails with [`Error::NotFound`] if it is not deployed.
-    pub async fn stateful_set(&self, key: &Key) -> Result<StatefulSet, Error> {
+    pub async fn stateful_set(&self, key: &NamespacedName) -> Result<StatefulSet, Error> {
         let request = stateful_set_api(&key.namespace).get(&key.name, &GetParams::default());
         Ok(StatefulSet {
             key: key.clone(),
@@ -218,7 +218,7 @@ impl Cluster {
     }
 
     /// Sets the number of a StatefulSet's pods.
-    pub async fn scale(&self, key: &Key, replicas: usize) -> Result<(), Error> {
+    pub async fn scale(&self, key: &NamespacedName, replicas: usize) -> Result<(), Error> {
         let patch = Patch::Merge(json!({"spec": {"replicas": replicas}}));
         let sets = stateful_set_api(&key.namespace);
         let request = sets.patch_subresource("scale", &key.name, &PatchParams::default(), &patch);
@@ -226,14 +226,18 @@ impl Cluster {
     }
 
     /// Waits until a pod no longer exists. Fails after `limit`.
-    pub async fn wait_until_gone(&self, pod: &Key, limit: Duration) -> Result<(), Error> {
+    pub async fn wait_until_gone(
+        &self,
+        pod: &NamespacedName,
+        limit: Duration,
+    ) -> Result<(), Error> {
         self.wait_for_pod(pod, limit, |live_pod| live_pod.is_none())
             .await
     }
 
     async fn wait_for_pod(
         &self,
-        pod: &Key,
+        pod: &NamespacedName,
         timeout: Duration,
         is_done: impl Fn(Option<&objects::Pod>) -> bool,
     ) -> Result<(), Error> {
@@ -268,10 +272,10 @@ impl Cluster {
         claim: &str,
         start_timeout: Duration,
         idle_timeout: Duration,
-    ) -> Result<Key, Error> {
+    ) -> Result<NamespacedName, Error> {
         let namespace = &stateful_set.key.namespace;
         let claims = self.claims(namespace).await?;
-        if !claims.contains_key(&Key::new(namespace, claim)) {
+        if !claims.contains_key(&NamespacedName::new(namespace, claim)) {
             return Err(Error::NotFound(format!(
                 "the claim `{namespace}/{claim}` was not found"
             )));
@@ -280,7 +284,7 @@ impl Cluster {
         // Choose the name here: with `generateName`, a retried request would start a second pod.
         let name_prefix: String = claim.chars().take(MAX_HELPER_NAME_PREFIX_LENGTH).collect();
         let random_suffix = OsRng.next_u32();
-        let pod = Key::new(namespace, &format!("{name_prefix}-{random_suffix:08x}"));
+        let pod = NamespacedName::new(namespace, &format!("{name_prefix}-{random_suffix:08x}"));
         let manifest = stateful_set
             .helper_pod_manifest(&pod.name, volume, claim, idle_timeout)
             .to_string()
@@ -307,7 +311,11 @@ impl Cluster {
     }
 
     /// Deletes a helper pod, and waits until it is gone. Fails after `limit`.
-    pub async fn delete_helper_pod(&self, pod: &Key, limit: Duration) -> Result<(), Error> {
+    pub async fn delete_helper_pod(
+        &self,
+        pod: &NamespacedName,
+        limit: Duration,
+    ) -> Result<(), Error> {
         let pods = resource_api("v1", "Pod", &pod.namespace);
         self.delete_if_exists(&pods, &pod.name, DeleteParams::default())
             .await?;
@@ -319,7 +327,7 @@ impl Cluster {
     pub async fn delete_helper_pods(
         &self,
         network: &str,
-        claims: &BTreeSet<Key>,
+        claims: &BTreeSet<NamespacedName>,
         timeout: Duration,
     ) -> Result<(), Error> {
         let selector = format!(
@@ -335,10 +343,10 @@ impl Cluster {
             for pod in self.list::<objects::Pod>(path, &list_params).await? {
                 let mounts_a_claim = pod
                     .claim_names()
-                    .map(|name| Key::new(namespace, name))
+                    .map(|name| NamespacedName::new(namespace, name))
                     .any(|claim| claims.contains(&claim));
                 if mounts_a_claim {
-                    let helper = Key::new(namespace, &pod.metadata.name);
+                    let helper = NamespacedName::new(namespace, &pod.metadata.name);
                     self.delete_helper_pod(&helper, timeout).await?;
                 }
             }
@@ -358,7 +366,7 @@ mod tests {
             json!({"matchExpressions": [expression]})
         };
         let mut stateful_set = StatefulSet {
-            key: Key::new("fabric", "peer0"),
+            key: NamespacedName::new("fabric", "peer0"),
             object: json!({"spec": {"template": {"spec": {
                 "nodeSelector": {"machine": "a"},
                 "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {

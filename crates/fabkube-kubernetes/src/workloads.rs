@@ -5,7 +5,7 @@ use crate::manifests::resource_api;
 use crate::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
 use crate::{CONCURRENCY, Cluster, Error, VOLUME_HELPER};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::{ObservedPod, ObservedWorkload, PodState, Revision};
 use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
@@ -32,7 +32,7 @@ impl Cluster {
     pub async fn workloads(
         &self,
         namespace: &str,
-    ) -> Result<BTreeMap<Key, ObservedWorkload>, Error> {
+    ) -> Result<BTreeMap<NamespacedName, ObservedWorkload>, Error> {
         let params = ListParams::default().labels(WORKLOAD_SELECTOR);
         let apps_path = format!("/apis/apps/v1/namespaces/{namespace}");
         let pods_path = format!("/api/v1/namespaces/{namespace}/pods");
@@ -49,7 +49,7 @@ impl Cluster {
             .filter(is_managed_by_fabkube);
         let observed_workloads = stream::iter(workloads)
             .map(|workload| async move {
-                let key = Key::new(namespace, &workload.metadata.name);
+                let key = NamespacedName::new(namespace, &workload.metadata.name);
                 (key, self.observe_workload(namespace, &workload, pods).await)
             })
             .buffer_unordered(CONCURRENCY)
@@ -65,7 +65,7 @@ impl Cluster {
         &self,
         network: &str,
         namespace: &str,
-    ) -> Result<BTreeMap<Key, Option<String>>, Error> {
+    ) -> Result<BTreeMap<NamespacedName, Option<String>>, Error> {
         let list_params = ListParams::default().labels(&network_selector(network));
         let path = format!("/api/v1/namespaces/{namespace}/pods");
 
@@ -90,7 +90,7 @@ impl Cluster {
             let is_active = metadata.deletion_timestamp.is_none()
                 && matches!(pod.status.phase.as_str(), "Pending" | "Running");
             if is_active {
-                let key = Key::new(namespace, &metadata.name);
+                let key = NamespacedName::new(namespace, &metadata.name);
                 workload_by_pod.insert(key, workload.map(str::to_owned));
             }
         }
@@ -193,7 +193,7 @@ impl Cluster {
         pod: &mut ObservedPod,
     ) {
         if let PodState::Crashing { container, .. } = &pod.state {
-            let key = Key::new(namespace, &pod.name);
+            let key = NamespacedName::new(namespace, &pod.name);
             pod.details.extend(self.crash_lines(&key, container).await);
         }
 

@@ -7,7 +7,7 @@ use crate::manifests::{Manifests, resource_api, with_last_applied_annotation};
 use crate::tools::with_autoscaled_replicas;
 use crate::{Backoff, Cluster, Error, REQUEST_TIMEOUT, objects, secrets};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Key, ObjectKey};
+use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
 use serde::de::IgnoredAny;
@@ -95,7 +95,11 @@ impl Cluster {
 
     /// Applies these StatefulSets with 0 replicas, together with their own Secrets and all Secrets
     /// and ConfigMaps that their pods mount. Skips those that the manifests lack.
-    pub async fn apply_stopped(&self, manifests: &Manifests, sets: &[&Key]) -> Result<(), Error> {
+    pub async fn apply_stopped(
+        &self,
+        manifests: &Manifests,
+        sets: &[&NamespacedName],
+    ) -> Result<(), Error> {
         let set_manifests = manifests.for_stopped_workloads(sets);
         for object in set_manifests.keys() {
             self.apply(&set_manifests, &object).await?;
@@ -161,7 +165,7 @@ impl Cluster {
 
     /// Gives the claims of a StatefulSet the label [`CLAIM_OWNER_LABEL`], because they outlive it.
     async fn label_claims_with_network(&self, stateful_set: &ObjectKey) -> Result<(), Error> {
-        let Key { namespace, name } = &stateful_set.key;
+        let NamespacedName { namespace, name } = &stateful_set.key;
         let stateful_set_api = resource_api("apps/v1", "StatefulSet", namespace);
         let Some(live_stateful_set) = self.get_optional::<Value>(&stateful_set_api, name).await?
         else {
@@ -186,7 +190,7 @@ impl Cluster {
     }
 
     /// Deletes a pod, unless it has been replaced by one with another UID.
-    pub async fn delete_pod(&self, pod: &Key, uid: &str) -> Result<(), Error> {
+    pub async fn delete_pod(&self, pod: &NamespacedName, uid: &str) -> Result<(), Error> {
         let options = DeleteParams::default().preconditions(Preconditions {
             uid: Some(uid.to_owned()),
             resource_version: None,
@@ -201,7 +205,7 @@ impl Cluster {
     /// Requests a larger size for a volume claim.
     pub async fn resize_claim(
         &self,
-        claim: &Key,
+        claim: &NamespacedName,
         size: &str,
         mode: WriteMode,
     ) -> Result<(), Error> {
@@ -364,7 +368,7 @@ mod tests {
     fn a_stopped_node_gets_its_secrets_and_what_it_mounts() {
         let object = |kind: &str, name| ObjectKey {
             kind: kind.to_owned(),
-            key: Key::new("fabric", name),
+            key: NamespacedName::new("fabric", name),
         };
         let volumes = json!([
             {"configMap": {"name": "peers"}},
@@ -384,7 +388,7 @@ mod tests {
             (object("Secret", "peer1-couchdb"), of("peer1")),
             (object("StatefulSet", "peer1"), set),
         ]);
-        let peer = Key::new("fabric", "peer0");
+        let peer = NamespacedName::new("fabric", "peer0");
         assert_eq!(
             Manifests::from(rendered)
                 .for_stopped_workloads(&[&peer])

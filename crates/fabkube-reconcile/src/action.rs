@@ -3,7 +3,7 @@
 use crate::hazard::Hazard;
 use crate::record::Record;
 use fabkube_channel::{Edit, SettingKey};
-use fabkube_pipeline::desired::{Digests, Key, ObjectKey, VolumeMark};
+use fabkube_pipeline::desired::{Digests, NamespacedName, ObjectKey, VolumeMark};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -19,24 +19,30 @@ pub enum Action {
     /// Deletes an object that the files no longer have.
     Delete(ObjectKey),
     /// Enlarges a volume claim to `size`, a Kubernetes quantity such as `10Gi`.
-    GrowVolume { claim: Key, size: String },
+    GrowVolume { claim: NamespacedName, size: String },
     /// Scales a stopped StatefulSet back to `pods` replicas.
-    Start { workload: Key, pods: usize },
+    Start {
+        workload: NamespacedName,
+        pods: usize,
+    },
     /// Restarts a node by deleting the pod whose UID is `pod_uid`. A peer leaves the channels in
     /// `channels_to_leave` when it starts again.
     Restart {
-        node: Key,
+        node: NamespacedName,
         pod_uid: String,
         channels_to_leave: Vec<String>,
     },
     /// Joins a peer or an orderer to a channel.
     Join {
-        node: Key,
+        node: NamespacedName,
         channel: String,
         from: JoinSource,
     },
     /// Removes an orderer from a channel, which deletes its ledger of that channel.
-    Leave { node: Key, channel: String },
+    Leave {
+        node: NamespacedName,
+        channel: String,
+    },
     /// Creates a channel through the system channel.
     CreateChannel { channel: String },
     /// Signs and delivers a config update, unless the channel's configuration has moved on from
@@ -46,11 +52,14 @@ pub enum Action {
         sequence: u64,
         edit: Edit,
         /// The node with the newest configuration.
-        source: Key,
+        source: NamespacedName,
         delivery: UpdateDelivery,
     },
     /// Installs the chaincode package with the ID `package` on a peer.
-    Install { node: Key, package: String },
+    Install {
+        node: NamespacedName,
+        package: String,
+    },
     /// Sends a transaction in the lifecycle of a chaincode, such as an approval or a commit.
     CallLifecycle {
         channel: String,
@@ -58,15 +67,18 @@ pub enum Action {
         /// The chaincode definition, including its sequence and, for an approval, the package.
         definition: Definition,
         /// The peers that endorse the call. The administrator of the first peer signs it.
-        endorsers: Vec<Key>,
+        endorsers: Vec<NamespacedName>,
     },
     /// Writes the `Record` of a channel to the cluster.
     WriteRecord(Box<Record>),
     /// Writes the digests of a channel to the ConfigMap `key`.
-    WriteDigests { key: Key, digests: Digests },
+    WriteDigests {
+        key: NamespacedName,
+        digests: Digests,
+    },
     /// Annotates a volume claim with the network that its ledgers belong to.
     MarkVolume {
-        claim: Key,
+        claim: NamespacedName,
         mark: VolumeMark,
         /// The genesis blocks of the old mark, if the ledgers have disproved them. Records with
         /// these blocks are corrected too.
@@ -138,7 +150,7 @@ impl Action {
     }
 
     /// The nodes that must keep running until the action has ended.
-    pub fn required_nodes(&self) -> Vec<&Key> {
+    pub fn required_nodes(&self) -> Vec<&NamespacedName> {
         match self {
             Self::Join { node, from, .. } => match from {
                 JoinSource::Genesis => vec![node],
@@ -294,17 +306,17 @@ impl ActionKind {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StepId {
     Object(ObjectKey),
-    GrowVolume(Key),
-    Start(Key),
-    Restart(Key),
-    Digests(Key),
-    MarkVolume(Key),
+    GrowVolume(NamespacedName),
+    Start(NamespacedName),
+    Restart(NamespacedName),
+    Digests(NamespacedName),
+    MarkVolume(NamespacedName),
     Join {
-        node: Key,
+        node: NamespacedName,
         channel: String,
     },
     Leave {
-        node: Key,
+        node: NamespacedName,
         channel: String,
     },
     CreateChannel {
@@ -316,7 +328,7 @@ pub enum StepId {
         delivery: UpdateDelivery,
     },
     Install {
-        node: Key,
+        node: NamespacedName,
         package: String,
     },
     CallLifecycle {
@@ -347,11 +359,11 @@ pub enum JoinSource {
     /// The genesis block in the project.
     Genesis,
     /// The genesis block, fetched from this node.
-    GenesisFromNode(Key),
+    GenesisFromNode(NamespacedName),
     /// The latest config block of this node.
-    ConfigBlock(Key),
+    ConfigBlock(NamespacedName),
     /// A new snapshot of this peer.
-    Snapshot(Key),
+    Snapshot(NamespacedName),
 }
 
 /// A transaction in the lifecycle of a chaincode.
@@ -406,7 +418,7 @@ pub struct Step {
     /// The workload that may not work until this step has run. The plan adds no separate wait for
     /// that workload.
     #[serde(skip)]
-    pub dependent_workload: Option<Key>,
+    pub dependent_workload: Option<NamespacedName>,
     /// The other program that has last changed the step's object, by the name of its field manager.
     #[serde(skip)]
     pub last_writer: Option<String>,

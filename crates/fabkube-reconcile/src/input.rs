@@ -2,7 +2,8 @@
 
 use crate::{RunLimits, RunMode, RunScope};
 use fabkube_pipeline::desired::{
-    AgentBundle, Bundle, ChannelFacts, Desired, Key, PlanFacts, ProjectFacts, SettingDigests,
+    AgentBundle, Bundle, ChannelFacts, Desired, NamespacedName, PlanFacts, ProjectFacts,
+    SettingDigests,
 };
 use std::collections::BTreeSet;
 
@@ -37,7 +38,7 @@ pub struct CliRun {
 /// What a run in a pod knows in addition to the bundle.
 pub struct AgentRun<'a> {
     /// The namespace and the name of the bundle.
-    pub bundle_key: &'a Key,
+    pub bundle_key: &'a NamespacedName,
     /// The checksum of the bundle.
     pub bundle_checksum: &'a str,
     /// The MSP IDs of the administrators whose keys the pod mounts.

@@ -7,7 +7,7 @@ use crate::{Observed, PlanInput};
 use fabkube_crypto::Revocations;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::{Desired, DesiredNode, DesiredOrg, Key};
+use fabkube_pipeline::desired::{Desired, DesiredNode, DesiredOrg, NamespacedName};
 use fabkube_project::lock::{CaRotation, RotationStage};
 use std::collections::BTreeSet;
 
@@ -162,7 +162,7 @@ impl Observed {
     /// Whether a node's Secrets have a revoked key that it has already given up. A consenter keeps
     /// such a key until its turn.
     fn has_revoked_secret(&self, node: &DesiredNode) -> bool {
-        let holder = Key::new(&node.key.namespace, &node.common_name);
+        let holder = NamespacedName::new(&node.key.namespace, &node.common_name);
         let Some(secret_certs) = self.activity.certificates.get(&holder) else {
             return false;
         };

@@ -7,7 +7,7 @@ use crate::{Observed, PlanInput};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::{CreatedBy, SYSTEM_BLOCK_FILE};
-use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, Key, VolumeMark};
+use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, NamespacedName, VolumeMark};
 use fabric_client::Error;
 
 /// The network that the volumes belong to, according to their marks.
@@ -37,9 +37,9 @@ pub(crate) enum LedgerVerdict<'a> {
 /// The first volume with the mark of another network.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ForeignVolume {
-    pub claim: Key,
+    pub claim: NamespacedName,
     /// The node of this volume, if other volumes have the network of the files.
-    stray_node: Option<Key>,
+    stray_node: Option<NamespacedName>,
 }
 
 impl ForeignVolume {
@@ -199,7 +199,7 @@ impl Observed {
         desired: &Desired,
         node: &DesiredNode,
         mark: &VolumeMark,
-        nodes_with_own_volume: &[&Key],
+        nodes_with_own_volume: &[&NamespacedName],
     ) -> VolumeOwner {
         // A foreign volume is a stray if other volumes belong to this network. Volumes in other
         // namespaces count only if the mark shares a genesis block with the files, because each

@@ -10,7 +10,7 @@ use crate::consent::channels_being_created;
 use crate::retry::RETRY_TIME_LIMIT;
 use crate::status::{Cause, Finding};
 use crate::{Observed, Plan, RunScope};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -94,7 +94,7 @@ pub struct RunState {
     last_success: Duration,
     last_restart: Option<Duration>,
     /// The fewest blocks that each node has lacked, by node and channel.
-    smallest_lags: BTreeMap<(Key, String), u64>,
+    smallest_lags: BTreeMap<(NamespacedName, String), u64>,
     /// When one of the `smallest_lags` last shrank.
     lag_last_shrank_at: Duration,
 }

@@ -1,7 +1,7 @@
 //! What was last applied to a channel. With it, a plan tells changes of the files from changes that
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
-use fabkube_channel::{Edit, RunningConfig, WantedConfig};
+use fabkube_channel::{DesiredConfig, Edit, RunningConfig};
 use fabkube_pipeline::desired::{
     DIGEST_FORMAT, Desired, DesiredNode, DesiredOrg, PlanFacts, digest,
 };
@@ -165,8 +165,8 @@ pub struct PublishedSignature {
     pub channel: String,
     /// The sequence of the configuration that the update changes.
     pub sequence: u64,
-    /// The checksum of the signer's bundle ([`crate::RunLimits::bundle_checksum`]). Agents with other
-    /// files ignore the signature.
+    /// The checksum of the signer's bundle ([`crate::RunLimits::bundle_checksum`]). Agents with
+    /// other files ignore the signature.
     #[serde(rename = "checksum")]
     pub bundle_checksum: String,
     /// The change that was signed.
@@ -192,7 +192,7 @@ impl PublishedSignature {
     /// Whether an administrator of `msp_id` has really signed `edit` for the `current`
     /// configuration. Anyone who can edit ConfigMaps can publish a signature, and so ask other
     /// agents to sign.
-    pub fn is_genuine(&self, current: &RunningConfig, wanted: &WantedConfig) -> bool {
+    pub fn is_genuine(&self, current: &RunningConfig, wanted: &DesiredConfig) -> bool {
         current
             .signer_msp_id(wanted, &self.edit, &self.decoded())
             .as_ref()

@@ -2,7 +2,7 @@
 
 use fabkube_diagnostics::Problem;
 use fabkube_pipeline::desired::{
-    Desired, DesiredNode, DesiredOrg, DesiredWorkload, Key, ObjectKey,
+    Desired, DesiredNode, DesiredOrg, DesiredWorkload, NamespacedName, ObjectKey,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +36,7 @@ pub enum RunMode {
     WithoutManifests,
     /// fabkube runs in the cluster, in the namespace of this bundle, and another tool applies the
     /// manifests.
-    Agent { bundle: Key },
+    Agent { bundle: NamespacedName },
 }
 
 /// A network together with the limits of a run. It answers what that run may see and change.
@@ -61,7 +61,7 @@ impl<'a> RunScope<'a> {
     }
 
     /// The namespace and name of this run's bundle. `None` if the run is not an agent.
-    pub fn agent_bundle_key(self) -> Option<&'a Key> {
+    pub fn agent_bundle_key(self) -> Option<&'a NamespacedName> {
         match &self.limits.mode {
             RunMode::Agent { bundle } => Some(bundle),
             RunMode::WithManifests(_) | RunMode::WithoutManifests => None,

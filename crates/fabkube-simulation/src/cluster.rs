@@ -6,13 +6,13 @@ use crate::api::{Api, Controller, Objects, client};
 use crate::files::{Files, key, org};
 use crate::world::World;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_channel::WantedConfig;
+use fabkube_channel::DesiredConfig;
 use fabkube_deploy::controller::{
-    Deployment, Executor, Live, LoadedAgent, NodeFailure, Nodes, StepError,
+    ApplyInputs, Executor, LoadedAgent, NetworkClient, NodeFailure, Nodes, StepError,
 };
 use fabkube_kubernetes::{Cluster, REQUEST_TIMEOUT};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Key, ObjectKey, Payload};
+use fabkube_pipeline::desired::{NamespacedName, ObjectKey, Payload};
 use fabkube_reconcile::action::{Action, Step};
 use fabkube_reconcile::observed::PodState;
 use fabkube_reconcile::{Observed, RunMode};
@@ -186,9 +186,9 @@ impl Fake {
         input.limits.mode = mode.unwrap_or(input.limits.mode);
         let input = std::rc::Rc::new(input);
         let cluster = Cluster::with_client("fake".to_owned(), "fake".to_owned(), client(&self.0));
-        let mut live = Live::for_plans(&input, Vec::new(), cluster);
+        let mut live = NetworkClient::for_plans(&input, Vec::new(), cluster);
         live.node_backend = Box::new(self.clone());
-        let deployment = Deployment {
+        let apply_inputs = ApplyInputs {
             additional_admins: Vec::new(),
             manifests: manifests(&self.api().controller.files).into(),
             payload: Payload::default(),
@@ -198,13 +198,13 @@ impl Fake {
         LoadedAgent {
             input,
             live,
-            deployment,
+            apply_inputs,
         }
     }
 }
 
 /// Stands for a call to a node, and fails as the real client does.
-async fn call(live: &Live, node: &Key) -> Result<(), Error> {
+async fn call(live: &NetworkClient, node: &NamespacedName) -> Result<(), Error> {
     let call = async {
         let mut connection = live
             .cluster
@@ -225,8 +225,8 @@ async fn call(live: &Live, node: &Key) -> Result<(), Error> {
 impl Nodes for Fake {
     fn observe<'a>(
         &'a self,
-        live: &'a Live,
-        _: &'a BTreeMap<String, WantedConfig>,
+        live: &'a NetworkClient,
+        _: &'a BTreeMap<String, DesiredConfig>,
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {

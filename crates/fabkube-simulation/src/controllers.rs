@@ -73,7 +73,7 @@ fn no_node_restarts_before_its_secret_has_the_files_that_it_mounts() {
     }
     let plan = block_on(async {
         let loaded = fake.process(Some(RunMode::WithoutManifests));
-        let observed = loaded.live.observe_for_plan(&loaded.deployment).await;
+        let observed = loaded.live.observe_for_plan(&loaded.apply_inputs).await;
         plan(&loaded.input, &observed.unwrap())
     });
     assert!(plan.ready_steps().all(|step| step.title != "restart"));

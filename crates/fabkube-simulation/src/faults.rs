@@ -133,7 +133,7 @@ pub(crate) async fn apply(fake: &Fake) -> Exit {
     let LoadedAgent {
         input,
         live,
-        deployment,
+        apply_inputs,
     } = fake.process(None);
     let live = &Rc::new(live);
     let journal = &Journal::new(RunKind::Apply, None);
@@ -141,7 +141,7 @@ pub(crate) async fn apply(fake: &Fake) -> Exit {
         driver: &ClusterDriver {
             input: &input,
             live,
-            deployment: &deployment,
+            apply_inputs: &apply_inputs,
             journal,
             needs_domain_check: false.into(),
         },

@@ -9,7 +9,7 @@ use fabkube_network::{
     CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule, Storage,
 };
 use fabkube_pipeline::desired::{
-    self, ChannelFacts, Desired, GenesisFacts, Key, ObjectKey, PlanFacts, ProjectFacts,
+    self, ChannelFacts, Desired, GenesisFacts, NamespacedName, ObjectKey, PlanFacts, ProjectFacts,
     SettingDigests, digest,
 };
 use fabkube_reconcile::{PlanInput, RunLimits, RunMode};
@@ -62,8 +62,8 @@ pub struct Config {
     pub endpoints: BTreeSet<String>,
 }
 
-pub fn key(name: &str) -> Key {
-    Key::new("fabric", name)
+pub fn key(name: &str) -> NamespacedName {
+    NamespacedName::new("fabric", name)
 }
 
 pub fn object(name: &str) -> ObjectKey {

@@ -2,7 +2,7 @@
 
 use crate::files::{Config, Files, key, object, org};
 use fabkube_channel::{OrdererType, RunningConfig};
-use fabkube_pipeline::desired::{Desired, Key};
+use fabkube_pipeline::desired::{Desired, NamespacedName};
 use fabkube_reconcile::observed::{
     self, ComparedConfig, ObjectChange, ObjectState, OrgApprovals, PackageUse, PodState,
     QueryResult, Runnable,
@@ -312,7 +312,7 @@ impl World {
     pub(crate) fn add_answers(
         &self,
         desired: &Desired,
-        calls: Vec<(Key, QueryResult<()>)>,
+        calls: Vec<(NamespacedName, QueryResult<()>)>,
         observed: &mut Observed,
     ) {
         for (node, answer) in calls {

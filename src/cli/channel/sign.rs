@@ -151,8 +151,8 @@ fn check_against_files(
         profile: None,
     };
     let project = project_args.project_for_channel(Some(choice));
-    if let Some(wanted_config) = commands::try_load_channel_config(&project, problems)
-        && let Some(problem) = wanted_config.worst_objection(update)
+    if let Some(desired_config) = commands::try_load_channel_config(&project, problems)
+        && let Some(problem) = desired_config.worst_objection(update)
     {
         problems.push(problem);
     }

@@ -13,7 +13,7 @@ use fabkube_kubernetes::{Backoff, Cluster, EventKind, JobStanding};
 use fabkube_network::agent::OPERATOR_PORT;
 use fabkube_network::backup::BackupLocation;
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::progress::Ending;
 use fabkube_reconcile::{AgentTask, history, older};
 use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
@@ -31,7 +31,7 @@ const RETRY_EXIT_CODE: u8 = 143;
 pub(crate) struct Args {
     /// `NAMESPACE/NAME`
     #[arg(long, value_parser = parse_key)]
-    bundle: Key,
+    bundle: NamespacedName,
     #[arg(long)]
     checksum: String,
     #[command(subcommand)]
@@ -60,9 +60,9 @@ enum Task {
     },
 }
 
-fn parse_key(text: &str) -> Result<Key, &'static str> {
+fn parse_key(text: &str) -> Result<NamespacedName, &'static str> {
     let (namespace, name) = text.split_once('/').ok_or("expected `NAMESPACE/NAME`")?;
-    Ok(Key::new(namespace, name))
+    Ok(NamespacedName::new(namespace, name))
 }
 
 impl Args {
@@ -177,14 +177,14 @@ fn job_name() -> String {
     std::env::var("JOB").unwrap_or_default()
 }
 
-async fn become_only_agent(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
+async fn become_only_agent(cluster: &Cluster, bundle: &NamespacedName) -> anyhow::Result<()> {
     // The bundle is named like the Job's ServiceAccount: the network's name plus a suffix.
     let account_suffix = names::job_account("");
     let network_name = bundle
         .name
         .strip_suffix(&account_suffix)
         .unwrap_or_default();
-    let job = Key::new(&bundle.namespace, &job_name());
+    let job = NamespacedName::new(&bundle.namespace, &job_name());
 
     let backoff = Backoff::new(STARTUP_TIMEOUT);
     loop {

@@ -5,7 +5,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{self, ErrorWithAdvice, Reporter};
 use crate::cli::terminal::one_line;
 use fabkube_crypto::Wallet;
-use fabkube_deploy::controller::{Caller, Live, NodeFailure};
+use fabkube_deploy::controller::{Caller, NetworkClient, NodeFailure};
 use fabkube_diagnostics::{Severity, Stop, advice, command};
 use fabkube_kubernetes::Cluster;
 use fabkube_network::Network;
@@ -194,7 +194,7 @@ impl CallerArgs {
         self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
-                let live = Live::new(
+                let live = NetworkClient::new(
                     desired,
                     ProjectFacts::new(&network, &wallets),
                     wallets,

@@ -9,7 +9,7 @@ use crate::cli::{print, report};
 use anyhow::Context;
 use fabkube_crypto::Wallet;
 use fabkube_deploy::DeployTarget;
-use fabkube_deploy::controller::{Caller, Live};
+use fabkube_deploy::controller::{Caller, NetworkClient};
 use fabkube_diagnostics::{advice, command};
 use fabkube_explorer::ledger::Peers;
 use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
@@ -45,7 +45,7 @@ pub(crate) struct Args {
 /// The project as it was read at one time, and its network.
 struct Session<'a> {
     project_args: &'a ProjectArgs,
-    live: Rc<Live>,
+    live: Rc<NetworkClient>,
     site: Site<Peers>,
     /// The rendered project for the plan page, unless it cannot be deployed. It is computed on
     /// first use, because rendering takes a while and the first page should not wait.
@@ -113,7 +113,7 @@ impl Args {
         cluster: &Cluster,
     ) -> anyhow::Result<Session<'a>> {
         let desired = live_args::desired_network(project_args, network, &wallets)?;
-        let live = Rc::new(Live::new(
+        let live = Rc::new(NetworkClient::new(
             desired,
             ProjectFacts::new(network, &wallets),
             wallets,

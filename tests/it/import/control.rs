@@ -282,7 +282,7 @@ fn every_way_in_names_each_right_over_our_organization() {
     let follower = admission.follower();
     let options = DeployOptions::new(fabkube_project::Project::in_dir(follower.path()));
     let prepared = fabkube_deploy::prepare(options, &mut Problems::new()).unwrap();
-    let files = &prepared.deployment.payload.configs["trade"];
+    let files = &prepared.apply_inputs.payload.configs["trade"];
     let in_channel = |block: &[u8]| {
         // The first is for `plan`, `apply` and `status`, and the second for Jobs and the operator.
         [&prepared.input.project.own_orgs["trade"], &files.own_orgs()].map(|own_orgs| {

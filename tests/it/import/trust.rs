@@ -376,7 +376,7 @@ fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
     let options = DeployOptions::new(fabkube_project::Project::in_dir(project.path()));
     let prepared = fabkube_deploy::prepare(options, &mut Problems::new()).unwrap();
     let current = RunningConfig::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
-    let files = prepared.deployment.payload.configs.get("trade");
+    let files = prepared.apply_inputs.payload.configs.get("trade");
     let ProposalState::Open(review) = current.review(&proposal(update), files) else {
         panic!()
     };

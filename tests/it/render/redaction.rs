@@ -1,7 +1,7 @@
 //! The diff of a redacted folder shows every edit, briefly and in words.
 
 use crate::support::{Project, read, root};
-use fabkube_channel::WantedConfig;
+use fabkube_channel::DesiredConfig;
 use fabkube_crypto::Wallet;
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::JoinBy;
@@ -147,7 +147,7 @@ fn input_of_plan(build: &Build) -> Result<String, Stop> {
     // The rest of a configuration is for trying updates.
     let settings: Vec<_> = std::mem::take(&mut bundle.payload.configs)
         .values()
-        .map(WantedConfig::texts_by_subject)
+        .map(DesiredConfig::texts_by_subject)
         .collect();
     let objects: String = objects.iter().map(Manifest::text).collect();
     let bundle = AgentBundle {

@@ -3,12 +3,12 @@
 
 use super::{BackupIndex, SavedDigests};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, Digests, Key};
+use fabkube_pipeline::desired::{Desired, Digests, NamespacedName};
 use std::collections::BTreeMap;
 
 impl BackupIndex {
     /// Saves the digests of the network's channels. `stored` has those in the cluster, by ConfigMap.
-    pub fn add_digests(&mut self, desired: &Desired, stored: &BTreeMap<Key, Digests>) {
+    pub fn add_digests(&mut self, desired: &Desired, stored: &BTreeMap<NamespacedName, Digests>) {
         for channel in &desired.channels {
             let name = names::digests_config_map(&desired.name, &channel.name);
             for (key, digests) in stored.iter().filter(|(key, _)| key.name == name) {
@@ -25,8 +25,8 @@ impl BackupIndex {
     pub fn restored_digests(
         &self,
         desired: &Desired,
-        cluster_digests: &BTreeMap<Key, Digests>,
-    ) -> BTreeMap<Key, Digests> {
+        cluster_digests: &BTreeMap<NamespacedName, Digests>,
+    ) -> BTreeMap<NamespacedName, Digests> {
         // Digests that the backup lacks are newer than the restored channels. Mark them as
         // unfinished, so that the Job's scripts accept no files.
         let mut restored: BTreeMap<_, _> = cluster_digests
@@ -39,7 +39,10 @@ impl BackupIndex {
             for node in desired.nodes_of(channel) {
                 let namespace = &node.key.namespace;
                 if let Some(backed_up_digests) = self.channel_digests(&channel.name, namespace) {
-                    restored.insert(Key::new(namespace, &config_map_name), backed_up_digests);
+                    restored.insert(
+                        NamespacedName::new(namespace, &config_map_name),
+                        backed_up_digests,
+                    );
                 }
             }
         }
@@ -67,9 +70,9 @@ mod tests {
     use super::*;
     use fabkube_simulation::World;
 
-    fn stored(namespace: &str, digests: Digests) -> BTreeMap<Key, Digests> {
+    fn stored(namespace: &str, digests: Digests) -> BTreeMap<NamespacedName, Digests> {
         let name = names::digests_config_map("fabric", "one");
-        [(Key::new(namespace, &name), digests)].into()
+        [(NamespacedName::new(namespace, &name), digests)].into()
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The names of parts, pools and volumes in a store, as docs/backup-format.md defines them.
 
 use fabkube_crypto::BackupKey;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -24,7 +24,7 @@ impl KeyedHash {
     }
 
     /// The ID of a volume claim's namespace and name.
-    pub(crate) fn for_claim(key: &BackupKey, claim: &Key) -> Self {
+    pub(crate) fn for_claim(key: &BackupKey, claim: &NamespacedName) -> Self {
         Self::compute(key, &format!("claim {}/{}", claim.namespace, claim.name))
     }
 

@@ -3,7 +3,7 @@
 use super::{Flaw, FlawKind, Heights, consenters_of_all_channels};
 use fabkube_channel::bft_quorum;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredChannel, DesiredNode, DesiredWorkload, Key};
+use fabkube_pipeline::desired::{DesiredChannel, DesiredNode, DesiredWorkload, NamespacedName};
 use fabkube_reconcile::observed::{ObservedPod, PodState, Runnable};
 use fabkube_reconcile::quorum::{Quorum, Vote};
 use fabkube_reconcile::{Observed, RunScope};
@@ -38,10 +38,10 @@ pub(crate) struct StopSequence<'a> {
     /// The state to which all nodes must return before the next stop.
     baseline: Observed,
     /// The StatefulSets for which the backup no longer waits.
-    given_up_nodes: BTreeSet<&'a Key>,
+    given_up_nodes: BTreeSet<&'a NamespacedName>,
     /// The StatefulSets that the backup has stopped, even if their copy has then failed.
-    stopped_nodes: BTreeSet<&'a Key>,
-    saved_nodes: BTreeSet<&'a Key>,
+    stopped_nodes: BTreeSet<&'a NamespacedName>,
+    saved_nodes: BTreeSet<&'a NamespacedName>,
 }
 
 impl<'a> StopSequence<'a> {
@@ -333,7 +333,7 @@ impl<'a> StopSequence<'a> {
 
     /// The flaws of a backup that ends now. A dead orderer does not count if another one was saved.
     pub(crate) fn flaws(&self) -> Vec<Flaw> {
-        let flaw = |key: &Key, kind| Flaw {
+        let flaw = |key: &NamespacedName, kind| Flaw {
             node: key.name.clone(),
             kind,
         };

@@ -10,7 +10,7 @@ use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{advice, command};
 use fabkube_kubernetes::{Backoff, Script};
 use fabkube_network::{Paths, Role};
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use std::collections::BTreeMap;
 use tokio::time::Instant;
@@ -29,7 +29,11 @@ const IS_OUT_OF_CATCH_UP_MODE_SCRIPT: &str = r#"[ ! -e "$1/short-wait" ]"#;
 impl VolumeRun<'_> {
     /// Makes a peer catch up at its next start, and ignores other workloads. `pod` has its volume
     /// `data`.
-    pub(super) async fn request_catch_up(&self, workload: &Key, pod: &Key) -> Result<(), Error> {
+    pub(super) async fn request_catch_up(
+        &self,
+        workload: &NamespacedName,
+        pod: &NamespacedName,
+    ) -> Result<(), Error> {
         let Some(peer) = self.desired_peer(workload) else {
             return Ok(());
         };
@@ -111,7 +115,7 @@ impl VolumeRun<'_> {
         }
     }
 
-    fn desired_peer(&self, workload: &Key) -> Option<&DesiredNode> {
+    fn desired_peer(&self, workload: &NamespacedName) -> Option<&DesiredNode> {
         self.live
             .desired
             .node(workload)
@@ -120,7 +124,7 @@ impl VolumeRun<'_> {
 
     /// The peers that are known to have their usual wait for private data. Readiness would not
     /// show that, because a peer may lack a chaincode until `apply`.
-    async fn peers_out_of_catch_up_mode(&self, peers: &[&DesiredNode]) -> Vec<Key> {
+    async fn peers_out_of_catch_up_mode(&self, peers: &[&DesiredNode]) -> Vec<NamespacedName> {
         let mut peer_keys = Vec::new();
         for peer in peers {
             let script = Script {

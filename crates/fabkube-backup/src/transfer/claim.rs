@@ -3,7 +3,7 @@
 use super::retries::is_transient_in_pod;
 use super::{Error, helper_script, store_error};
 use fabkube_kubernetes::{Backoff, Cluster, StatefulSet};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -37,7 +37,7 @@ pub(super) struct ClaimStore {
     stateful_set: StatefulSet,
     claim_name: String,
     /// The current helper pod. It is locked while it is being replaced.
-    helper_pod: Mutex<Key>,
+    helper_pod: Mutex<NamespacedName>,
 }
 
 impl ClaimStore {
@@ -74,7 +74,7 @@ impl ClaimStore {
     /// can wait for minutes for a new helper while a node is stopped.
     async fn retry<T>(
         &self,
-        attempt: impl AsyncFn(&Key) -> Result<T, fabkube_kubernetes::Error>,
+        attempt: impl AsyncFn(&NamespacedName) -> Result<T, fabkube_kubernetes::Error>,
     ) -> Result<T, Error> {
         // The time limit begins with the first failure, because an attempt can take long.
         let mut backoff = None;
@@ -220,7 +220,7 @@ async fn start_helper(
     cluster: &Cluster,
     stateful_set: &StatefulSet,
     claim_name: &str,
-) -> Result<Key, fabkube_kubernetes::Error> {
+) -> Result<NamespacedName, fabkube_kubernetes::Error> {
     // The helper runs like the container that mounts this volume.
     let volume_name = "data";
     cluster

@@ -7,7 +7,7 @@ use super::volume::VolumeCopy;
 use super::{Error, VolumeRun, helper_script};
 use crate::plan::{SavedVolume, VolumeContent};
 use fabkube_kubernetes::{Script, StatefulSet};
-use fabkube_pipeline::desired::{DesiredWorkload, Key};
+use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName};
 use futures_util::{StreamExt, stream};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,7 +25,7 @@ const RECENT_COPY_AGE: Duration = Duration::from_secs(15);
 
 /// The copies that have begun, by StatefulSet.
 #[derive(Default)]
-pub(super) struct Copies<'a>(BTreeMap<&'a Key, NodeCopy<'a>>);
+pub(super) struct Copies<'a>(BTreeMap<&'a NamespacedName, NodeCopy<'a>>);
 
 impl<'a> Copies<'a> {
     /// The copy of a StatefulSet, which begins now if there is none.
@@ -43,7 +43,8 @@ impl<'a> Copies<'a> {
         for workload in workloads {
             self.get_or_create(workload);
         }
-        let is_selected = |key: &Key| workloads.iter().any(|workload| workload.key == *key);
+        let is_selected =
+            |key: &NamespacedName| workloads.iter().any(|workload| workload.key == *key);
         self.0
             .values_mut()
             .filter(|copy| is_selected(&copy.workload.key))
@@ -55,7 +56,7 @@ impl<'a> Copies<'a> {
 pub(super) struct NodeCopy<'a> {
     workload: &'a DesiredWorkload,
     /// The copy of each volume, by its claim.
-    volumes: BTreeMap<Key, VolumeCopy>,
+    volumes: BTreeMap<NamespacedName, VolumeCopy>,
     /// How many bytes the last pass had to read.
     last_pass_bytes: u64,
     /// When further passes last stopped being useful.
@@ -63,7 +64,7 @@ pub(super) struct NodeCopy<'a> {
 }
 
 impl NodeCopy<'_> {
-    fn volume_copy(&mut self, claim: Key) -> &mut VolumeCopy {
+    fn volume_copy(&mut self, claim: NamespacedName) -> &mut VolumeCopy {
         self.volumes
             .entry(claim)
             .or_insert_with_key(|claim| VolumeCopy::new(claim.clone()))
@@ -212,7 +213,7 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<VolumeContent, Error> {
         let mut retries = Retries::default();
         loop {
-            let attempt = async |pod: &Key| {
+            let attempt = async |pod: &NamespacedName| {
                 let script = helper_script(pod, SHELL_SCRIPT, &["/volume"]);
                 let mut shell = Shell(self.live.cluster.exec_duplex(script).await?);
                 copy.finish(&mut shell, pool, self.progress).await

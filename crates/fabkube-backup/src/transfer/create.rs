@@ -9,7 +9,7 @@ use super::{Error, VolumeRun, delete_command};
 use crate::plan;
 use crate::plan::{BackupIndex, NextStop, StopSequence};
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::{DesiredWorkload, Key, ORDERERS_BACKUP_OWNER};
+use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName, ORDERERS_BACKUP_OWNER};
 use fabkube_reconcile::PlanInput;
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use std::collections::BTreeSet;
@@ -212,7 +212,7 @@ impl<'a> VolumeRun<'a> {
 
     /// Stops and saves one node after another, and waits for each to come back.
     async fn stop_and_save_each_node(&self, draft: &mut Draft<'a>) -> Result<(), Error> {
-        let mut refreshed_workloads = BTreeSet::<Key>::new();
+        let mut refreshed_workloads = BTreeSet::<NamespacedName>::new();
         self.wait_for_nodes(&mut draft.stops).await?;
         while let Some(workloads) = self.next_workloads_to_stop(&draft.stops).await? {
             // An outdated copy is refreshed while its node runs, to keep the stop short. Another

@@ -3,7 +3,7 @@
 use super::{Error, VolumeRun};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Manifests;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::observed::PodState;
 use std::collections::BTreeSet;
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 /// The StatefulSets of the files that the cluster lacks, and that a restore must deploy first.
 pub(crate) struct MissingStatefulSets<'a> {
     /// The namespace and name of each missing StatefulSet.
-    pub keys: BTreeSet<&'a Key>,
+    pub keys: BTreeSet<&'a NamespacedName>,
     /// The manifests that deploy the missing StatefulSets; `None` if another tool deploys them.
     pub manifests_to_deploy: Option<&'a Manifests>,
 }

@@ -42,13 +42,13 @@ pub use salvage::UnusableCopies;
 pub use store::BackupStore;
 
 use fabkube_deploy::CopyProgress;
-use fabkube_deploy::controller::Live;
+use fabkube_deploy::controller::NetworkClient;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
 use fabkube_kubernetes::{Backoff, Cluster, Script, StatefulSet, VOLUME_HELPER};
 use fabkube_network::Paths;
-use fabkube_pipeline::desired::{CouchDbLocation, DesiredWorkload, Key};
+use fabkube_pipeline::desired::{CouchDbLocation, DesiredWorkload, NamespacedName};
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use fabkube_reconcile::{Observed, other_network_problem};
 use std::cell::RefCell;
@@ -129,7 +129,7 @@ pub(crate) type ProgressRef<'a> = &'a dyn CopyProgress;
 
 /// One backup, restore or repair.
 pub struct VolumeRun<'a> {
-    live: &'a Live,
+    live: &'a NetworkClient,
     store: &'a BackupStore,
     /// How long a pod can take to stop or start. Copies have no limit.
     timeout: Duration,
@@ -139,7 +139,11 @@ pub struct VolumeRun<'a> {
 }
 
 /// Describes a shell script to run in a helper pod.
-fn helper_script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
+fn helper_script<'a>(
+    pod: &'a NamespacedName,
+    text: &'static str,
+    arguments: &'a [&'a str],
+) -> Script<'a> {
     Script {
         pod,
         container: VOLUME_HELPER,
@@ -152,7 +156,7 @@ fn helper_script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str])
 /// this `help`.
 async fn require_stateful_set(
     cluster: &Cluster,
-    key: &Key,
+    key: &NamespacedName,
     help: Advice,
 ) -> Result<StatefulSet, Error> {
     match cluster.stateful_set(key).await {
@@ -173,7 +177,7 @@ impl<'a> VolumeRun<'a> {
     /// Prepares a backup, a restore or a repair, without starting it. `timeout` limits each wait
     /// for a pod or a Lease.
     pub fn new(
-        live: &'a Live,
+        live: &'a NetworkClient,
         store: &'a BackupStore,
         timeout: Duration,
         progress: ProgressRef<'a>,
@@ -202,7 +206,7 @@ impl<'a> VolumeRun<'a> {
     /// deployed.
     async fn with_leases_allowing_missing<T>(
         &self,
-        missing_workloads: &BTreeSet<&Key>,
+        missing_workloads: &BTreeSet<&NamespacedName>,
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
         let live = self.live;
@@ -250,8 +254,8 @@ impl<'a> VolumeRun<'a> {
     /// other StatefulSet is not deployed, or if the cluster has another network.
     async fn check_deployed_and_list_claims(
         &self,
-        missing_workloads: &BTreeSet<&Key>,
-    ) -> Result<BTreeSet<Key>, Error> {
+        missing_workloads: &BTreeSet<&NamespacedName>,
+    ) -> Result<BTreeSet<NamespacedName>, Error> {
         let mut claims = BTreeSet::new();
         for workload in self.live.scope().stateful_sets() {
             if missing_workloads.contains(&workload.key) {
@@ -407,7 +411,7 @@ impl<'a> VolumeRun<'a> {
         stateful_set: &StatefulSet,
         volume: &str,
         ordinal: usize,
-        work: impl AsyncFnOnce(&Key) -> Result<T, Error>,
+        work: impl AsyncFnOnce(&NamespacedName) -> Result<T, Error>,
     ) -> Result<T, Error> {
         let cluster = &self.live.cluster;
         let claim = stateful_set.claim(volume, ordinal);
@@ -434,7 +438,7 @@ impl<'a> VolumeRun<'a> {
     /// Runs a short script in a helper pod, and returns its output.
     async fn exec(
         &self,
-        pod: &Key,
+        pod: &NamespacedName,
         text: &'static str,
         arguments: &[&str],
     ) -> Result<String, Error> {
@@ -445,7 +449,7 @@ impl<'a> VolumeRun<'a> {
     /// Runs a script that prints nothing in a helper pod. Unlike a short one, it can take minutes.
     async fn run_script(
         &self,
-        pod: &Key,
+        pod: &NamespacedName,
         script_text: &'static str,
         arguments: &[&str],
     ) -> Result<(), Error> {
@@ -460,7 +464,11 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.
-    async fn schedule_external_couchdb_reset(&self, peer: &Key, pod: &Key) -> Result<(), Error> {
+    async fn schedule_external_couchdb_reset(
+        &self,
+        peer: &NamespacedName,
+        pod: &NamespacedName,
+    ) -> Result<(), Error> {
         let node = self.live.desired.node(peer);
         if node.is_some_and(|node| node.couchdb == Some(CouchDbLocation::External)) {
             let paths = Paths::STANDARD;
@@ -472,8 +480,8 @@ impl<'a> VolumeRun<'a> {
     }
 
     async fn observe_network(&self) -> Result<Observed, Error> {
-        let no_wanted_configs = BTreeMap::new();
-        Ok(Box::pin(self.live.observe(&no_wanted_configs)).await?)
+        let no_desired_configs = BTreeMap::new();
+        Ok(Box::pin(self.live.observe(&no_desired_configs)).await?)
     }
 
     /// Observes the network until `check` returns `Ok`, and returns that value with the

@@ -3,8 +3,8 @@
 use super::parts::internal_error;
 use super::{BackupStore, Error};
 use crate::plan::KeyedHash;
-use fabkube_deploy::controller::Live;
-use fabkube_pipeline::desired::Key;
+use fabkube_deploy::controller::NetworkClient;
+use fabkube_pipeline::desired::NamespacedName;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,12 +42,12 @@ pub(super) enum Author {
 
 impl BackupStore {
     /// Reads the origin of the current run from the cluster.
-    pub(crate) async fn origin(&self, live: &Live) -> Result<Origin, Error> {
+    pub(crate) async fn origin(&self, live: &NetworkClient) -> Result<Origin, Error> {
         let key = self.required_key()?;
         let mut claims = BTreeMap::new();
         for namespace in live.scope().managed_namespaces() {
             for (name, uid) in live.cluster.claim_uids(namespace).await? {
-                let claim = Key::new(namespace, &name);
+                let claim = NamespacedName::new(namespace, &name);
                 claims.insert(KeyedHash::for_claim(key, &claim), uid);
             }
         }

@@ -6,7 +6,7 @@ use super::{BackupStore, Error, delete_command};
 use crate::plan::{BackupIndex, KeyedHash, VolumeIds};
 use fabkube_crypto::BackupKey;
 use fabkube_diagnostics::advice;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::Mutex;
@@ -139,7 +139,7 @@ impl<'a> Pool<'a> {
     }
 
     /// Notes that the backup has the volume of this claim, which has this token.
-    pub(super) fn record_volume(&self, claim: &Key, token: &str) {
+    pub(super) fn record_volume(&self, claim: &NamespacedName, token: &str) {
         let claim = KeyedHash::for_claim(self.key, claim);
         let claim_uid = self.origin.claims.get(&claim).map_or("", String::as_str);
         let id = KeyedHash::for_volume(self.key, claim_uid, token);

@@ -6,7 +6,7 @@ use fabkube_deploy::controller::Journal;
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_kubernetes::StatefulSet;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::damage::{Cure, QuorumRecovery};
 use fabric_proto::block::last_stored_block;
 
@@ -178,7 +178,7 @@ impl VolumeRun<'_> {
         node: &DesiredNode,
         stateful_set: &StatefulSet,
     ) -> Result<RepairOutcome, Error> {
-        self.with_data_helper_pod(stateful_set, async |helper_pod: &Key| {
+        self.with_data_helper_pod(stateful_set, async |helper_pod: &NamespacedName| {
             if node.role == Role::Orderer {
                 self.discard_paths(stateful_set, helper_pod, &[ORDERER_INDEX_DIR])
                     .await?;
@@ -208,7 +208,7 @@ impl VolumeRun<'_> {
         stateful_set: &StatefulSet,
         accepted_cures: &[Cure<'_>],
     ) -> Result<(), Error> {
-        self.with_data_helper_pod(stateful_set, async |helper_pod: &Key| {
+        self.with_data_helper_pod(stateful_set, async |helper_pod: &NamespacedName| {
             let list_channels_script = script_in_folder!("ls");
             let channels = self
                 .exec(
@@ -307,7 +307,7 @@ impl VolumeRun<'_> {
         ];
 
         for consenter in other_consenters {
-            let copy_ledger = async |source_pod: &Key, target_pod: &Key| {
+            let copy_ledger = async |source_pod: &NamespacedName, target_pod: &NamespacedName| {
                 self.check_survivor_has_blocks(&consenter.key, channel, source_pod, target_pod)
                     .await?;
 
@@ -326,7 +326,7 @@ impl VolumeRun<'_> {
                     .await
                     .map(drop)
             };
-            self.with_data_helper_pod(survivor, async |source_pod: &Key| {
+            self.with_data_helper_pod(survivor, async |source_pod: &NamespacedName| {
                 self.with_data_helper_pod(consenter, async |target_pod| {
                     copy_ledger(source_pod, target_pod).await
                 })
@@ -348,10 +348,10 @@ impl VolumeRun<'_> {
     /// Refuses to overwrite a consenter's ledger that is ahead of the survivor's, or has forked.
     async fn check_survivor_has_blocks(
         &self,
-        consenter: &Key,
+        consenter: &NamespacedName,
         channel: &str,
-        survivor_pod: &Key,
-        consenter_pod: &Key,
+        survivor_pod: &NamespacedName,
+        consenter_pod: &NamespacedName,
     ) -> Result<(), Error> {
         let survivor_block = self
             .last_block(survivor_pod, Role::Orderer, channel)
@@ -376,7 +376,7 @@ impl VolumeRun<'_> {
     /// `None` without block data; [`StoredBlock::UNREADABLE`] if no block is readable.
     async fn last_block(
         &self,
-        pod: &Key,
+        pod: &NamespacedName,
         role: Role,
         channel: &str,
     ) -> Result<Option<StoredBlock>, Error> {
@@ -404,7 +404,7 @@ impl VolumeRun<'_> {
     fn with_data_helper_pod<T>(
         &self,
         stateful_set: &StatefulSet,
-        work: impl AsyncFnOnce(&Key) -> Result<T, Error>,
+        work: impl AsyncFnOnce(&NamespacedName) -> Result<T, Error>,
     ) -> impl Future<Output = Result<T, Error>> {
         self.with_helper_pod(stateful_set, "data", ONLY_POD_ORDINAL, work)
     }
@@ -414,7 +414,7 @@ impl VolumeRun<'_> {
     async fn discard_couchdb_and_paths(
         &self,
         stateful_set: &StatefulSet,
-        data_helper_pod: &Key,
+        data_helper_pod: &NamespacedName,
         paths: &[&str],
     ) -> Result<(), Error> {
         self.schedule_external_couchdb_reset(&stateful_set.key, data_helper_pod)
@@ -443,7 +443,7 @@ impl VolumeRun<'_> {
     async fn discard_paths(
         &self,
         set: &StatefulSet,
-        pod: &Key,
+        pod: &NamespacedName,
         paths: &[&str],
     ) -> Result<(), Error> {
         self.check_still_stopped(set).await?;
@@ -452,7 +452,7 @@ impl VolumeRun<'_> {
 }
 
 /// The refusal to delete a node's data, because it may have the last copy of block `number`.
-fn last_copy_error(node: &Key, channel: &str, number: u64) -> Error {
+fn last_copy_error(node: &NamespacedName, channel: &str, number: u64) -> Error {
     let message = format!(
         "`{node}` keeps its data, because no other orderer has shown its block {number} of \
          `{channel}`"

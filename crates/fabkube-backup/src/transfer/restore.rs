@@ -13,7 +13,7 @@ use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::{Backoff, Manifests, RestoreMarker, StatefulSet};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunOutcome;
 use futures_util::StreamExt;
@@ -293,7 +293,7 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// Annotates a node's data claim with the network that its ledgers belong to.
-    async fn mark_data_claim(&self, workload: &Key) -> Result<(), Error> {
+    async fn mark_data_claim(&self, workload: &NamespacedName) -> Result<(), Error> {
         let desired = &self.live.desired;
         if let Some(node) = desired.node(workload)
             && let Some(mark) = desired.volume_mark(node)
@@ -341,7 +341,7 @@ impl<'a> VolumeRun<'a> {
                 let mut unpacked_archives = 0;
                 let mut retries = Retries::default();
                 loop {
-                    let write_volume = async |pod: &Key| {
+                    let write_volume = async |pod: &NamespacedName| {
                         // A repeated attempt continues after the archives that are complete.
                         if unpacked_archives == 0 {
                             self.run_script(pod, CLEAR_VOLUME_SCRIPT, &[]).await?;
@@ -371,7 +371,7 @@ impl<'a> VolumeRun<'a> {
     /// Prepares the restored volume of the helper `pod` for the next start of its node.
     async fn prepare_volume_for_start(
         &self,
-        pod: &Key,
+        pod: &NamespacedName,
         target: &RestoreTarget<'a>,
         stateful_set: &StatefulSet,
         volume_name: &str,
@@ -423,7 +423,7 @@ impl<'a> VolumeRun<'a> {
     /// Unpacks an archive into the volume of the helper `pod`.
     async fn unpack_archive(
         &self,
-        pod: &Key,
+        pod: &NamespacedName,
         index: &BackupIndex,
         archive: &Archive,
     ) -> Result<(), Error> {

@@ -8,7 +8,7 @@ use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_fs::UserPath;
 use fabkube_kubernetes::Cluster;
 use fabkube_network::backup::BackupLocation;
-use fabkube_pipeline::desired::{Desired, Key};
+use fabkube_pipeline::desired::{Desired, NamespacedName};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
@@ -89,7 +89,7 @@ impl StoreCredentials {
         let read_secret = async {
             cluster
                 .clone()?
-                .read_secret(&Key::new(namespace, secret_name))
+                .read_secret(&NamespacedName::new(namespace, secret_name))
                 .await
         };
         match read_secret.await {
@@ -170,7 +170,12 @@ impl BackupStore {
         match location {
             BackupLocation::Folder { path } => Self::open_folder(&UserPath::without_project(path)),
             BackupLocation::Claim { name } => {
-                Self::open_claim(cluster.clone()?, desired, &Key::new(namespace, name)).await
+                Self::open_claim(
+                    cluster.clone()?,
+                    desired,
+                    &NamespacedName::new(namespace, name),
+                )
+                .await
             }
             BackupLocation::S3 {
                 url,
@@ -203,8 +208,12 @@ impl BackupStore {
         }
     }
 
-    async fn open_claim(cluster: Cluster, desired: &Desired, claim: &Key) -> Result<Self, Error> {
-        let Key { namespace, name } = claim;
+    async fn open_claim(
+        cluster: Cluster,
+        desired: &Desired,
+        claim: &NamespacedName,
+    ) -> Result<Self, Error> {
+        let NamespacedName { namespace, name } = claim;
         // The helper pod that mounts the claim takes its image and settings from a node.
         let node = desired
             .nodes

@@ -6,7 +6,7 @@ use super::*;
 use crate::plan::{BackupIndex, Entry, EntryKind, KeyedHash, SavedVolume, VolumeContent};
 use fabkube_crypto::BackupKey;
 use fabkube_fs::testing::{self, plain_path};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::json;
@@ -69,8 +69,8 @@ async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
     }
 }
 
-fn data_claim() -> Key {
-    Key::new("fabric", "data")
+fn data_claim() -> NamespacedName {
+    NamespacedName::new("fabric", "data")
 }
 
 /// The origin of a run in the cluster whose claim `data` has this UID.

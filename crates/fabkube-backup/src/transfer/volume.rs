@@ -6,7 +6,7 @@ use super::pool::Pool;
 use super::shell::{Connection, FilePart, ListedEntry, NodeState, Shell};
 use super::{Error, ProgressRef};
 use crate::plan::{Entry, EntryKind, KeyedHash, PART_SIZE, VolumeContent};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use futures_util::{TryStreamExt, stream};
 use rand_core::{OsRng, RngCore};
 use std::cell::Cell;
@@ -23,7 +23,7 @@ const PEER_BLOCKS_FOLDER: &str = "./ledgersData/chains";
 
 /// What is known of a volume's content. A pass that has failed keeps what it has read.
 pub(super) struct VolumeCopy {
-    claim: Key,
+    claim: NamespacedName,
     /// The entries at the start of the last pass, sorted by path, with the parts read so far.
     entries: Vec<ListedEntry>,
     /// How many bytes of this volume have been written to the store.
@@ -32,7 +32,7 @@ pub(super) struct VolumeCopy {
 
 impl VolumeCopy {
     /// The copy of the volume with this claim, before its first pass.
-    pub(super) fn new(claim: Key) -> Self {
+    pub(super) fn new(claim: NamespacedName) -> Self {
         Self {
             claim,
             entries: Vec::new(),

@@ -2,7 +2,7 @@
 
 use super::input::EncodingInput;
 use crate::config::policy::encode_endorsement;
-use crate::config::validation::{Identity, IdentityKind, TrialInputs};
+use crate::config::validation::{Identity, IdentityKind, ValidationInputs};
 use fabkube_crypto::Certificate;
 use fabkube_network::{
     ChaincodeInChannel, Channel, Lifecycle, Org, OrgKind, Role, chaincodes_in_channels,
@@ -14,7 +14,10 @@ use std::collections::BTreeMap;
 const MAX_CLIENTS: usize = 2;
 
 /// Collects the project's identities and endorsement policies for a channel.
-pub(crate) fn trial_inputs(channel: &Channel, encoding: EncodingInput<'_>) -> TrialInputs {
+pub(crate) fn validation_inputs(
+    channel: &Channel,
+    encoding: EncodingInput<'_>,
+) -> ValidationInputs {
     let network = encoding.network;
     let mut identities = Vec::new();
     for org in &network.orgs {
@@ -28,7 +31,7 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: EncodingInput<'_>) -> Tr
         }
     }
 
-    TrialInputs {
+    ValidationInputs {
         identities,
         chaincodes: endorsement_policies_by_chaincode(encoding, channel),
     }

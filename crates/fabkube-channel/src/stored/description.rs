@@ -6,14 +6,15 @@ use super::genesis::BlockContent;
 use crate::config::orgs::msp_of;
 use crate::encode::groups::{default_group_mod_policy, default_value_mod_policy};
 use crate::inspect::summary::ConsensusFact;
-use crate::update::desired::WantedConfig;
+use crate::update::desired::DesiredConfig;
 use crate::update::{changes, words};
 use fabkube_yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 
 impl BlockContent {
     /// The block's whole configuration as YAML for people, in the form of
-    /// [`WantedConfig::describe`]. It does not depend on the files, so their edits never change it.
+    /// [`DesiredConfig::describe`]. It does not depend on the files, so their edits never change
+    /// it.
     pub fn describe(&self) -> Mapping {
         let root_path = &[];
         let mut unusual_lines = describe_unusual_elements(&self.group, root_path);
@@ -36,12 +37,12 @@ impl BlockContent {
     /// Lists the rights that only the block or only the files give; empty if they agree. In the
     /// whole description, a reviewer would overlook a missing revocation, or another CA with the
     /// same name.
-    pub fn rights_differing_from(&self, wanted_config: &WantedConfig) -> Mapping {
+    pub fn rights_differing_from(&self, desired_config: &DesiredConfig) -> Mapping {
         let root_path = &[];
         let mut differences = Mapping::new();
         for (heading, group, baseline) in [
-            ("OnlyInFirstBlock", &self.group, wanted_config.root_group()),
-            ("NotInFirstBlock", wanted_config.root_group(), &self.group),
+            ("OnlyInFirstBlock", &self.group, desired_config.root_group()),
+            ("NotInFirstBlock", desired_config.root_group(), &self.group),
         ] {
             let lines = describe_extra_rights(group, baseline, root_path);
             if !lines.is_empty() {

@@ -4,7 +4,7 @@
 use super::changes::{self, ConfigChange};
 use super::current::{RunningConfig, TargetConfig};
 use super::{checks, normalize, order};
-use crate::config::validation::{ChannelPlaces, TrialInputs};
+use crate::config::validation::{ChannelPlaces, ValidationInputs};
 use crate::config::{block, delta};
 use crate::file::read_required_file;
 use fabkube_diagnostics::{Code, Place, Problems, Stop};
@@ -68,7 +68,7 @@ impl RunningConfig {
         Ok(TargetConfig {
             root_group,
             places: ChannelPlaces::single(&place),
-            trial_inputs: TrialInputs::default(),
+            validation_inputs: ValidationInputs::default(),
         })
     }
 
@@ -82,7 +82,7 @@ impl RunningConfig {
     ) -> Result<Vec<ChannelUpdate>, Stop> {
         checks::report_refused_changes(self, &target, problems);
         problems.stop_on_errors()?;
-        let objections = self.objections_to(&target.root_group, &target.trial_inputs);
+        let objections = self.objections_to(&target.root_group, &target.validation_inputs);
         problems.extend(objections.problems(&self.channel, &target.places));
         problems.stop_on_errors()?;
 

@@ -2,7 +2,7 @@
 //! imported block, the result of a proposal, or the running channel.
 
 use super::current::RunningConfig;
-use super::desired::WantedConfig;
+use super::desired::DesiredConfig;
 use super::ou_issuers::{ANY_CA, OuIssuers, ou_issuers_from_config, ou_issuers_from_folder};
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::flatten_settings;
@@ -565,7 +565,7 @@ impl RunningConfig {
     }
 }
 
-impl WantedConfig {
+impl DesiredConfig {
     /// Our organizations in this configuration, without their former MSPs.
     pub fn own_orgs(&self) -> Vec<OwnOrg> {
         let mut orgs_by_msp_id = BTreeMap::<String, OwnOrg>::new();

@@ -1,7 +1,9 @@
 //! The running configuration of a channel, and the one that it should get.
 
 use crate::config::block;
-use crate::config::validation::{ChannelPlaces, Objections, TrialInputs, objections_to_change};
+use crate::config::validation::{
+    ChannelPlaces, Objections, ValidationInputs, objections_to_change,
+};
 use crate::file::read_required_file;
 use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
 use fabkube_fs::UserPath;
@@ -29,7 +31,7 @@ pub struct TargetConfig {
     pub(super) places: ChannelPlaces,
     /// The identities and chaincodes with which the configuration is tried. Empty if it does not
     /// come from the files.
-    pub(super) trial_inputs: TrialInputs,
+    pub(super) validation_inputs: ValidationInputs,
 }
 
 /// Whether a channel is in maintenance mode: `ConsensusType.State`, which configtx.yaml does not
@@ -141,7 +143,7 @@ impl RunningConfig {
         Ok(TargetConfig {
             root_group,
             places: ChannelPlaces::single(&self.place),
-            trial_inputs: TrialInputs::default(),
+            validation_inputs: ValidationInputs::default(),
         })
     }
 
@@ -149,8 +151,8 @@ impl RunningConfig {
     pub(super) fn objections_to(
         &self,
         after: &ConfigGroup,
-        trial_inputs: &TrialInputs,
+        validation_inputs: &ValidationInputs,
     ) -> Objections {
-        objections_to_change(&self.root_group, after, trial_inputs)
+        objections_to_change(&self.root_group, after, validation_inputs)
     }
 }

@@ -7,10 +7,10 @@ use super::foreign::{ForeignParts, org_group_key};
 use super::{followed, normalize};
 use crate::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::config::orgs::{msp_id_of, msp_of, org_section_paths, public_key_id};
-use crate::config::validation::{ChannelPlaces, TrialInputs};
+use crate::config::validation::{ChannelPlaces, ValidationInputs};
 use crate::encode::groups;
 use crate::encode::input::EncodingInput;
-use crate::encode::known::trial_inputs;
+use crate::encode::known::validation_inputs;
 use fabkube_crypto::{Certificate, MspFolder, Usage};
 use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
 use fabkube_network::{Channel, CreatedBy, Role};
@@ -18,19 +18,19 @@ use fabkube_yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 
-/// The format's name in the first field of an encoded [`WantedConfig`]. A change of the format
+/// The format's name in the first field of an encoded [`DesiredConfig`]. A change of the format
 /// needs a new number.
 const FORMAT_NAME: &str = "fabkube channel 1";
 
 /// A channel's configuration as the files define it, before it is adapted to the running channel.
 #[derive(Clone, Debug)]
-pub struct WantedConfig {
-    content: WantedContent,
+pub struct DesiredConfig {
+    content: DesiredContent,
     places: ChannelPlaces,
 }
 
 #[derive(Clone, PartialEq, Message)]
-struct WantedContent {
+struct DesiredContent {
     #[prost(string, tag = "1")]
     format_name: String,
     #[prost(string, tag = "2")]
@@ -51,7 +51,7 @@ struct WantedContent {
     #[prost(bytes = "vec", repeated, tag = "8")]
     accepted_consenter_keys: Vec<Vec<u8>>,
     #[prost(message, required, tag = "9")]
-    trial_inputs: TrialInputs,
+    validation_inputs: ValidationInputs,
     /// Whether the channel belongs to other companies. The group then has only our own members.
     #[prost(bool, tag = "10")]
     is_followed: bool,
@@ -85,15 +85,15 @@ pub fn local_parts(
 
 /// Encodes the configuration of each channel in `local_parts`, in their order. Fails if an MSP or a
 /// certificate is missing.
-pub fn wanted_configs(
+pub fn desired_configs(
     encoding: EncodingInput<'_>,
     local_parts: LocalParts,
     problems: &mut Problems,
-) -> Result<Vec<WantedConfig>, Stop> {
+) -> Result<Vec<DesiredConfig>, Stop> {
     let mut configs = Vec::new();
     // `foreign_parts` has one entry for each channel, in the same order.
     for (channel, foreign_parts) in local_parts.channels.iter().zip(local_parts.foreign_parts) {
-        configs.push(WantedConfig::new(
+        configs.push(DesiredConfig::new(
             channel,
             encoding,
             foreign_parts,
@@ -107,19 +107,19 @@ pub fn wanted_configs(
 impl TargetConfig {
     /// Sets the identities and chaincodes with which this configuration is tried to those in
     /// `files`, or to none.
-    pub fn with_identities_and_chaincodes_of(self, files: Option<&WantedConfig>) -> Self {
-        let trial_inputs = files
-            .map(WantedConfig::trial_inputs)
+    pub fn with_identities_and_chaincodes_of(self, files: Option<&DesiredConfig>) -> Self {
+        let validation_inputs = files
+            .map(DesiredConfig::validation_inputs)
             .cloned()
             .unwrap_or_default();
         Self {
-            trial_inputs,
+            validation_inputs,
             ..self
         }
     }
 }
 
-impl WantedConfig {
+impl DesiredConfig {
     fn new(
         channel: &Channel,
         encoding: EncodingInput<'_>,
@@ -148,7 +148,7 @@ impl WantedConfig {
             })
             .collect();
 
-        let content = WantedContent {
+        let content = DesiredContent {
             format_name: FORMAT_NAME.to_owned(),
             channel: channel.name.clone(),
             group,
@@ -156,7 +156,7 @@ impl WantedConfig {
             inherits_from_system_channel,
             own_msp_ids: network.orgs.iter().map(|org| org.msp_id.clone()).collect(),
             accepted_consenter_keys,
-            trial_inputs: trial_inputs(channel, encoding),
+            validation_inputs: validation_inputs(channel, encoding),
             is_followed,
         };
         Ok(Self {
@@ -165,9 +165,9 @@ impl WantedConfig {
         })
     }
 
-    /// Reads the output of [`WantedConfig::to_bytes`]. `None` for any other content.
+    /// Reads the output of [`DesiredConfig::to_bytes`]. `None` for any other content.
     pub fn read(bytes: &[u8], place: &Place) -> Option<Self> {
-        let content = WantedContent::decode(bytes)
+        let content = DesiredContent::decode(bytes)
             .ok()
             .filter(|content| content.format_name == FORMAT_NAME)?;
         Some(Self {
@@ -176,7 +176,8 @@ impl WantedConfig {
         })
     }
 
-    /// Encodes the configuration for the bundle that agents get. [`WantedConfig::read`] decodes it.
+    /// Encodes the configuration for the bundle that agents get. [`DesiredConfig::read`] decodes
+    /// it.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.content.encode_to_vec()
     }
@@ -220,8 +221,8 @@ impl WantedConfig {
     }
 
     /// The project's identities and endorsement policies, with which a configuration is tried.
-    pub(super) fn trial_inputs(&self) -> &TrialInputs {
-        &self.content.trial_inputs
+    pub(super) fn validation_inputs(&self) -> &ValidationInputs {
+        &self.content.validation_inputs
     }
 
     /// Whether no part of the configuration is known only to the running channel.
@@ -297,7 +298,7 @@ impl WantedConfig {
         problems: &mut Problems,
     ) -> Result<TargetConfig, Stop> {
         let Self { content, places } = self;
-        let WantedContent {
+        let DesiredContent {
             format_name: _,
             channel,
             group: mut target,
@@ -305,7 +306,7 @@ impl WantedConfig {
             inherits_from_system_channel,
             own_msp_ids,
             accepted_consenter_keys,
-            trial_inputs,
+            validation_inputs,
             is_followed,
         } = content;
 
@@ -348,7 +349,7 @@ impl WantedConfig {
         Ok(TargetConfig {
             root_group: target,
             places,
-            trial_inputs,
+            validation_inputs,
         })
     }
 }
@@ -499,9 +500,9 @@ mod tests {
         let material = public(network);
         let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();
         let encoding = EncodingInput::new(network, &material, AddressForm::AsWritten);
-        let bytes = wanted_configs(encoding, local, &mut problems).unwrap()[0].to_bytes();
+        let bytes = desired_configs(encoding, local, &mut problems).unwrap()[0].to_bytes();
         let place = Place::cli_option("mychannel.wanted");
-        let updates = WantedConfig::read(&bytes, &place)
+        let updates = DesiredConfig::read(&bytes, &place)
             .unwrap()
             .into_target(current, &mut problems)
             .and_then(|target| current.updates_to(target, UpdateFormat::Bare, &mut problems))

@@ -1,7 +1,7 @@
 //! Computes an update that contains only some of the differences between a channel and the files.
 
 use super::current::{ConsensusState, RunningConfig};
-use super::desired::WantedConfig;
+use super::desired::DesiredConfig;
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::{replaced_tls_keys, tls_key_fingerprint};
 use super::signing::valid_signer;
@@ -39,7 +39,7 @@ impl RunningConfig {
     /// cannot be made, or would break the channel.
     pub fn encode_update(
         &self,
-        wanted_config: &WantedConfig,
+        desired_config: &DesiredConfig,
         edit: &Edit,
         problems: &mut Problems,
     ) -> Result<Option<Vec<u8>>, Stop> {
@@ -49,7 +49,7 @@ impl RunningConfig {
                     .root_group
             }
             Edit::RemoveConsenter(tls_fingerprint) => {
-                let target = wanted_config.clone().into_target(self, problems)?;
+                let target = desired_config.clone().into_target(self, problems)?;
                 without_consenter(&self.root_group, &target.root_group, tls_fingerprint)
             }
             Edit::Revoke {
@@ -57,7 +57,7 @@ impl RunningConfig {
                 serials,
             } => {
                 let org_path = &msp_setting.group;
-                let target = wanted_config.clone().into_target(self, problems)?;
+                let target = desired_config.clone().into_target(self, problems)?;
                 let mut config = self.root_group.clone();
                 if let Some(target_org) = target.root_group.group_at(org_path)
                     && let Some(org) = config.group_at_mut(org_path)
@@ -67,13 +67,13 @@ impl RunningConfig {
                 config
             }
             Edit::Settings(setting_keys) => {
-                let target = wanted_config.clone().into_target(self, problems)?;
+                let target = desired_config.clone().into_target(self, problems)?;
                 with_settings_from(&self.root_group, &target.root_group, setting_keys)
             }
         };
 
         // The plan has checked the whole change, but one step of it can still break the channel.
-        let objections = self.objections_to(&edited_config, wanted_config.trial_inputs());
+        let objections = self.objections_to(&edited_config, desired_config.validation_inputs());
         if let Some(problem) =
             objections.refusal(&self.channel, &ChannelPlaces::single(&self.place))
         {
@@ -88,11 +88,12 @@ impl RunningConfig {
     /// The MSP ID of the member whose administrator has signed the update of an edit, if one has.
     pub fn signer_msp_id(
         &self,
-        wanted_config: &WantedConfig,
+        desired_config: &DesiredConfig,
         edit: &Edit,
         signature: &ConfigSignature,
     ) -> Option<String> {
-        let Ok(Some(update)) = self.encode_update(wanted_config, edit, &mut Problems::new()) else {
+        let Ok(Some(update)) = self.encode_update(desired_config, edit, &mut Problems::new())
+        else {
             return None;
         };
         valid_signer(&update, signature, self).map(|signer| signer.msp_id)

@@ -1,10 +1,10 @@
 //! What would fail in a channel, as far as the project can tell without the cluster.
 
-use super::desired::WantedConfig;
+use super::desired::DesiredConfig;
 use super::setting_key::{SettingKey, SettingPart};
 use crate::config::block;
 use crate::config::orgs::{all_orgs, msp_of};
-use crate::config::validation::{self, ChannelPlaces, Objections, TrialInputs};
+use crate::config::validation::{self, ChannelPlaces, Objections, ValidationInputs};
 use fabkube_crypto::OwnCertificates;
 use fabkube_diagnostics::{Code, Problem, Severity, advice, command, help_with_new_network_hint};
 use fabkube_network::{Channel, Network};
@@ -50,7 +50,7 @@ impl Faults {
     }
 }
 
-impl WantedConfig {
+impl DesiredConfig {
     /// What would fail in this channel of the network, whether or not it already runs.
     pub fn faults(
         &self,
@@ -64,7 +64,7 @@ impl WantedConfig {
         let mut corrected_genesis_fault = None;
         if self.is_fully_defined_by_files() {
             let root = self.root_group();
-            let identities = self.trial_inputs().identities.clone();
+            let identities = self.validation_inputs().identities.clone();
             chaincode_problems.extend(validation::chaincode_problems(
                 network,
                 channel,
@@ -72,9 +72,9 @@ impl WantedConfig {
                 &identities,
                 certificates,
             ));
-            let inputs_without_chaincodes = TrialInputs {
+            let inputs_without_chaincodes = ValidationInputs {
                 identities,
-                ..TrialInputs::default()
+                ..ValidationInputs::default()
             };
             let previous_config = None;
             objections = validation::find_objections(
@@ -134,7 +134,7 @@ impl WantedConfig {
     fn genesis_fault(
         &self,
         genesis_block: &[u8],
-        mut inputs: TrialInputs,
+        mut inputs: ValidationInputs,
         certificates: &OwnCertificates<'_>,
     ) -> Option<String> {
         let genesis_config = block::read_genesis(genesis_block).ok()?.root_group;

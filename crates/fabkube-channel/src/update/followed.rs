@@ -20,17 +20,17 @@ pub(super) fn only_application_orgs(mut root: ConfigGroup) -> ConfigGroup {
     }
 }
 
-/// The running configuration, with our members defined as in `wanted_config`. A member that the
+/// The running configuration, with our members defined as in `desired_config`. A member that the
 /// channel lacks is left out, because only the other companies can admit it.
 pub(super) fn with_own_members(
     current_config: &ConfigGroup,
-    mut wanted_config: ConfigGroup,
+    mut desired_config: ConfigGroup,
     own_msp_ids: &[String],
 ) -> ConfigGroup {
-    drop_cosmetic_changes(current_config, &mut wanted_config, own_msp_ids);
+    drop_cosmetic_changes(current_config, &mut desired_config, own_msp_ids);
 
     let mut target = current_config.clone();
-    for (name, wanted_org) in wanted_config.subgroups_at(&[APPLICATION]) {
+    for (name, wanted_org) in desired_config.subgroups_at(&[APPLICATION]) {
         if let Some(target_org) = target.group_at_mut(&[APPLICATION, name])
             && msp_id_of(target_org) == msp_id_of(wanted_org)
         {

@@ -15,7 +15,7 @@ use prost::Message;
 use std::path::Path;
 
 /// The orgs and consenters that an update copies from the running channel, because the files only
-/// name them. It is part of a `WantedConfig`.
+/// name them. It is part of a `DesiredConfig`.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct ForeignParts {
     #[prost(message, repeated, tag = "1")]

@@ -1,6 +1,6 @@
 //! The parts of a configuration that the scripts of a Job can set, in configtxlator's JSON.
 
-use super::desired::WantedConfig;
+use super::desired::DesiredConfig;
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::{flatten_settings, tls_key_fingerprint};
 use crate::config::consensus::consenters;
@@ -30,7 +30,7 @@ pub struct EditablePart {
     pub required_signers: Rule,
 }
 
-impl WantedConfig {
+impl DesiredConfig {
     /// A text that identifies the content of each setting, by the setting's name, for detecting
     /// changes. The orgs and consenters that the files only name share one entry.
     pub fn texts_by_subject(&self) -> BTreeMap<String, String> {

@@ -5,13 +5,13 @@ use super::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use super::checks::mentioned_msp_ids;
 use super::control::find_foreign_rights;
 use super::current::RunningConfig;
-use super::desired::WantedConfig;
+use super::desired::DesiredConfig;
 use super::followed;
 use super::settings::{Setting, flatten_settings};
 use super::signing::SignableUpdate;
 use super::simulator::UpdateSimulator;
 use crate::config::orgs::{all_orgs, msp_of, msp_version};
-use crate::config::validation::{TrialInputs, objections_to_change};
+use crate::config::validation::{ValidationInputs, objections_to_change};
 use fabkube_crypto::{Certificate, ChannelMsp};
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command, lookalike_msp_id_warnings};
 use fabkube_network::{PrincipalRole, Rule};
@@ -79,7 +79,7 @@ impl RunningConfig {
     pub fn review(
         &self,
         proposal: &SignableUpdate,
-        wanted_config: Option<&WantedConfig>,
+        desired_config: Option<&DesiredConfig>,
     ) -> ProposalState {
         let mut simulator = UpdateSimulator::new(&self.root_group);
         let updated_config = simulator.apply(proposal);
@@ -92,13 +92,13 @@ impl RunningConfig {
         }
 
         let differences_from_files =
-            self.differences_from_files(wanted_config, &updated_config, &changes);
+            self.differences_from_files(desired_config, &updated_config, &changes);
         let mut hazards = hazards_between(&self.root_group, &updated_config);
-        let deviations = if let Some(wanted_config) = wanted_config
-            && wanted_config.is_followed()
+        let deviations = if let Some(desired_config) = desired_config
+            && desired_config.is_followed()
         {
             let needs_consent = differences_from_files.iter().any(|change| {
-                followed::needs_consent(change, &self.root_group, wanted_config.root_group())
+                followed::needs_consent(change, &self.root_group, desired_config.root_group())
             });
             if needs_consent {
                 hazards.insert(
@@ -113,13 +113,16 @@ impl RunningConfig {
             }
             Some(differences_from_files)
         };
-        if let Some(wanted_config) = wanted_config {
-            hazards.extend(self.hazards_of_added_foreign_rights(wanted_config, &updated_config));
+        if let Some(desired_config) = desired_config {
+            hazards.extend(self.hazards_of_added_foreign_rights(desired_config, &updated_config));
         }
 
         let objections = self.objections_to(
             &updated_config,
-            wanted_config.map_or(&TrialInputs::default(), WantedConfig::trial_inputs),
+            desired_config.map_or(
+                &ValidationInputs::default(),
+                DesiredConfig::validation_inputs,
+            ),
         );
         hazards.extend(objections.doubts.into_values());
         ProposalState::Open(Review {
@@ -134,10 +137,10 @@ impl RunningConfig {
 
     fn hazards_of_added_foreign_rights(
         &self,
-        wanted_config: &WantedConfig,
+        desired_config: &DesiredConfig,
         updated_config: &ConfigGroup,
     ) -> Vec<String> {
-        let own_orgs = wanted_config.own_orgs();
+        let own_orgs = desired_config.own_orgs();
         let old_rights = self.foreign_rights(&own_orgs);
         find_foreign_rights(updated_config, Some(&self.root_group), &own_orgs)
             .into_iter()
@@ -153,13 +156,13 @@ impl RunningConfig {
     /// The differences between `updated_config` and the files that the proposed changes cause.
     fn differences_from_files(
         &self,
-        wanted_config: Option<&WantedConfig>,
+        desired_config: Option<&DesiredConfig>,
         updated_config: &ConfigGroup,
         proposed_changes: &[ConfigChange],
     ) -> Vec<ConfigChange> {
-        let target_config = wanted_config.and_then(|wanted_config| {
+        let target_config = desired_config.and_then(|desired_config| {
             let mut ignored_problems = Problems::new();
-            wanted_config
+            desired_config
                 .clone()
                 .accepting_new_consenter_keys(&self.root_group, updated_config)
                 .into_target(self, &mut ignored_problems)
@@ -206,7 +209,7 @@ impl RunningConfig {
     }
 }
 
-impl WantedConfig {
+impl DesiredConfig {
     /// The worst objection to an update, tried on the files in place of the running channel. `None`
     /// if there is none, or if the channel belongs to other companies.
     pub fn worst_objection(&self, update: &SignableUpdate) -> Option<Problem> {
@@ -216,7 +219,7 @@ impl WantedConfig {
         let config_in_files = self.root_group();
         let updated_config = UpdateSimulator::new(config_in_files).apply(update);
         let objections =
-            objections_to_change(config_in_files, &updated_config, self.trial_inputs());
+            objections_to_change(config_in_files, &updated_config, self.validation_inputs());
         let reason = objections
             .fatal_reason
             .or_else(|| objections.doubts.into_values().next())?;

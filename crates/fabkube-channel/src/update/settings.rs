@@ -2,7 +2,7 @@
 //! value by value.
 
 use super::current::{ConsensusState, RunningConfig, TargetConfig};
-use super::desired::WantedConfig;
+use super::desired::DesiredConfig;
 use super::setting_key::{SettingKey, SettingPart};
 use super::{changes, checks};
 use crate::config::consensus::{self, OrdererType, consenters, is_bft};
@@ -182,9 +182,9 @@ impl RunningConfig {
 
     /// Compares the running configuration with the files. Fails with the reasons why no update can
     /// lead to them.
-    pub fn compare(&self, wanted_config: &WantedConfig) -> Result<Comparison, Vec<Problem>> {
+    pub fn compare(&self, desired_config: &DesiredConfig) -> Result<Comparison, Vec<Problem>> {
         let mut problems = Problems::new();
-        let Ok(target) = wanted_config.clone().into_target(self, &mut problems) else {
+        let Ok(target) = desired_config.clone().into_target(self, &mut problems) else {
             return Err(problems.iter().cloned().collect());
         };
         checks::report_refused_structure(self, &target, &mut problems);
@@ -192,7 +192,7 @@ impl RunningConfig {
             return Err(problems.iter().cloned().collect());
         }
 
-        let objections = self.objections_to(&target.root_group, &target.trial_inputs);
+        let objections = self.objections_to(&target.root_group, &target.validation_inputs);
         if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
             let help = refused_changes_help(&self.root_group, &target.root_group);
             return Err(vec![refusal.help(help)]);

@@ -2,7 +2,7 @@
 
 use super::changes::union_of_keys;
 use super::current::RunningConfig;
-use super::desired::WantedConfig;
+use super::desired::DesiredConfig;
 use super::edit::with_settings_from;
 use super::parts::{EditablePart, consenter_identities, texts_by_subject, value_subject};
 use super::setting_key::{SettingKey, SettingPart};
@@ -19,7 +19,7 @@ const ANCHOR_PEERS: &str = "AnchorPeers";
 /// What the scripts of a Job need to bring a channel up to date.
 #[derive(Default)]
 pub struct ChannelStart {
-    /// The [`WantedConfig::subjects`] in which a newly created channel differs from the files: the
+    /// The [`DesiredConfig::subjects`] in which a newly created channel differs from the files: the
     /// text that the channel has for each, by name. `None` if it lacks the subject.
     pub differences: BTreeMap<String, Option<String>>,
     /// The [`consenter_identities`] in the channel's block. Empty if a transaction creates the
@@ -34,9 +34,9 @@ pub struct ChannelStart {
 
 impl ChannelStart {
     /// Computes what the scripts need for a channel that starts with this block.
-    pub fn from_block(genesis: &RunningConfig, wanted_config: &WantedConfig) -> Self {
+    pub fn from_block(genesis: &RunningConfig, desired_config: &DesiredConfig) -> Self {
         let mut ignored_problems = Problems::new();
-        let Ok(target) = wanted_config
+        let Ok(target) = desired_config
             .clone()
             .into_target(genesis, &mut ignored_problems)
         else {
@@ -51,16 +51,16 @@ impl ChannelStart {
         };
 
         let mut differences = differing_subjects(&genesis.root_group, &target.root_group);
-        if wanted_config.is_followed() {
+        if desired_config.is_followed() {
             differences.extend(later_member_differences(
                 &genesis.root_group,
-                wanted_config.root_group(),
+                desired_config.root_group(),
             ));
         }
         Self {
             differences,
             consenter_identities: consenter_identities(&genesis.root_group),
-            editable_parts: wanted_config.editable_parts(&genesis.root_group),
+            editable_parts: desired_config.editable_parts(&genesis.root_group),
             anchor_transactions: Self::bft_anchor_transactions(genesis, &target.root_group),
         }
     }
@@ -104,11 +104,11 @@ impl ChannelStart {
     /// Computes what the scripts need for a channel that a transaction creates. Such a channel
     /// starts without anchor peers, and with the Orderer section of the system channel.
     pub fn for_creation_transaction(
-        system_channel: Option<&WantedConfig>,
-        wanted_config: &WantedConfig,
+        system_channel: Option<&DesiredConfig>,
+        desired_config: &DesiredConfig,
     ) -> Self {
         // The channel starts with the system channel's Orderer section and without anchor peers.
-        let mut initial_config = wanted_config.root_group().clone();
+        let mut initial_config = desired_config.root_group().clone();
         if let Some(system_channel) = system_channel
             && let Some(orderer) = system_channel.root_group().group_at(&["Orderer"])
         {
@@ -123,9 +123,9 @@ impl ChannelStart {
         }
 
         Self {
-            differences: differing_subjects(&initial_config, wanted_config.root_group()),
+            differences: differing_subjects(&initial_config, desired_config.root_group()),
             // The channel's original members are unknown, so start from an empty configuration.
-            editable_parts: wanted_config.editable_parts(&ConfigGroup::default()),
+            editable_parts: desired_config.editable_parts(&ConfigGroup::default()),
             ..Self::default()
         }
     }
@@ -135,10 +135,10 @@ impl ChannelStart {
 /// without anchor peers.
 fn later_member_differences(
     genesis_config: &ConfigGroup,
-    wanted_config: &ConfigGroup,
+    desired_config: &ConfigGroup,
 ) -> BTreeMap<String, Option<String>> {
     let mut differences = BTreeMap::new();
-    for org_name in wanted_config.subgroups_at(&["Application"]).keys() {
+    for org_name in desired_config.subgroups_at(&["Application"]).keys() {
         let path = ["Application", org_name];
         let joined_later = genesis_config.group_at(&path).is_none();
         if joined_later {

@@ -1,14 +1,16 @@
 //! The loop in a pod: the operator, which never ends, Jobs and flows.
 
 use super::metrics::Metrics;
-use super::{ClusterDriver, Deployment, Journal, Live, Route, Run, RunEvent, outcome_and_reason};
+use super::{
+    ApplyInputs, ClusterDriver, Journal, NetworkClient, Route, Run, RunEvent, outcome_and_reason,
+};
 use fabkube_crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
 use fabkube_fs::UserPath;
 use fabkube_kubernetes::{Cluster, EventKind, Manifests, OutdatedJobs};
 use fabkube_network::agent::KEYS_MOUNT_PATH;
-use fabkube_pipeline::desired::{AgentBundle, DesiredOrg, Key, OrgCertificates, digest};
+use fabkube_pipeline::desired::{AgentBundle, DesiredOrg, NamespacedName, OrgCertificates, digest};
 use fabkube_project::store::Store;
 use fabkube_reconcile::action::{Step, Wait};
 use fabkube_reconcile::history::{RunKind, RunOutcome};
@@ -76,8 +78,8 @@ struct LogLine {
 /// What an agent has loaded from its bundle and from the keys that its pod mounts, ready for a run.
 pub struct LoadedAgent {
     pub input: Rc<PlanInput>,
-    pub live: Live,
-    pub deployment: Deployment,
+    pub live: NetworkClient,
+    pub apply_inputs: ApplyInputs,
 }
 
 /// Reads the bundle with this key and checksum, and the administrators' keys that the pod mounts.
@@ -85,7 +87,7 @@ pub struct LoadedAgent {
 /// match it. The caller can try again, because kubectl may still be applying them.
 pub async fn load_agent(
     cluster: &Cluster,
-    bundle_key: &Key,
+    bundle_key: &NamespacedName,
     checksum: &str,
     task: &AgentTask,
 ) -> Result<LoadedAgent, String> {
@@ -142,11 +144,11 @@ pub async fn load_agent(
     };
     let input = Rc::new(PlanInput::for_agent(&agent_bundle, channel_facts, run));
     Ok(LoadedAgent {
-        live: Live {
+        live: NetworkClient {
             route: Route::Services,
-            ..Live::for_plans(&input, wallets, cluster.clone())
+            ..NetworkClient::for_plans(&input, wallets, cluster.clone())
         },
-        deployment: Deployment {
+        apply_inputs: ApplyInputs {
             manifests: Manifests::default(),
             payload: agent_bundle.bundle.payload,
             administrators,
@@ -178,8 +180,8 @@ fn read_mounted_admin(
 /// namespace of its bundle.
 pub struct AgentLoop {
     input: Rc<PlanInput>,
-    live: Rc<Live>,
-    deployment: Deployment,
+    live: Rc<NetworkClient>,
+    apply_inputs: ApplyInputs,
     run_kind: RunKind,
     metrics: Metrics,
     journal: Journal,
@@ -203,7 +205,7 @@ impl AgentLoop {
         Self {
             input: loaded.input,
             live: Rc::new(loaded.live),
-            deployment: loaded.deployment,
+            apply_inputs: loaded.apply_inputs,
             run_kind,
             metrics: Metrics::default(),
             journal: Journal::new(run_kind, git_commit),
@@ -337,7 +339,7 @@ impl AgentLoop {
             driver: &ClusterDriver {
                 input: &self.input,
                 live: &self.live,
-                deployment: &self.deployment,
+                apply_inputs: &self.apply_inputs,
                 journal: &self.journal,
                 needs_domain_check: Cell::new(false),
             },
@@ -550,11 +552,16 @@ impl AgentLoop {
             }
             for LogLine { reason, message } in self.unsent_events.take() {
                 // The operator's Deployment has the name of its bundle.
-                if let Some(deployment) = live.scope().agent_bundle_key() {
+                if let Some(apply_inputs) = live.scope().agent_bundle_key() {
                     // A lost Event does not matter, because the log has the same line.
                     let _ = live
                         .cluster
-                        .create_event(deployment, reason.kind(), &format!("{reason:?}"), &message)
+                        .create_event(
+                            apply_inputs,
+                            reason.kind(),
+                            &format!("{reason:?}"),
+                            &message,
+                        )
                         .await;
                 }
             }

@@ -3,7 +3,7 @@
 use super::driver::{Driver, ObjectStates};
 use super::execute::{self, Executor};
 use super::journal::Journal;
-use super::{Deployment, Live};
+use super::{ApplyInputs, NetworkClient};
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::{Observed, PlanInput};
 use std::cell::Cell;
@@ -13,8 +13,8 @@ use std::time::Duration;
 /// The loop's [`Driver`] for a real cluster. It notes each successful change in the journal.
 pub struct ClusterDriver<'a> {
     pub input: &'a PlanInput,
-    pub live: &'a Rc<Live>,
-    pub deployment: &'a Deployment,
+    pub live: &'a Rc<NetworkClient>,
+    pub apply_inputs: &'a ApplyInputs,
     pub journal: &'a Journal,
     /// Whether `clusterDomain` must still be checked against the cluster, which happens at most
     /// once. `false` for agents, which check it in their own pod.
@@ -32,7 +32,7 @@ impl Driver for ClusterDriver<'_> {
     ) -> Result<Observed, fabkube_kubernetes::Error> {
         let observed = self
             .live
-            .observe_for_plan_reusing_objects(self.deployment, cached_objects)
+            .observe_for_plan_reusing_objects(self.apply_inputs, cached_objects)
             .await?;
 
         let desired = &self.input.desired;
@@ -58,7 +58,7 @@ impl Driver for ClusterDriver<'_> {
     async fn execute(&self, step: &Step, observed: &Observed) -> Result<(), execute::Error> {
         let executor = Executor {
             live: self.live,
-            deployment: self.deployment,
+            apply_inputs: self.apply_inputs,
             observed,
         };
         let is_first_change = step.is_change() && self.journal.change_count() == 0;

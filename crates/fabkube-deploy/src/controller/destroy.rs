@@ -1,11 +1,11 @@
 //! Removes a network from the cluster.
 
-use super::Live;
+use super::NetworkClient;
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_kubernetes::{
     ComponentLabel, Error, FoundObjects, SearchedNamespaces, run_concurrently,
 };
-use fabkube_pipeline::desired::{Desired, Key, ObjectKey};
+use fabkube_pipeline::desired::{Desired, NamespacedName, ObjectKey};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::observed::Inventory;
 use std::collections::BTreeSet;
@@ -18,8 +18,8 @@ pub enum VolumeFate {
     Delete,
 }
 
-/// What a network has in the cluster, for [`Live::destroy`] to delete. Its namespaces stay, because
-/// they can contain other things.
+/// What a network has in the cluster, for [`NetworkClient::destroy`] to delete. Its namespaces
+/// stay, because they can contain other things.
 pub struct Teardown {
     /// The network's objects to delete. The claims of its nodes are in [`Self::claims`].
     pub objects: Vec<ObjectKey>,
@@ -31,7 +31,7 @@ pub struct Teardown {
     pub claims: Vec<ObjectKey>,
     /// The volume claims that only a record assigns to the network. They stay, because others may
     /// be able to edit records.
-    pub unproven_claims: Vec<Key>,
+    pub unproven_claims: Vec<NamespacedName>,
     /// The namespaces that records name, but the files do not. Their objects stay, because others
     /// may be able to edit records.
     pub former_namespaces: Vec<String>,
@@ -46,7 +46,7 @@ pub struct Teardown {
 }
 
 impl Teardown {
-    /// Whether [`Live::destroy`] would find nothing to delete.
+    /// Whether [`NetworkClient::destroy`] would find nothing to delete.
     pub fn has_nothing_to_delete(&self, volumes: VolumeFate) -> bool {
         match volumes {
             VolumeFate::Keep => self.objects.is_empty(),
@@ -68,7 +68,7 @@ fn other_network_name_problem(desired: &Desired, observed: &Observed) -> Option<
     Some(Problem::new(Code::OtherNetwork, message).help(help))
 }
 
-impl Live {
+impl NetworkClient {
     /// Finds what destroying the network would delete, and changes nothing. The inner error says
     /// why the network must stay. The files of a new network can delete an earlier one with the
     /// same name, but only together with its volumes.
@@ -173,7 +173,7 @@ impl Live {
                 if self.project.backup_claim.as_ref() == Some(&claim_key.name) {
                     continue;
                 }
-                let workload = Key::new(namespace, &claim.workload_name);
+                let workload = NamespacedName::new(namespace, &claim.workload_name);
                 let is_named_after_workload = workload.owns_claim(&claim_key.name);
                 let belongs_to_network = claim.network == self.desired.name
                     || (is_named_after_workload && workloads.contains(&workload));

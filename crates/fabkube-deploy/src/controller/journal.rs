@@ -1,6 +1,6 @@
 //! Writes the entry of one run into the history.
 
-use super::Live;
+use super::NetworkClient;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_reconcile::action::{ActionKind, Step};
 use fabkube_reconcile::history::{HistoryEntry, RunKind, RunOutcome};
@@ -94,27 +94,32 @@ impl Journal {
     }
 
     /// Writes the entry before the first change, so that even a killed run has one.
-    pub async fn begin(&self, live: &Live) {
+    pub async fn begin(&self, live: &NetworkClient) {
         if matches!(self.last_outcome(), None | Some(RunOutcome::Done)) {
             self.write(live, RunOutcome::Unfinished, None).await;
         }
     }
 
     /// Writes how the run has ended, if it has ever held the Lease.
-    pub async fn end(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
+    pub async fn end(&self, live: &NetworkClient, outcome: RunOutcome, reason: Option<String>) {
         if self.last_entry.borrow().is_some() {
             self.write(live, outcome, reason).await;
         }
     }
 
     /// Writes that the run was interrupted, if it has ever held the Lease.
-    pub(crate) async fn end_interrupted(&self, live: &Live) {
+    pub(crate) async fn end_interrupted(&self, live: &NetworkClient) {
         self.end(live, RunOutcome::Interrupted, None).await;
     }
 
     /// Writes the entry, unless it says the same already. After [`RunOutcome::Done`], a new one
     /// begins. A failure is only logged: the network matters more than its history.
-    pub(super) async fn write(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
+    pub(super) async fn write(
+        &self,
+        live: &NetworkClient,
+        outcome: RunOutcome,
+        reason: Option<String>,
+    ) {
         let is_already_recorded_as_done = self.last_outcome() == Some(RunOutcome::Done);
         if outcome == RunOutcome::Done && is_already_recorded_as_done {
             return;

@@ -1,6 +1,6 @@
 //! Reads a channel as one user, from whichever node of the user's org answers.
 
-use super::Live;
+use super::NetworkClient;
 use crate::controller::NodeFailure;
 use fabkube_crypto::Credentials;
 use fabkube_network::Role;
@@ -34,7 +34,7 @@ pub fn at_node(node: &DesiredNode) -> impl Fn(Error) -> NodeFailure {
 /// A user who reads one channel and calls its chaincodes, through the nodes of the user's org.
 #[derive(Clone)]
 pub struct Caller {
-    pub live: Rc<Live>,
+    pub live: Rc<NetworkClient>,
     /// The name of the user's org, as in `DesiredOrg::name`. It is not the MSP ID.
     pub org: String,
     /// The credentials that sign the user's requests.
@@ -52,7 +52,7 @@ pub struct SourceNode<'a> {
     blocks: BlockStream,
 }
 
-impl Live {
+impl NetworkClient {
     /// The encoded genesis block of a channel, from the first orderer that delivers it; `None` if
     /// none does.
     pub async fn genesis_block(&self, channel: &str) -> Option<Vec<u8>> {
@@ -69,7 +69,7 @@ impl Live {
 
 impl Caller {
     /// Connects a user of the project to its running network.
-    pub fn new(live: Rc<Live>, caller: SelectedCaller) -> Self {
+    pub fn new(live: Rc<NetworkClient>, caller: SelectedCaller) -> Self {
         Self {
             org: live.desired.orgs[caller.org.index()].name.clone(),
             user: caller.user,

@@ -29,13 +29,13 @@ pub use ledger::{Caller, POLL_PERIOD, at_node};
 pub use node_failure::NodeFailure;
 pub use transactions::{DISCOVERY_TIMEOUT, Reply, TransactionOutcome, is_refusal};
 
-use fabkube_channel::WantedConfig;
+use fabkube_channel::DesiredConfig;
 use fabkube_crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_kubernetes::{Cluster, Manifests, REQUEST_TIMEOUT};
 use fabkube_network::{Listener, Role, addresses};
 use fabkube_pipeline::desired::{
-    Desired, DesiredNode, DesiredOrg, Key, Payload, ProjectFacts, Security,
+    Desired, DesiredNode, DesiredOrg, NamespacedName, Payload, ProjectFacts, Security,
 };
 use fabkube_project::clock;
 use fabkube_reconcile::action::Step;
@@ -55,7 +55,7 @@ use std::sync::Arc;
 
 /// Access to a running network: what the files say should run, what this run may change, and the
 /// credentials and connections that reach the cluster and the nodes.
-pub struct Live {
+pub struct NetworkClient {
     /// The network as the files describe it.
     pub desired: Desired,
     /// The facts of the project that no bundle carries. Empty for agents, which have no project.
@@ -66,7 +66,7 @@ pub struct Live {
     /// plan needs. `None` if the command only inspects or destroys the network.
     plan_input: Option<Rc<PlanInput>>,
     /// The nodes whose databases this run has emptied so far.
-    pub emptied_databases: BTreeSet<Key>,
+    pub emptied_databases: BTreeSet<NamespacedName>,
     /// The credentials of each org, in the order of [`Desired::orgs`].
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
@@ -75,7 +75,7 @@ pub struct Live {
     pub node_backend: Box<dyn Nodes>,
     route: Route,
     /// The open connections and cached answers of each node, by the node's key.
-    sessions: RefCell<BTreeMap<Key, Session>>,
+    sessions: RefCell<BTreeMap<NamespacedName, Session>>,
 }
 
 /// The calls that observe and change peers and orderers. A simulation implements this trait in
@@ -85,8 +85,8 @@ pub trait Nodes {
     /// configurations by channel name; those channels are also compared with them, for a plan.
     fn observe<'a>(
         &'a self,
-        live: &'a Live,
-        configs: &'a BTreeMap<String, WantedConfig>,
+        live: &'a NetworkClient,
+        configs: &'a BTreeMap<String, DesiredConfig>,
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()>;
 
@@ -104,8 +104,8 @@ struct FabricNodes;
 impl Nodes for FabricNodes {
     fn observe<'a>(
         &'a self,
-        live: &'a Live,
-        configs: &'a BTreeMap<String, WantedConfig>,
+        live: &'a NetworkClient,
+        configs: &'a BTreeMap<String, DesiredConfig>,
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(observe::ask_nodes(live, configs, observed))
@@ -148,7 +148,7 @@ struct Session {
 }
 
 /// Everything that actions send to the cluster and to nodes.
-pub struct Deployment {
+pub struct ApplyInputs {
     /// The rendered objects to apply to the cluster. Empty for agents, which apply none.
     pub manifests: Manifests,
     /// The wanted channel configurations, genesis artifacts and chaincode packages.
@@ -162,7 +162,7 @@ pub struct Deployment {
     pub ca_fingerprints: BTreeSet<String>,
 }
 
-impl Live {
+impl NetworkClient {
     /// Access to the whole network, for a command that makes no plan. Does not connect yet.
     pub fn new(
         desired: Desired,

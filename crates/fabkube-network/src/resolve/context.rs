@@ -3,7 +3,7 @@
 
 use crate::fabric::log_spec;
 use crate::kubernetes::structures;
-use crate::resolve::channel_selection::{self, WantedChannels};
+use crate::resolve::channel_selection::{self, SelectedChannels};
 use crate::resolve::others::PartnerNodes;
 use crate::{Addressing, FabricVersion, Period, Stage, Tls, addresses, names};
 use fabkube_diagnostics::advice::Advice;
@@ -35,7 +35,7 @@ pub(crate) struct Context<'a> {
     /// The Fabric version that the user set; otherwise one that fits the files.
     pub version: FabricVersion,
     /// The channels that the files define.
-    pub wanted_channels: WantedChannels<'a>,
+    pub selected_channels: SelectedChannels<'a>,
     /// The addresses that other parties declared for their nodes.
     pub partner_nodes: PartnerNodes,
     /// The variables that fabkube has set in containers so far, and that `extraEnv` cannot replace.
@@ -59,14 +59,14 @@ impl<'a> Context<'a> {
             problems.report_at(Code::InvalidKubernetesName, &name.place, message, help);
         }
 
-        let wanted_channels = WantedChannels::new(inputs, lock);
+        let selected_channels = SelectedChannels::new(inputs, lock);
         Self {
             inputs,
             lock,
             stage,
             network_name: name.value.clone(),
-            version: channel_selection::choose_version(inputs, &wanted_channels, &mut problems),
-            wanted_channels,
+            version: channel_selection::choose_version(inputs, &selected_channels, &mut problems),
+            selected_channels,
             certificate_lifetime: certificate_lifetime(&inputs.values, &mut problems),
             cluster_domain: cluster_domain(&inputs.values, &mut problems),
             addressing: resolve_addressing(inputs, lock, &mut problems),

@@ -33,7 +33,7 @@ use fabkube_project::Inputs;
 use fabkube_project::lock::Lock;
 use plan::NetworkLayout;
 use pod::metadata;
-use topology::Roster;
+use topology::Topology;
 use workloads::{agents, monitoring, orgs};
 
 /// Resolves the user's files into a [`Network`], as far as `stage` needs it. Adds all problems to
@@ -64,7 +64,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         fabric_version: cx.version,
         inferred_version_reason: channel_selection::inferred_version_reason(
             cx.inputs,
-            &cx.wanted_channels,
+            &cx.selected_channels,
         ),
         tls: cx.tls,
         has_mutual_tls: cx.has_mutual_tls(),
@@ -76,7 +76,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         patches: parse_patches(cx),
         external_secrets: external_secrets::resolve(cx),
         openshift: cx.inputs.values.settings.openshift.enabled,
-        common_namespace: layout.roster.placement.common_namespace(),
+        common_namespace: layout.topology.placement.common_namespace(),
         namespaces: namespaces::build(cx, &layout, &orgs, &job_pods, &agents),
         job_pods,
         agents,
@@ -94,7 +94,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         kafka: layout.kafka,
     };
 
-    checks::run(cx, &layout.roster, &network)?;
+    checks::run(cx, &layout.topology, &network)?;
     Ok(network)
 }
 
@@ -132,7 +132,7 @@ fn standalone_organization(
     name: &str,
     profile: Option<&str>,
 ) -> Option<StandaloneOrg> {
-    let roster = Roster::new(cx);
-    let exposures = Exposures::new(cx, &roster.orgs, &OrderingService::new(cx));
-    channels::build_organization(cx, &roster, &exposures, name, profile)
+    let topology = Topology::new(cx);
+    let exposures = Exposures::new(cx, &topology.orgs, &OrderingService::new(cx));
+    channels::build_organization(cx, &topology, &exposures, name, profile)
 }

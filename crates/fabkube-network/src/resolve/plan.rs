@@ -6,13 +6,13 @@ use super::endpoints::exposure::Exposures;
 use super::endpoints::external_nodes::ExternalNodes;
 use super::endpoints::ordering::OrderingService;
 use super::endpoints::ports::Endpoints;
-use super::topology::Roster;
+use super::topology::Topology;
 use super::{chaincodes, channels, kafka};
 use crate::{Channel, Kafka, Stage};
 
 /// The decisions that pods are built from. It is never changed after [`NetworkLayout::new`].
 pub(super) struct NetworkLayout<'a> {
-    pub roster: Roster<'a>,
+    pub topology: Topology<'a>,
     /// How orderers start and reach each other.
     pub ordering: OrderingService,
     pub exposures: Exposures,
@@ -32,29 +32,30 @@ impl<'a> NetworkLayout<'a> {
     /// Resolves orgs, addresses, channels, Kafka and chaincodes, each from the parts before it, and
     /// reports their problems.
     pub(super) fn new(cx: &Context<'a>) -> Self {
-        let roster = Roster::new(cx);
+        let topology = Topology::new(cx);
         let ordering = OrderingService::new(cx);
-        let exposures = Exposures::new(cx, &roster.orgs, &ordering);
-        let external_nodes = ExternalNodes::new(cx, &roster.orgs);
+        let exposures = Exposures::new(cx, &topology.orgs, &ordering);
+        let external_nodes = ExternalNodes::new(cx, &topology.orgs);
 
         // Key generation needs the channels and chaincodes only for extra host names and keys, so
         // errors in them must not stop it.
-        let channels = cx.ignore_errors_at_keys_stage(|| channels::build(cx, &roster, &exposures));
-        let endpoints = Endpoints::new(cx, &roster, &ordering, &exposures, &channels);
+        let channels =
+            cx.ignore_errors_at_keys_stage(|| channels::build(cx, &topology, &exposures));
+        let endpoints = Endpoints::new(cx, &topology, &ordering, &exposures, &channels);
         let kafka = match cx.stage {
             Stage::Keys | Stage::Channels => None,
-            Stage::Deployment => kafka::resolve(cx, &channels, &roster.orgs),
+            Stage::Deployment => kafka::resolve(cx, &channels, &topology.orgs),
         };
-        let runtimes = Runtimes::new(cx, &roster.orgs);
+        let runtimes = Runtimes::new(cx, &topology.orgs);
         let chaincodes = match cx.stage {
             Stage::Channels => Chaincodes::default(),
             Stage::Keys | Stage::Deployment => cx.ignore_errors_at_keys_stage(|| {
-                chaincodes::build(cx, &roster.orgs, &runtimes, &channels)
+                chaincodes::build(cx, &topology.orgs, &runtimes, &channels)
             }),
         };
 
         Self {
-            roster,
+            topology,
             ordering,
             exposures,
             external_nodes,

@@ -3,7 +3,7 @@
 use super::cluster::namespaces;
 use super::context::Context;
 use super::kafka;
-use super::topology::Roster;
+use super::topology::Topology;
 use crate::{Consensus, Network, Stage};
 use fabkube_diagnostics::Problems;
 use fabkube_project::Inputs;
@@ -38,8 +38,8 @@ pub(crate) fn with_kafka_brokers(cx: &Context<'_>, network: Network, brokers: &[
             .collect();
         orderer.consensus = Consensus::Kafka { brokers };
     }
-    let roster = Roster::new(cx);
-    network.kafka = kafka::resolve(cx, &network.channels, &roster.orgs);
+    let topology = Topology::new(cx);
+    network.kafka = kafka::resolve(cx, &network.channels, &topology.orgs);
     network.topic_replicas = Some(kafka::topic_replicas(network.kafka.as_ref()));
     if let Some(kafka) = &network.kafka {
         let has_one = |of: &crate::Namespace| of.name == kafka.pods.namespace;

@@ -3,11 +3,12 @@
 
 use crate::Generated;
 use crate::desired::{
-    AgentBundle, Bundle, Desired, Key, OrgCertificates, Payload, PlanFacts, SettingDigests, digest,
+    AgentBundle, Bundle, Desired, NamespacedName, OrgCertificates, Payload, PlanFacts,
+    SettingDigests, digest,
 };
 use fabkube_chaincode::Package;
 use fabkube_channel::{
-    AddressForm, ChannelBlock, EncodingInput, Faults, SignableUpdate, WantedConfig,
+    AddressForm, ChannelBlock, DesiredConfig, EncodingInput, Faults, SignableUpdate,
 };
 use fabkube_crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
 use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
@@ -160,7 +161,7 @@ fn pack_chaincodes(
 fn contains_private_key(agent_bundle: &AgentBundle) -> bool {
     let network_json = agent_bundle.network_json();
     let payload = &agent_bundle.bundle.payload;
-    let configs = payload.configs.values().map(WantedConfig::to_bytes);
+    let configs = payload.configs.values().map(DesiredConfig::to_bytes);
     let genesis_artifacts = payload.genesis_artifacts.values().cloned();
     configs
         .chain(genesis_artifacts)
@@ -199,7 +200,7 @@ fn plan_facts(generated: &Generated, desired: &Desired, packages: &[OrgPackage])
 pub(crate) fn channel_faults(
     network: &Network,
     material: &Material,
-    configs: &BTreeMap<String, WantedConfig>,
+    configs: &BTreeMap<String, DesiredConfig>,
     genesis_blocks: &[ChannelBlock],
 ) -> BTreeMap<String, Faults> {
     let certificates = OwnCertificates::new(material.public());
@@ -218,7 +219,7 @@ pub(crate) fn channel_faults(
 /// Adds the keys that nodes should run with.
 fn add_node_key_facts(generated: &Generated, facts: &mut PlanFacts) {
     for node in generated.network.nodes() {
-        let workload_key = Key::from(&node.workload);
+        let workload_key = NamespacedName::from(&node.workload);
         let node_certs = generated.material.public().node(node.id);
         let key_fingerprint = node_certs.signing_cert.key_fingerprint.clone();
         facts
@@ -289,7 +290,7 @@ pub(crate) fn channel_configs(
     network: &Network,
     material: &Material,
     problems: &mut Problems,
-) -> Result<BTreeMap<String, WantedConfig>, Stop> {
+) -> Result<BTreeMap<String, DesiredConfig>, Stop> {
     // Warnings and notes only guess what a running channel has, whereas a plan knows it.
     let mut encoding_problems = Problems::new();
     let configs = encode_configs(network, material, &mut encoding_problems);
@@ -302,12 +303,12 @@ fn encode_configs(
     network: &Network,
     material: &Material,
     problems: &mut Problems,
-) -> Result<BTreeMap<String, WantedConfig>, Stop> {
+) -> Result<BTreeMap<String, DesiredConfig>, Stop> {
     let no_running_config = None;
     let channels = network.channels_with_default_anchors_added();
     let local_channels = fabkube_channel::local_parts(channels, no_running_config, problems)?;
     let encoding = EncodingInput::new(network, material.public(), AddressForm::Deployed);
-    let mut configs = fabkube_channel::wanted_configs(encoding, local_channels, problems)?;
+    let mut configs = fabkube_channel::desired_configs(encoding, local_channels, problems)?;
 
     // `configs` has the same order as `network.channels`, so an index applies to both.
     let system_channel_index = network

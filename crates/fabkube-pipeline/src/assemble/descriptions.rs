@@ -41,8 +41,8 @@ impl BundleContent {
                 match &channel_block.newest_block {
                     // The files define this channel: only imported ones have a newest block.
                     None => {
-                        let wanted_config = &self.public_bundle.payload.configs[channel_name];
-                        config_description.extend(genesis.rights_differing_from(wanted_config));
+                        let desired_config = &self.public_bundle.payload.configs[channel_name];
+                        config_description.extend(genesis.rights_differing_from(desired_config));
                     }
                     Some(newest_block) if newest_block.content.number > 0 => {
                         add_description(

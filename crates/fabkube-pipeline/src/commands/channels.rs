@@ -84,9 +84,9 @@ pub fn channel_updates(
     let (material, stores) =
         generate::provision_keys(options, &network, Stage::Channels, problems)?;
 
-    let wanted_config =
-        build_wanted_config(options.project, &network, &material, local_parts, problems)?;
-    let target_config = wanted_config.into_target(running_config, problems)?;
+    let desired_config =
+        build_desired_config(options.project, &network, &material, local_parts, problems)?;
+    let target_config = desired_config.into_target(running_config, problems)?;
     running_config.check_revocations(&target_config, problems);
     let updates = running_config.updates_to(target_config, format, problems)?;
     Ok(ChannelUpdates { updates, stores })
@@ -98,11 +98,11 @@ pub fn channel_updates(
 pub fn try_load_channel_config(
     project: &Project,
     problems: &mut Problems,
-) -> Option<fabkube_channel::WantedConfig> {
-    let wanted_config = channel_config_from_files(project);
+) -> Option<fabkube_channel::DesiredConfig> {
+    let desired_config = channel_config_from_files(project);
     let channel_choice = project.channel.as_ref()?;
     let channel_name = &channel_choice.name;
-    if wanted_config.is_none() && may_be_project_channel(project, channel_name) {
+    if desired_config.is_none() && may_be_project_channel(project, channel_name) {
         let message = format!(
             "cannot read `{channel_name}` from your files, so the update is not tried on them"
         );
@@ -113,7 +113,7 @@ pub fn try_load_channel_config(
         );
         problems.push(Problem::new(Code::MayBreakChannel, message).help(help));
     }
-    wanted_config
+    desired_config
 }
 
 fn may_be_project_channel(project: &Project, channel_name: &str) -> bool {
@@ -125,24 +125,24 @@ fn may_be_project_channel(project: &Project, channel_name: &str) -> bool {
     }
 }
 
-fn channel_config_from_files(project: &Project) -> Option<fabkube_channel::WantedConfig> {
+fn channel_config_from_files(project: &Project) -> Option<fabkube_channel::DesiredConfig> {
     let problems = &mut Problems::new();
     let network = load::network_for(project, Stage::Channels, problems).ok()?;
     let local_parts =
         fabkube_channel::local_parts(network.channels.clone(), None, problems).ok()?;
     let material = generate::stored_material(project, &network, problems).ok()?;
-    build_wanted_config(project, &network, &material, local_parts, problems).ok()
+    build_desired_config(project, &network, &material, local_parts, problems).ok()
 }
 
-fn build_wanted_config(
+fn build_desired_config(
     project: &Project,
     network: &Network,
     material: &Material,
     local_parts: LocalParts,
     problems: &mut Problems,
-) -> Result<fabkube_channel::WantedConfig, Stop> {
+) -> Result<fabkube_channel::DesiredConfig, Stop> {
     let encoding = EncodingInput::new(network, material.public(), project.address_form);
-    fabkube_channel::wanted_configs(encoding, local_parts, problems)?
+    fabkube_channel::desired_configs(encoding, local_parts, problems)?
         .pop()
         .ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))
 }

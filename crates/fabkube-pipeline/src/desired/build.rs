@@ -3,7 +3,7 @@
 use super::project::{application_and_job_namespaces, desired_volumes, partner_namespaces};
 use super::{
     CouchDbLocation, Desired, DesiredChaincode, DesiredChannel, DesiredNode, DesiredOrg,
-    DesiredPort, DesiredVolume, DesiredWorkload, Key, RetiredCaFacts, Security,
+    DesiredPort, DesiredVolume, DesiredWorkload, NamespacedName, RetiredCaFacts, Security,
 };
 use fabkube_crypto::{Usage, Wallet};
 use fabkube_network::{
@@ -92,7 +92,7 @@ fn desired_org(org: &Org, name: &str, wallet: &Wallet) -> DesiredOrg {
             .admin()
             .map(|admin| admin.common_name.clone())
             .unwrap_or_default(),
-        msp_secret: Key::new(&org.namespace, &org.secrets.msp),
+        msp_secret: NamespacedName::new(&org.namespace, &org.secrets.msp),
         ca_fingerprints: wallet.ca_fingerprints.clone(),
         retired_cas: wallet.retired_cas.iter().map(retired_ca_entry).collect(),
         users_of_retired_cas,
@@ -113,7 +113,7 @@ fn desired_workloads(
     let mut workloads = Vec::new();
     for (org, org_name) in network.orgs.iter().zip(org_names) {
         for workload in org.workloads() {
-            let is_stateful = workloads_with_volumes.contains(&Key::from(workload));
+            let is_stateful = workloads_with_volumes.contains(&NamespacedName::from(workload));
             workloads.push(DesiredWorkload {
                 stateful_replicas: usize::from(is_stateful),
                 ..desired_workload(workload, org_name)
@@ -144,13 +144,13 @@ fn desired_workloads(
     workloads
 }
 
-fn scaled_down_chaincode_servers(network: &Network) -> BTreeSet<Key> {
+fn scaled_down_chaincode_servers(network: &Network) -> BTreeSet<NamespacedName> {
     network
         .orgs
         .iter()
         .flat_map(|org| &org.chaincode_servers)
         .filter(|server| server.replicas == 0)
-        .map(|server| Key::from(&server.workload))
+        .map(|server| NamespacedName::from(&server.workload))
         .collect()
 }
 
@@ -205,7 +205,7 @@ fn desired_channel(
         consenters: consenters
             .iter()
             .filter_map(|consenter| consenter.local_node_id())
-            .map(|id| Key::from(&network.node(id).workload))
+            .map(|id| NamespacedName::from(&network.node(id).workload))
             .collect(),
         chaincodes,
         created_by: channel.created_by,
@@ -309,7 +309,7 @@ fn desired_node(
         .iter()
         .filter(|channel| org_joins_channel(network, node.id.org(), channel));
     DesiredNode {
-        key: Key::from(&node.workload),
+        key: NamespacedName::from(&node.workload),
         role: node.role,
         org: org_name.to_owned(),
         msp_id: node.msp_id.clone(),
@@ -358,7 +358,9 @@ fn desired_chaincode(
         init_arguments: chaincode.init_arguments.clone(),
         upgrade_arguments: chaincode.upgrade_arguments.clone(),
         orgs: orgs.map(|org| org.msp_id.clone()).collect(),
-        servers: servers.map(|server| Key::from(&server.workload)).collect(),
+        servers: servers
+            .map(|server| NamespacedName::from(&server.workload))
+            .collect(),
         place: chaincode.place.clone(),
     }
 }

@@ -3,7 +3,7 @@
 
 use super::{Desired, PlanFacts, SettingDigests};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_channel::WantedConfig;
+use fabkube_channel::DesiredConfig;
 use fabkube_diagnostics::Place;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ const FORMAT_VERSION: u64 = 2;
 #[derive(Clone, Debug, Default)]
 pub struct Payload {
     /// The configuration of each channel as the files define it, by channel name.
-    pub configs: BTreeMap<String, WantedConfig>,
+    pub configs: BTreeMap<String, DesiredConfig>,
     /// Each channel's genesis block, or the `ConfigUpdate` that creates the channel, by channel
     /// name.
     pub genesis_artifacts: BTreeMap<String, Vec<u8>>,
@@ -105,7 +105,7 @@ impl AgentBundle {
         let configs = decode_base64_values(json.configs)?
             .into_iter()
             .map(|(channel, bytes)| {
-                let config = WantedConfig::read(&bytes, &Place::default())?;
+                let config = DesiredConfig::read(&bytes, &Place::default())?;
                 Some((channel, config))
             });
         let payload = Payload {

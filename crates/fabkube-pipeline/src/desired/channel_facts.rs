@@ -1,7 +1,7 @@
 //! The facts that a plan needs about each channel, computed from a bundle.
 
 use super::{Bundle, Digests};
-use fabkube_channel::{ChannelSettings, Comparison, RunningConfig, WantedConfig};
+use fabkube_channel::{ChannelSettings, Comparison, DesiredConfig, RunningConfig};
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::CreatedBy;
 use fabric_proto::common::Block;
@@ -42,8 +42,8 @@ impl Bundle {
             facts
                 .digests
                 .insert(name.clone(), Digests::new(channel, self));
-            let wanted_config = self.payload.configs.get(name);
-            if wanted_config.is_some_and(WantedConfig::is_followed) {
+            let desired_config = self.payload.configs.get(name);
+            if desired_config.is_some_and(DesiredConfig::is_followed) {
                 facts.followed.insert(name.clone());
             }
 
@@ -62,8 +62,8 @@ impl Bundle {
                     .unwrap_or_default()
                     .data_hash(),
                 settings: genesis_config.settings(),
-                comparison: wanted_config
-                    .and_then(|wanted_config| genesis_config.compare(wanted_config).ok()),
+                comparison: desired_config
+                    .and_then(|desired_config| genesis_config.compare(desired_config).ok()),
             };
             facts.genesis.insert(name.clone(), genesis);
         }

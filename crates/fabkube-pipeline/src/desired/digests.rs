@@ -4,7 +4,7 @@
 //! same digests to the cluster: the scripts, the operator or `apply`.
 
 use super::{Bundle, Desired, DesiredChaincode, DesiredChannel, OrgPackages, digest};
-use fabkube_channel::{WantedConfig, consenter_identities, definition_digest, definition_json};
+use fabkube_channel::{DesiredConfig, consenter_identities, definition_digest, definition_json};
 use fabkube_network::{CreatedBy, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -92,7 +92,7 @@ impl Digests {
         self.0.insert(subject, value);
     }
 
-    fn add_config(&mut self, config: &WantedConfig, channel: &DesiredChannel, desired: &Desired) {
+    fn add_config(&mut self, config: &DesiredConfig, channel: &DesiredChannel, desired: &Desired) {
         for (subject, value) in config.texts_by_subject() {
             self.add(&subject, &value);
         }

@@ -1,6 +1,6 @@
 //! The facts that only a plan needs. They come from a build of the project, or from a bundle.
 
-use super::{DesiredNode, DesiredOrg, Key};
+use super::{DesiredNode, DesiredOrg, NamespacedName};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,16 +17,16 @@ pub struct PlanFacts {
     /// The names of the orgs that have revoked their own administrator.
     pub locked_out_orgs: BTreeSet<String>,
     /// The fingerprint of each node's signing key, by [`DesiredNode::key`].
-    #[serde(with = "super::key::by_qualified_name")]
-    pub signing_keys: BTreeMap<Key, String>,
+    #[serde(with = "super::namespaced_name::by_qualified_name")]
+    pub signing_keys: BTreeMap<NamespacedName, String>,
     /// The nodes that have a revoked certificate, current or old.
-    pub nodes_with_revoked_key: BTreeSet<Key>,
+    pub nodes_with_revoked_key: BTreeSet<NamespacedName>,
     /// The [`super::digest`] of the certificate in each Secret, by node and by the Secret's name.
-    #[serde(with = "super::key::by_qualified_name", rename = "secrets")]
-    pub certificate_digests: BTreeMap<Key, BTreeMap<String, String>>,
+    #[serde(with = "super::namespaced_name::by_qualified_name", rename = "secrets")]
+    pub certificate_digests: BTreeMap<NamespacedName, BTreeMap<String, String>>,
     /// The IDs of the chaincode packages that each peer installs, by [`DesiredNode::key`].
-    #[serde(with = "super::key::by_qualified_name")]
-    pub installs: BTreeMap<Key, Vec<String>>,
+    #[serde(with = "super::namespaced_name::by_qualified_name")]
+    pub installs: BTreeMap<NamespacedName, Vec<String>>,
     /// The IDs of the orgs' chaincode packages, by channel name and then by chaincode name.
     pub packages: BTreeMap<String, BTreeMap<String, OrgPackages>>,
     /// The name of the system channel, if the lock file has one but the user's files no longer do.

@@ -13,7 +13,7 @@ mod bundle;
 mod channel_facts;
 mod digests;
 mod facts;
-mod key;
+mod namespaced_name;
 mod mark;
 mod project;
 mod settings;
@@ -27,8 +27,8 @@ pub use project::{CertificateValidity, DesiredVolume, ProjectFacts};
 pub use settings::{SettingDigests, WorkloadSettings};
 
 pub use build::org_joins_channel;
-pub use key::{Key, ObjectKey};
 pub use mark::VolumeMark;
+pub use namespaced_name::{NamespacedName, ObjectKey};
 
 use fabkube_diagnostics::Place;
 use fabkube_network::{
@@ -76,7 +76,7 @@ pub struct DesiredOrg {
     pub admin: String,
     /// The Secret with the org's root certificates.
     #[serde(rename = "secret")]
-    pub msp_secret: Key,
+    pub msp_secret: NamespacedName,
     /// The key fingerprints of the org's CAs and TLS CAs; empty if the project has none yet.
     #[serde(rename = "authorities")]
     pub ca_fingerprints: BTreeSet<String>,
@@ -127,7 +127,7 @@ impl DesiredOrg {
 #[serde(rename_all = "camelCase")]
 pub struct DesiredWorkload {
     /// The namespace and name of the StatefulSet or Deployment.
-    pub key: Key,
+    pub key: NamespacedName,
     /// The image of the main container; empty if a patch may have changed it.
     pub image: String,
     /// The [`DesiredOrg::name`] of the workload's org; empty for Kafka, ZooKeeper and operators.
@@ -180,7 +180,7 @@ impl DesiredWorkload {
 #[serde(rename_all = "camelCase")]
 pub struct DesiredNode {
     /// The namespace and name of the node's StatefulSet.
-    pub key: Key,
+    pub key: NamespacedName,
     pub role: Role,
     /// The [`DesiredOrg::name`] of the node's org.
     pub org: String,
@@ -213,8 +213,8 @@ pub enum CouchDbLocation {
 
 impl DesiredNode {
     /// The only pod of the node's StatefulSet.
-    pub fn pod(&self) -> Key {
-        Key::new(&self.key.namespace, &format!("{}-0", self.key))
+    pub fn pod(&self) -> NamespacedName {
+        NamespacedName::new(&self.key.namespace, &format!("{}-0", self.key))
     }
 }
 
@@ -250,7 +250,7 @@ pub struct DesiredChannel {
     pub name: String,
     /// The project's orderers that the channel's profile lists as consenters. Empty for Solo and
     /// Kafka, and if the channel inherits its consenters.
-    pub consenters: Vec<Key>,
+    pub consenters: Vec<NamespacedName>,
     pub chaincodes: Vec<DesiredChaincode>,
     pub created_by: CreatedBy,
     pub is_bft: bool,
@@ -285,7 +285,7 @@ pub struct DesiredChaincode {
     /// The MSP IDs of the orgs whose peers run the chaincode.
     pub orgs: Vec<String>,
     /// The workloads of the chaincode servers that run this version; empty if it has no servers.
-    pub servers: BTreeSet<Key>,
+    pub servers: BTreeSet<NamespacedName>,
     /// Where the user's files define the chaincode, for messages; empty if read from a bundle.
     #[serde(skip)]
     pub place: Place,
@@ -307,7 +307,7 @@ impl Desired {
     }
 
     /// The peer or the orderer with this key.
-    pub fn node(&self, key: &Key) -> Option<&DesiredNode> {
+    pub fn node(&self, key: &NamespacedName) -> Option<&DesiredNode> {
         self.nodes.iter().find(|node| node.key == *key)
     }
 

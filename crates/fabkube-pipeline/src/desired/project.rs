@@ -1,6 +1,6 @@
 //! What only the user's machine knows about a network.
 
-use super::{Desired, Key};
+use super::{Desired, NamespacedName};
 use fabkube_channel::OwnOrg;
 use fabkube_crypto::{EntryRole, Wallet};
 use fabkube_network::{Channel, Network, Storage, Workload, backup, names};
@@ -22,11 +22,11 @@ pub struct ProjectFacts {
     /// The namespaces that the files name only for redirections to partners.
     pub partner_namespaces: BTreeSet<String>,
     /// The administrators' Secrets, if `render` may print them for Jobs.
-    pub job_secrets: BTreeSet<Key>,
+    pub job_secrets: BTreeSet<NamespacedName>,
     /// The name of the volume claim that stores backups; `None` if they are stored elsewhere.
     pub backup_claim: Option<String>,
     /// The CronJob of scheduled backups; `None` if they have no schedule.
-    pub backup_cron_job: Option<Key>,
+    pub backup_cron_job: Option<NamespacedName>,
     /// The references of the images that `chaincode build` provides.
     pub built_images: BTreeSet<String>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
@@ -37,7 +37,7 @@ pub struct ProjectFacts {
 #[derive(Clone, Debug)]
 pub struct DesiredVolume {
     /// The namespace and name of the StatefulSet.
-    pub workload: Key,
+    pub workload: NamespacedName,
     /// The name of the volume's claim template, such as `data`.
     pub name: &'static str,
     pub storage: Storage,
@@ -91,7 +91,7 @@ impl ProjectFacts {
             },
             backup_cron_job: network
                 .scheduled_backup_agent()
-                .map(|agent| Key::from(&agent.workload)),
+                .map(|agent| NamespacedName::from(&agent.workload)),
             built_images: network
                 .servers_with_builds()
                 .map(|server| server.image.reference.clone())
@@ -175,12 +175,12 @@ pub(super) fn desired_volumes(network: &Network) -> Vec<DesiredVolume> {
 }
 
 /// The Secrets with the MSP and the TLS keys of each org's administrator; empty without Jobs.
-fn job_secrets(network: &Network) -> BTreeSet<Key> {
+fn job_secrets(network: &Network) -> BTreeSet<NamespacedName> {
     let mut secrets = BTreeSet::new();
     if network.agents.has_jobs {
         for org in &network.orgs {
-            secrets.insert(Key::new(&org.namespace, &org.secrets.admin_msp));
-            secrets.insert(Key::new(&org.namespace, &org.secrets.admin_tls));
+            secrets.insert(NamespacedName::new(&org.namespace, &org.secrets.admin_msp));
+            secrets.insert(NamespacedName::new(&org.namespace, &org.secrets.admin_tls));
         }
     }
     secrets

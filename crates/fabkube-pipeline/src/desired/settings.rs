@@ -1,6 +1,6 @@
 //! Shows whether the manifest of a workload was applied, even if other tools have added to it.
 
-use super::{Desired, Key};
+use super::{Desired, NamespacedName};
 use fabkube_network::names;
 use fabkube_render::Manifest;
 use fabkube_yaml::Value;
@@ -14,8 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct SettingDigests {
     /// The digests of the settings in each workload's manifest, by workload. A workload without an
     /// entry is not compared.
-    #[serde(with = "super::key::by_qualified_name")]
-    pub by_workload: BTreeMap<Key, BTreeSet<String>>,
+    #[serde(with = "super::namespaced_name::by_qualified_name")]
+    pub by_workload: BTreeMap<NamespacedName, BTreeSet<String>>,
 }
 
 impl SettingDigests {
@@ -24,7 +24,7 @@ impl SettingDigests {
         let mut workload_objects = BTreeMap::new();
         for object in objects.iter().filter(|object| object.is_workload()) {
             let namespace = object.namespace.as_deref().unwrap_or_default();
-            workload_objects.insert(Key::new(namespace, &object.name), object);
+            workload_objects.insert(NamespacedName::new(namespace, &object.name), object);
         }
 
         let mut by_workload = BTreeMap::new();
@@ -42,7 +42,7 @@ impl SettingDigests {
 
     /// Whether a workload with the `observed` digests has all the settings of its manifest. Also
     /// true for a workload that is not compared.
-    pub fn are_applied(&self, workload: &Key, observed: &BTreeSet<String>) -> bool {
+    pub fn are_applied(&self, workload: &NamespacedName, observed: &BTreeSet<String>) -> bool {
         self.by_workload
             .get(workload)
             .is_none_or(|expected| expected.is_subset(observed))

@@ -14,7 +14,7 @@ use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, Key};
+use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, NamespacedName};
 use fabric_client::symptom::Symptom;
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Damage {
     Node {
-        node: Key,
+        node: NamespacedName,
         fault: NodeFault,
         /// The log lines or the error message in which the node reports the fault. Can be empty.
         details: Vec<String>,
@@ -40,10 +40,10 @@ pub enum Damage {
     LostQuorum {
         channel: String,
         /// The consenters that have no ledger of the channel.
-        empty_consenters: Vec<Key>,
+        empty_consenters: Vec<NamespacedName>,
         /// The orderer whose ledger can be copied to the others. `None` if there is no such
         /// orderer.
-        survivor: Option<Key>,
+        survivor: Option<NamespacedName>,
     },
 }
 
@@ -344,7 +344,7 @@ impl Damage {
     }
 
     /// Whether the node `key` is the damaged one.
-    pub fn is_at_node(&self, key: &Key) -> bool {
+    pub fn is_at_node(&self, key: &NamespacedName) -> bool {
         matches!(self, Self::Node { node, .. } if node == key)
     }
 
@@ -354,7 +354,7 @@ impl Damage {
     }
 
     /// Whether the node `key` is the damaged one, or is an empty consenter of a lost quorum.
-    pub fn concerns(&self, key: &Key) -> bool {
+    pub fn concerns(&self, key: &NamespacedName) -> bool {
         match self {
             Self::LostQuorum {
                 empty_consenters, ..

@@ -3,7 +3,7 @@
 use crate::history;
 use fabkube_crypto::Certificate;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
@@ -12,14 +12,14 @@ use time::OffsetDateTime;
 pub struct ClusterActivity {
     /// The kind and key of each Secret or ConfigMap that pods must mount
     /// ([`super::ObservedWorkload::mounts`]), but that is known not to exist.
-    pub missing_mounts: BTreeSet<(&'static str, Key)>,
+    pub missing_mounts: BTreeSet<(&'static str, NamespacedName)>,
     /// A description of the run that holds the Lease, by namespace.
     pub lease_holders: BTreeMap<String, String>,
     /// What the operator has last written into the history, by namespace.
     pub last_operator_runs: BTreeMap<String, history::HistoryEntry>,
     /// The pods with the network's labels, each with the name of its workload, or `None` if it
     /// belongs to no workload.
-    pub workload_by_pod: BTreeMap<Key, Option<String>>,
+    pub workload_by_pod: BTreeMap<NamespacedName, Option<String>>,
     /// The Job of the manifests that were applied last, by namespace.
     pub jobs: BTreeMap<String, ObservedJob>,
     /// The state of the scheduled backups; `None` if the files have no schedule.
@@ -28,7 +28,7 @@ pub struct ClusterActivity {
     pub unreadable_namespaces: BTreeMap<String, (String, Advice)>,
     /// The certificates in the network's Secrets, by namespace and common name. They are read only
     /// if a record has revocations.
-    pub certificates: BTreeMap<Key, Vec<Certificate>>,
+    pub certificates: BTreeMap<NamespacedName, Vec<Certificate>>,
 }
 
 /// What the cluster shows of the CronJob for backups.

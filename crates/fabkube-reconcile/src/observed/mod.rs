@@ -13,7 +13,7 @@ use crate::record::{PublishedSignature, Record};
 use fabkube_channel::{Comparison, ForeignRight, Membership, RunningConfig};
 use fabkube_diagnostics::Problem;
 use fabkube_network::{FabricVersion, names, parse_quantity};
-use fabkube_pipeline::desired::{self, Key, ObjectKey, ProjectFacts};
+use fabkube_pipeline::desired::{self, NamespacedName, ObjectKey, ProjectFacts};
 use fabric_client::symptom::FailedDial;
 use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,26 +25,26 @@ pub type QueryResult<T> = Result<T, fabric_client::Error>;
 #[derive(Clone, Debug, Default)]
 pub struct Observed {
     /// All workloads that fabkube has rendered into the network's namespaces, for any network.
-    pub workloads: BTreeMap<Key, ObservedWorkload>,
+    pub workloads: BTreeMap<NamespacedName, ObservedWorkload>,
     /// Why the workloads of a namespace could not be read, by namespace.
     pub forbidden_namespaces: BTreeMap<String, String>,
     /// Fingerprints of the CAs' keys in each org's Secret, by that Secret. A Secret that does not
     /// exist or cannot be read has no entry.
-    pub ca_fingerprints_by_secret: BTreeMap<Key, BTreeSet<String>>,
+    pub ca_fingerprints_by_secret: BTreeMap<NamespacedName, BTreeSet<String>>,
     /// The revoked certificates that each org's Secret lists, by that Secret.
-    pub revocations_by_secret: BTreeMap<Key, BTreeSet<String>>,
+    pub revocations_by_secret: BTreeMap<NamespacedName, BTreeSet<String>>,
     /// The answers of each node whose main container runs, by node.
-    pub nodes: BTreeMap<Key, ObservedNode>,
+    pub nodes: BTreeMap<NamespacedName, ObservedNode>,
     /// The channels that at least one node has, by name.
     pub channels: BTreeMap<String, ObservedChannel>,
     /// The nodes that may restart, and whose Secrets differ from the files or cannot be read. It is
     /// filled only if another tool applies the manifests.
-    pub nodes_with_outdated_secrets: BTreeSet<Key>,
+    pub nodes_with_outdated_secrets: BTreeSet<NamespacedName>,
     /// The Secrets of the nodes in [`Self::nodes_with_outdated_secrets`] that another controller
     /// owns. It is empty for agents, which keep waiting for such a controller.
-    pub stale_node_secrets: BTreeMap<Key, StaleSecret>,
+    pub stale_node_secrets: BTreeMap<NamespacedName, StaleSecret>,
     /// The nodes whose databases this run has emptied. The network itself does not show that.
-    pub emptied_databases: BTreeSet<Key>,
+    pub emptied_databases: BTreeSet<NamespacedName>,
     /// The network's objects, claims and records in Kubernetes. For the status, it has only
     /// [`Inventory::stopped_by_backup`], the records, digests and claims.
     pub inventory: Inventory,
@@ -58,12 +58,12 @@ pub struct Inventory {
     /// The state of each object that the files have, and of all others with the network's labels.
     pub objects: BTreeMap<ObjectKey, ObjectState>,
     /// All volume claims in the network's namespaces.
-    pub claims: BTreeMap<Key, Claim>,
+    pub claims: BTreeMap<NamespacedName, Claim>,
     /// The record of each channel, by channel name.
     pub records: BTreeMap<String, Record>,
     /// The digests of the files that were last deployed to each channel, by the ConfigMap that
     /// stores them. Each namespace has its own.
-    pub channel_digests: BTreeMap<Key, desired::Digests>,
+    pub channel_digests: BTreeMap<NamespacedName, desired::Digests>,
     /// The records of networks with other names in the same namespaces.
     pub foreign_records: Vec<Record>,
     /// The namespaces in which the network has records or other bookkeeping.
@@ -73,10 +73,10 @@ pub struct Inventory {
     pub signatures: Vec<PublishedSignature>,
     /// The checksums of the operators' bundles and of this run's bundle in the cluster, by bundle.
     /// They are read only if another tool applies the manifests.
-    pub bundle_checksums: BTreeMap<Key, String>,
+    pub bundle_checksums: BTreeMap<NamespacedName, String>,
     /// The StatefulSets that a backup has stopped, each with its revision after that. An entry has
     /// no meaning for any other revision, so none has to be removed.
-    pub stopped_by_backup: BTreeMap<Key, Revision>,
+    pub stopped_by_backup: BTreeMap<NamespacedName, Revision>,
 }
 
 impl Inventory {
@@ -231,7 +231,10 @@ impl Observed {
     }
 
     /// The network's peers and orderers that the files lack.
-    pub fn removed_nodes(&self, desired: &desired::Desired) -> impl Iterator<Item = &Key> {
+    pub fn removed_nodes(
+        &self,
+        desired: &desired::Desired,
+    ) -> impl Iterator<Item = &NamespacedName> {
         let desired_nodes: BTreeSet<_> = desired.nodes.iter().map(|node| &node.key).collect();
         self.workloads
             .iter()
@@ -260,7 +263,7 @@ impl Observed {
     }
 
     /// Whether a backup has stopped a StatefulSet, and nobody has changed it since.
-    pub fn is_stopped_by_backup(&self, key: &Key) -> bool {
+    pub fn is_stopped_by_backup(&self, key: &NamespacedName) -> bool {
         self.workloads.get(key).is_some_and(|workload| {
             workload.replicas == 0
                 && self.inventory.stopped_by_backup.get(key) == Some(&workload.revision)

@@ -1,7 +1,7 @@
 //! Secrets that another controller owns.
 
 use super::{ObjectState, Observed};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
 
 /// The object from which a controller creates a Secret, such as an ExternalSecret.
@@ -16,12 +16,12 @@ pub struct Controller {
 pub struct StaleSecret {
     pub controller: Controller,
     /// The workloads whose manifests read the Secret.
-    pub readers: BTreeSet<Key>,
+    pub readers: BTreeSet<NamespacedName>,
 }
 
 impl Observed {
     /// The stale Secrets that this run has seen, whoever applies the manifests.
-    pub fn stale_secrets(&self) -> impl Iterator<Item = (&Key, &StaleSecret)> {
+    pub fn stale_secrets(&self) -> impl Iterator<Item = (&NamespacedName, &StaleSecret)> {
         self.inventory
             .objects
             .iter()

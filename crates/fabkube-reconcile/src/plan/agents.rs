@@ -7,7 +7,7 @@ use crate::{Observed, RunScope};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
 
 /// The problem to report if a bundle in the cluster was rendered from other files, or if an agent
@@ -21,7 +21,7 @@ pub(super) fn bundle_mismatch_problem(scope: RunScope<'_>, observed: &Observed) 
     if let Some(agent_bundle) = scope.agent_bundle_key() {
         required_bundles.push(agent_bundle.clone());
         for namespace in &operator_namespaces {
-            required_bundles.push(Key::new(namespace, &operator_name));
+            required_bundles.push(NamespacedName::new(namespace, &operator_name));
         }
     }
 
@@ -89,7 +89,7 @@ impl Planner<'_> {
     /// Reduces a plan while the manifests of some workloads have not been applied: only other nodes
     /// are repaired, and none restarts. kubectl applies objects one by one, and can fail for some.
     fn restrict_until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
-        let counts_as_unapplied = |key: &Key| {
+        let counts_as_unapplied = |key: &NamespacedName| {
             if self.observed.workloads.contains_key(key) {
                 self.unapplied_workloads.contains(key)
             } else {

@@ -12,7 +12,9 @@ use crate::action::{Action, LifecycleCall, Step};
 use crate::hazard::{Harm, Hazard};
 use crate::record::RecordedApprovals;
 use fabkube_network::names;
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredNode, Digests, Key, NO_PACKAGE};
+use fabkube_pipeline::desired::{
+    DesiredChaincode, DesiredNode, Digests, NO_PACKAGE, NamespacedName,
+};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::BTreeMap;
 
@@ -266,7 +268,7 @@ impl<'a> Planner<'a> {
         self.observed
             .inventory
             .channel_digests
-            .get(&Key::new(&peer.key.namespace, &name))
+            .get(&NamespacedName::new(&peer.key.namespace, &name))
     }
 }
 

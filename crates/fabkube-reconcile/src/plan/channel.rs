@@ -7,7 +7,7 @@ use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::observed::{ObjectState, ObservedLedger};
 use crate::record::Record;
 use fabkube_network::{CreatedBy, Role};
-use fabkube_pipeline::desired::{DIGEST_FORMAT, DesiredNode, Key};
+use fabkube_pipeline::desired::{DIGEST_FORMAT, DesiredNode, NamespacedName};
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct ChannelsPlan<'a> {
     pub plan: Plan,
     /// The peers whose gateways know removed orderers, each with whether it can restart now.
-    pub gateway_restarts: BTreeMap<&'a Key, bool>,
+    pub gateway_restarts: BTreeMap<&'a NamespacedName, bool>,
     /// The orderers that have to restart for a new consensus type.
     pub migrating_orderers: Vec<&'a DesiredNode>,
     /// Whether the files lack a revocation that a record has.

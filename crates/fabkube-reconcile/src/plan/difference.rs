@@ -5,7 +5,7 @@ use crate::record::DifferenceOrigin;
 use fabkube_channel::{MspPart, Operation, Setting, SettingHazard, SettingKey, SettingPart};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_network::Rule;
-use fabkube_pipeline::desired::{DesiredNode, DesiredOrg, Key};
+use fabkube_pipeline::desired::{DesiredNode, DesiredOrg, NamespacedName};
 use std::collections::BTreeSet;
 
 /// A setting that differs between a channel's running configuration and the files.
@@ -193,11 +193,11 @@ pub(super) fn is_consenter_entry_for(key: &SettingKey, node: &DesiredNode) -> bo
 }
 
 /// The StatefulSet that an address names, if it is an address in the cluster.
-pub(super) fn workload_at(address: &str) -> Key {
+pub(super) fn workload_at(address: &str) -> NamespacedName {
     let mut labels = address.split('.');
     let name = labels.next().unwrap_or_default();
     let namespace = labels.next().unwrap_or_default();
-    Key::new(namespace, name)
+    NamespacedName::new(namespace, name)
 }
 
 /// The harm of overwriting the value `setting`, if somebody else may have changed it too.

@@ -5,7 +5,7 @@ use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Digests, Key};
+use fabkube_pipeline::desired::{Digests, NamespacedName};
 use std::collections::BTreeMap;
 
 impl<'a> Planner<'a> {
@@ -40,7 +40,10 @@ impl<'a> Planner<'a> {
         plan
     }
 
-    fn steps_to_mark_unfinished(&self, wanted_digests: &BTreeMap<Key, Digests>) -> Vec<Step> {
+    fn steps_to_mark_unfinished(
+        &self,
+        wanted_digests: &BTreeMap<NamespacedName, Digests>,
+    ) -> Vec<Step> {
         let managed_namespaces = self.scope.managed_namespaces();
         let mut marking_steps = Vec::new();
         for (key, old_digests) in &self.observed.inventory.channel_digests {
@@ -63,7 +66,7 @@ impl<'a> Planner<'a> {
 
     /// The digests that the cluster should have, by ConfigMap. Each namespace has those of the
     /// channels that its nodes join.
-    fn wanted_digests(&self) -> BTreeMap<Key, Digests> {
+    fn wanted_digests(&self) -> BTreeMap<NamespacedName, Digests> {
         let desired = self.desired;
         let mut digests_by_key = BTreeMap::new();
         for channel in &desired.channels {
@@ -77,7 +80,7 @@ impl<'a> Planner<'a> {
             let config_map_name = names::digests_config_map(&desired.name, &channel.name);
             for node in desired.nodes_of(channel) {
                 digests_by_key
-                    .entry(Key::new(&node.key.namespace, &config_map_name))
+                    .entry(NamespacedName::new(&node.key.namespace, &config_map_name))
                     .or_insert_with_key(|key| {
                         let stored_digests = self.observed.inventory.channel_digests.get(key);
                         file_digests.with_chaincode_versions_from(stored_digests)
@@ -122,7 +125,7 @@ fn changes_network(step: &Step) -> bool {
     )
 }
 
-fn write_digests_step(key: Key, digests: Digests) -> Step {
+fn write_digests_step(key: NamespacedName, digests: Digests) -> Step {
     let subject = key.qualified();
     Step::new(
         Action::WriteDigests { key, digests },

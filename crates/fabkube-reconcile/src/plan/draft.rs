@@ -5,7 +5,7 @@ use crate::damage::Damage;
 use crate::hazard::HazardId;
 use crate::record::Record;
 use fabkube_diagnostics::Problem;
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps that bring the network in line with the files, and the problems that are in the way.
@@ -127,7 +127,7 @@ pub(super) struct Draft<'a> {
     /// Whether peers still send transactions to orderers that the configuration no longer lists.
     pub has_stale_gateways: bool,
     /// The peers that must restart to forget removed orderers, each with whether it can do so now.
-    pub gateway_restarts: BTreeMap<&'a Key, bool>,
+    pub gateway_restarts: BTreeMap<&'a NamespacedName, bool>,
     /// The orderers that have to restart for a new consensus type.
     pub migrating_orderers: Vec<&'a DesiredNode>,
 }

@@ -10,7 +10,7 @@ use crate::unrecorded::{is_unrecorded, unrecorded_channel_problem};
 use fabkube_channel::{Comparison, Setting, SettingPart};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::{CreatedBy, JoinBy, Role};
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps by which orderers leave channels, and the channels that each peer has to leave.
@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Departures<'a> {
     pub plan: Plan,
     /// The names of the channels that each peer has to leave, by peer.
-    pub channels_to_leave: BTreeMap<&'a Key, Vec<String>>,
+    pub channels_to_leave: BTreeMap<&'a NamespacedName, Vec<String>>,
 }
 
 impl Departures<'_> {
@@ -346,7 +346,12 @@ impl<'a> Planner<'a> {
         is_created_by_this_run && !has_recorded_orderer
     }
 
-    fn snapshot_join_step(&self, peer: &DesiredNode, view: &ChannelView<'a>, source: &Key) -> Step {
+    fn snapshot_join_step(
+        &self,
+        peer: &DesiredNode,
+        view: &ChannelView<'a>,
+        source: &NamespacedName,
+    ) -> Step {
         let reason = format!("from a snapshot of {source}, which commits no blocks meanwhile");
         let mut step = self.join_step(peer, view, JoinSource::Snapshot(source.clone()));
         step.interrupts_clients = true;

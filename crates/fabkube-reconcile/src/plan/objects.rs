@@ -10,7 +10,7 @@ use crate::observed::{ObjectChange, ObjectState, PackageUse};
 use fabkube_channel::Setting;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::{JoinBy, Role, names, parse_quantity};
-use fabkube_pipeline::desired::{CouchDbLocation, Key, ObjectKey};
+use fabkube_pipeline::desired::{CouchDbLocation, NamespacedName, ObjectKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps for objects that differ from their manifests.
@@ -141,7 +141,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a peer fills another database from its blocks when it starts.
-    fn rebuilds_state(&self, peer: &Key) -> bool {
+    fn rebuilds_state(&self, peer: &NamespacedName) -> bool {
         self.desired.version.features().rebuild_empties_couchdb
             && self.desired.node(peer).is_some_and(|peer| {
                 peer.join_by != JoinBy::Snapshot && peer.couchdb != Some(CouchDbLocation::External)
@@ -159,7 +159,7 @@ impl<'a> Planner<'a> {
             .map(|volume| (&volume.workload, volume.name))
             .collect();
         let inventory = &self.observed.inventory;
-        let has_claim = |workload: &Key, template_name| {
+        let has_claim = |workload: &NamespacedName, template_name| {
             inventory
                 .claims
                 .contains_key(&workload.claim_for_template(template_name))
@@ -436,7 +436,7 @@ fn reason_not_to_apply(object: &ObjectKey, state: &ObjectState) -> Option<Proble
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
         ObjectState::NameTaken => {
-            let Key { namespace, name } = key;
+            let NamespacedName { namespace, name } = key;
             let message = format!(
                 "the address of another company's node would replace the {kind} \
                  `{namespace}/{name}`"
@@ -461,7 +461,7 @@ fn is_ended_by_other_steps(package_use: &PackageUse, views: &[ChannelView<'_>]) 
 }
 
 /// Refuses to delete an orderer that stays a consenter, because the channel would lose a vote.
-fn check_not_consenter(orderer: &Key, views: &[ChannelView<'_>], plan: &mut Plan) {
+fn check_not_consenter(orderer: &NamespacedName, views: &[ChannelView<'_>], plan: &mut Plan) {
     let service_dns_prefix = format!("{}.{}.", orderer.name, orderer.namespace);
     for view in views {
         let Some(comparison) = view.comparison else {

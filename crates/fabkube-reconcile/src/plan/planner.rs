@@ -3,7 +3,9 @@
 use crate::damage::{Damage, diagnose};
 use crate::observed::{ObjectChange, ObjectState, ObservedLedger, ObservedPod, PodState};
 use crate::{Observed, PlanInput, RunScope};
-use fabkube_pipeline::desired::{Desired, DesiredNode, DesiredWorkload, Key, ObjectKey, PlanFacts};
+use fabkube_pipeline::desired::{
+    Desired, DesiredNode, DesiredWorkload, NamespacedName, ObjectKey, PlanFacts,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The path prefix of the fields in a workload's pod template. Other fields, such as the workload's
@@ -18,13 +20,13 @@ pub(super) struct Planner<'a> {
     pub scope: RunScope<'a>,
     pub observed: &'a Observed,
     /// Workloads whose pod template is about to change.
-    pub changing_workloads: BTreeSet<&'a Key>,
+    pub changing_workloads: BTreeSet<&'a NamespacedName>,
     /// Workloads whose manifests others have not applied yet.
-    pub unapplied_workloads: BTreeSet<&'a Key>,
+    pub unapplied_workloads: BTreeSet<&'a NamespacedName>,
     /// Workloads that read a stale Secret.
-    pub stale_secret_readers: BTreeSet<&'a Key>,
+    pub stale_secret_readers: BTreeSet<&'a NamespacedName>,
     /// The workloads that do not run as the files say yet, by org.
-    pub starting_workloads: BTreeMap<&'a str, Vec<&'a Key>>,
+    pub starting_workloads: BTreeMap<&'a str, Vec<&'a NamespacedName>>,
     pub key_rotation: KeyRotation<'a>,
     pub damage: Vec<Damage>,
 }
@@ -34,7 +36,7 @@ pub(super) struct Planner<'a> {
 #[derive(Default)]
 pub(super) struct KeyRotation<'a> {
     /// The consenter whose key changes now. `None` if no key is due.
-    pub rotating_consenter: Option<&'a Key>,
+    pub rotating_consenter: Option<&'a NamespacedName>,
     /// Whether that consenter's change of key has begun, or its pod is not ready, so that waiting
     /// helps nobody.
     pub is_consenter_disrupted: bool,
@@ -237,7 +239,10 @@ impl<'a> Planner<'a> {
     }
 }
 
-fn workloads_with_changed_pods<'a>(scope: RunScope<'a>, observed: &Observed) -> BTreeSet<&'a Key> {
+fn workloads_with_changed_pods<'a>(
+    scope: RunScope<'a>,
+    observed: &Observed,
+) -> BTreeSet<&'a NamespacedName> {
     let mut workloads = BTreeSet::new();
     for object in scope.objects() {
         let changes_pod_template = match observed.inventory.objects.get(object) {
@@ -253,8 +258,11 @@ fn workloads_with_changed_pods<'a>(scope: RunScope<'a>, observed: &Observed) -> 
     workloads
 }
 
-fn unapplied_workloads<'a>(input: &'a PlanInput, observed: &Observed) -> BTreeSet<&'a Key> {
-    let has_outdated_settings = |key: &Key| {
+fn unapplied_workloads<'a>(
+    input: &'a PlanInput,
+    observed: &Observed,
+) -> BTreeSet<&'a NamespacedName> {
+    let has_outdated_settings = |key: &NamespacedName| {
         observed
             .workloads
             .get(key)

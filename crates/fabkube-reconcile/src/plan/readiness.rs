@@ -4,7 +4,7 @@ use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, Effect, Step};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
@@ -84,7 +84,7 @@ impl Planner<'_> {
 
     /// The companies whose orderers a peer's channel waits for. A new peer cannot catch up without
     /// them, so it does not become ready.
-    fn orgs_awaited_by(&self, workload: &Key, earlier_plan: &Plan) -> Vec<String> {
+    fn orgs_awaited_by(&self, workload: &NamespacedName, earlier_plan: &Plan) -> Vec<String> {
         let peer = self
             .desired
             .node(workload)

@@ -9,7 +9,7 @@ use crate::hazard::Harm;
 use crate::observed::{ObservedLedger, PodState, Runnable};
 use crate::quorum::Vote;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Why nodes restart, besides old settings.
@@ -17,9 +17,9 @@ pub(super) struct RestartReasons<'a> {
     /// The orderers that get a new consensus type. They restart together, whatever the quorum.
     pub migrating_orderers: Vec<&'a DesiredNode>,
     /// The peers whose gateways know removed orderers, and whether they can restart now.
-    pub gateway_restarts: BTreeMap<&'a Key, bool>,
+    pub gateway_restarts: BTreeMap<&'a NamespacedName, bool>,
     /// The channels that each peer has to leave.
-    pub channels_to_leave: BTreeMap<&'a Key, Vec<String>>,
+    pub channels_to_leave: BTreeMap<&'a NamespacedName, Vec<String>>,
     /// Whether a new pod would not get the right objects yet.
     pub awaits_objects: bool,
 }

@@ -9,12 +9,12 @@ use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeMap;
 
 impl Planner<'_> {
     /// Whether a workload reads a Secret that does not have the data of the files yet.
-    pub(super) fn awaits_secret(&self, workload: &Key) -> bool {
+    pub(super) fn awaits_secret(&self, workload: &NamespacedName) -> bool {
         self.stale_secret_readers.contains(workload)
             || self.observed.nodes_with_outdated_secrets.contains(workload)
     }
@@ -60,7 +60,7 @@ impl Planner<'_> {
     }
 
     /// Whether a Secret belongs to a consenter whose turn for a new key has not come.
-    fn must_keep_old_key(&self, secret: &Key) -> bool {
+    fn must_keep_old_key(&self, secret: &NamespacedName) -> bool {
         self.key_rotation.held_back_nodes.iter().any(|node| {
             node.role == Role::Orderer
                 && self.key_rotation.awaits_turn(node)
@@ -75,7 +75,10 @@ impl Planner<'_> {
 
 /// How to update these Secrets. `show_only_args` has the options with which `render` prints only
 /// them, or is empty if it may print all.
-fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, show_only_args: &str) -> Advice {
+fn update_secrets_help(
+    secrets: &BTreeMap<&NamespacedName, &Controller>,
+    show_only_args: &str,
+) -> Advice {
     let render_command =
         |secrets_mode| command::fabkube(format!("render --secrets {secrets_mode}{show_only_args}"));
     let mut external_secrets = BTreeMap::<_, Vec<_>>::new();

@@ -9,7 +9,7 @@ use crate::owner::{VolumeOwner, recreate_network_help};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, Key};
+use fabkube_pipeline::desired::{Desired, NamespacedName};
 use std::slice;
 
 pub(super) const MAX_REASON_CHARS: usize = 400;
@@ -94,7 +94,7 @@ impl<'a> Diagnosis<'a> {
                 continue;
             };
 
-            let workload_key = Key::new(&pod.namespace, workload_name);
+            let workload_key = NamespacedName::new(&pod.namespace, workload_name);
             // Nodes that are missing from the files are reported separately.
             let is_node = self
                 .observed
@@ -211,7 +211,7 @@ impl<'a> Diagnosis<'a> {
         namespace: &str,
     ) -> Option<&'a HistoryEntry> {
         let entry = self.observed.activity.last_operator_runs.get(namespace)?;
-        let key = Key::new(namespace, &names::operator(&self.desired.name));
+        let key = NamespacedName::new(namespace, &names::operator(&self.desired.name));
         let workload = self.observed.workloads.get(&key)?;
         let is_from_current_pod = workload.pods.iter().any(|pod| pod.name == entry.who);
         (entry.reason.is_some() && is_from_current_pod).then_some(entry)
@@ -222,7 +222,7 @@ impl<'a> Diagnosis<'a> {
             return;
         };
 
-        let operator_key = Key::new(namespace, &names::operator(&self.desired.name));
+        let operator_key = NamespacedName::new(namespace, &names::operator(&self.desired.name));
         let logs_command = command::logs("operator");
         let finding = match run.outcome {
             RunOutcome::Blocked => Cause::OperatorBlocked.finding(

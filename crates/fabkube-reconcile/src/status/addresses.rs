@@ -3,7 +3,7 @@
 use super::{Diagnosis, Finding};
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::{Role, addresses};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabric_client::symptom::FailedDial;
 use std::slice;
 
@@ -12,7 +12,7 @@ impl Diagnosis<'_> {
     /// host of an orderer. Otherwise returns it unchanged.
     pub(super) fn blame_unreachable_host_if_any<'k>(
         &self,
-        nodes: impl IntoIterator<Item = &'k Key>,
+        nodes: impl IntoIterator<Item = &'k NamespacedName>,
         finding: Finding,
     ) -> Finding {
         // An unresolved host is preferred, since its remedy is the more precise one.

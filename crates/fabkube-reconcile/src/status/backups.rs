@@ -6,7 +6,7 @@ use crate::observed::{JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::backup::overdue_after;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use std::slice;
 use time::OffsetDateTime;
 
@@ -49,7 +49,7 @@ impl Diagnosis<'_> {
 
 /// The deployed CronJob for backups, with its runs.
 struct BackupRuns<'a> {
-    key: &'a Key,
+    key: &'a NamespacedName,
     cron_job: &'a ObservedCronJob,
 }
 

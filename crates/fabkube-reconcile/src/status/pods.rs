@@ -5,7 +5,7 @@ use crate::observed::{ObservedPod, PodState};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::ImageBuild;
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_project::sources::PORT;
 use std::collections::BTreeMap;
 
@@ -61,7 +61,7 @@ fn lacks_volume_permission(pod: &ObservedPod) -> bool {
 
 impl Diagnosis<'_> {
     /// The problem of a pod of the workload `key`, if it has one.
-    pub(super) fn pod_finding(&self, key: &Key, pod: &ObservedPod) -> Option<Finding> {
+    pub(super) fn pod_finding(&self, key: &NamespacedName, pod: &ObservedPod) -> Option<Finding> {
         let kubectl_for_pod =
             |verb: &str| command::kubectl_in(&key.namespace, &format!("{verb} {}", pod.name));
         let apply_command = command::apply();
@@ -142,7 +142,7 @@ impl Diagnosis<'_> {
 
     fn crash_finding(
         &self,
-        key: &Key,
+        key: &NamespacedName,
         pod: &ObservedPod,
         container: &str,
         exit_code: i32,
@@ -178,7 +178,7 @@ impl Diagnosis<'_> {
     }
 
     /// The advice for a crash whose cause only the log shows.
-    fn help_for_crash(&self, key: &Key, logs: &command::SuggestedCommand) -> Advice {
+    fn help_for_crash(&self, key: &NamespacedName, logs: &command::SuggestedCommand) -> Advice {
         let mut help = advice!(
             "correct what its log reports ({}), and run {}",
             *logs,
@@ -208,7 +208,7 @@ impl Diagnosis<'_> {
         Cause::Crashing.finding(message, help)
     }
 
-    fn is_chaincode_server(&self, key: &Key) -> bool {
+    fn is_chaincode_server(&self, key: &NamespacedName) -> bool {
         self.desired
             .chaincodes()
             .any(|chaincode| chaincode.servers.contains(key))

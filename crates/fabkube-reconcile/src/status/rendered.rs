@@ -8,7 +8,7 @@ use crate::observed::JobState;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, DesiredChannel, Digests, Key, SettingDigests};
+use fabkube_pipeline::desired::{Desired, DesiredChannel, Digests, NamespacedName, SettingDigests};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The files as `render` prints them, for a status that waits until the network has them.
@@ -148,7 +148,7 @@ fn was_deployed_from_other_files(
     };
     let config_map_name = names::digests_config_map(&rendered.desired.name, &channel.name);
     rendered.desired.nodes_of(channel).any(|node| {
-        let key = Key::new(&node.key.namespace, &config_map_name);
+        let key = NamespacedName::new(&node.key.namespace, &config_map_name);
         let Some(stored_digests) = observed.inventory.channel_digests.get(&key) else {
             return false;
         };
@@ -165,7 +165,7 @@ fn is_from_replaced_manifests(
     rendered: &RenderedFiles,
     observed: &Observed,
 ) -> bool {
-    let has_other_settings = |key: &Key| {
+    let has_other_settings = |key: &NamespacedName| {
         observed.workloads.get(key).is_some_and(|workload| {
             !rendered
                 .settings

@@ -282,7 +282,7 @@ impl Diagnosis<'_> {
         findings
     }
 
-    fn scaled_to_zero_finding(&self, key: &desired::Key) -> Finding {
+    fn scaled_to_zero_finding(&self, key: &desired::NamespacedName) -> Finding {
         let apply_help = advice!("run {}", command::apply());
         if !self.observed.is_stopped_by_backup(key) {
             return Cause::NotRunning.finding("scaled to 0 pods", apply_help);

@@ -9,7 +9,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
-use fabkube_deploy::controller::{Live, Teardown, VolumeFate};
+use fabkube_deploy::controller::{NetworkClient, Teardown, VolumeFate};
 use fabkube_diagnostics::words::{count, list_all};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_pipeline::desired::ProjectFacts;
@@ -37,7 +37,7 @@ pub(crate) struct Args {
 /// Warns of each namespace in the lock file that the project no longer names, because the network
 /// may still run there.
 fn warn_of_other_rendered_namespaces(
-    live: &Live,
+    live: &NetworkClient,
     teardown: &Teardown,
     project_args: &ProjectArgs,
 ) -> anyhow::Result<()> {
@@ -63,7 +63,7 @@ fn warn_of_other_rendered_namespaces(
     Ok(())
 }
 
-fn remove_ledger_cache(live: &Live) {
+fn remove_ledger_cache(live: &NetworkClient) {
     // The network is gone, so a failure does not matter.
     if let Ok(cache) = ledger::cache_dir(live) {
         let whole_cache = Path::new("");
@@ -78,7 +78,7 @@ impl Args {
         self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
-                let live = Live::new(
+                let live = NetworkClient::new(
                     desired,
                     ProjectFacts::new(&network, &wallets),
                     wallets,
@@ -89,7 +89,11 @@ impl Args {
             })
     }
 
-    async fn destroy(&self, live: &Live, project_args: &ProjectArgs) -> anyhow::Result<()> {
+    async fn destroy(
+        &self,
+        live: &NetworkClient,
+        project_args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
         let network_name = &live.desired.name;
         let volume_fate = if self.delete_volumes {
             VolumeFate::Delete
@@ -175,7 +179,7 @@ impl Args {
 
     async fn destroy_unless_interrupted(
         &self,
-        live: &Live,
+        live: &NetworkClient,
         teardown: &Teardown,
         volume_fate: VolumeFate,
     ) -> anyhow::Result<()> {

@@ -9,7 +9,7 @@ use crate::cli::template_args::TemplateArgs;
 use fabkube_deploy::DeployTarget;
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem, Stop};
-use fabkube_pipeline::desired::Key;
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::RunScope;
 use std::time::Duration;
 
@@ -72,7 +72,7 @@ impl Args {
 
     /// The node that the argument `NODE` names; `None` without that argument. Fails if the run
     /// manages no such node.
-    fn selected_node(&self, scope: RunScope<'_>) -> Result<Option<Key>, Stop> {
+    fn selected_node(&self, scope: RunScope<'_>) -> Result<Option<NamespacedName>, Stop> {
         let Some(name) = &self.node else {
             return Ok(None);
         };

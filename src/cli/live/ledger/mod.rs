@@ -11,7 +11,7 @@ use crate::cli::terminal::one_line;
 use crate::cli::{print, report};
 use anyhow::{anyhow, bail};
 use clap::Subcommand;
-use fabkube_deploy::controller::{Caller, Live};
+use fabkube_deploy::controller::{Caller, NetworkClient};
 use fabkube_deploy::world_state::KeySelection;
 use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
 use fabkube_explorer::ledger::{self, LedgerBrowser, LedgerIndex, Peers, Summary};
@@ -360,7 +360,7 @@ pub(super) fn open_ledger(caller: Caller) -> anyhow::Result<LedgerBrowser<Peers>
 }
 
 /// The folder with the indexes of a network's ledgers, in the user's cache.
-pub(super) fn cache_dir(live: &Live) -> anyhow::Result<Dir> {
+pub(super) fn cache_dir(live: &NetworkClient) -> anyhow::Result<Dir> {
     let cache_home = std::env::var_os("XDG_CACHE_HOME")
         .map(PathBuf::from)
         .filter(|path| path.is_absolute())

@@ -14,7 +14,7 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
-use fabkube_deploy::controller::Live;
+use fabkube_deploy::controller::NetworkClient;
 use fabkube_diagnostics::Stop;
 use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::clock;
@@ -54,7 +54,7 @@ pub(crate) struct Args {
 
 /// Computes the status of one network, as often as needed.
 struct Monitor {
-    live: Live,
+    live: NetworkClient,
     /// The rendered project, which the cluster must match before `--wait` ends. `None` without
     /// `--wait`.
     rendered_files: Option<RenderedFiles>,
@@ -88,7 +88,7 @@ impl Args {
             .access(&network)
             .run(project_args, async |cluster| {
                 let monitor = Monitor {
-                    live: Live::new(
+                    live: NetworkClient::new(
                         desired,
                         ProjectFacts::new(&network, &wallets),
                         wallets,
@@ -130,7 +130,7 @@ impl Args {
 /// Examines the running network once, and returns its status. The commands in its remedies have the
 /// user's options.
 pub(super) async fn fetch_status(
-    live: &Live,
+    live: &NetworkClient,
     reporter: &Reporter,
 ) -> Result<Status, fabkube_kubernetes::Error> {
     let observed = live.observe_for_status().await?;
@@ -215,7 +215,7 @@ impl Monitor {
                     && let Ok(desired) =
                         live_args::desired_network(project_args, &network, &wallets)
                 {
-                    self.live = Live::new(
+                    self.live = NetworkClient::new(
                         desired,
                         ProjectFacts::new(&network, &wallets),
                         wallets,

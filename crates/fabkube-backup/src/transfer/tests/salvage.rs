@@ -3,14 +3,14 @@
 use super::{Fixture, add_volume};
 use crate::plan::{BackupIndex, Flaw, FlawKind, RestoreTarget, SavedVolume};
 use crate::transfer::UnusableCopies::{self, Accept, Refuse};
-use fabkube_pipeline::desired::{DesiredWorkload, Key};
+use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName};
 use std::fs;
 
 const ALL_NODES: &str = "orderer0 peer0 peer1 ca0";
 
 fn workload(name: &str) -> DesiredWorkload {
     DesiredWorkload {
-        key: Key::new("fabric", name),
+        key: NamespacedName::new("fabric", name),
         org: "org".to_owned(),
         component: name.trim_end_matches(['0', '1']).to_owned(),
         stateful_replicas: 1,

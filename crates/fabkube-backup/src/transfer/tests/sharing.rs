@@ -82,7 +82,7 @@ async fn a_claim_with_the_same_name_does_not_hide_an_emptied_volume() {
     for (name, token) in [("daily-0", "full"), ("daily-1", "emptied")] {
         let pool = begin(store, name, production(store)).await;
         pool.record_volume(&data_claim(), token);
-        pool.record_volume(&Key::new("other", "data"), "unchanged");
+        pool.record_volume(&NamespacedName::new("other", "data"), "unchanged");
         commit(&pool, name, VolumeContent::default()).await.unwrap();
     }
 

@@ -21,7 +21,7 @@ const ASSUMED_IDENTITY_COUNT: usize = 8;
 /// The project's identities and endorsement policies, with which a channel's configuration is
 /// tried. It contains no secrets.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct TrialInputs {
+pub(crate) struct ValidationInputs {
     /// The project's nodes and users that act in the channel.
     #[prost(message, repeated, tag = "1")]
     pub identities: Vec<Identity>,

@@ -10,7 +10,7 @@ mod requirements;
 mod undo;
 
 pub(crate) use chaincodes::{capability_problems, chaincode_problems};
-pub(crate) use evaluator::{Identity, IdentityKind, TrialInputs};
+pub(crate) use evaluator::{Identity, IdentityKind, ValidationInputs};
 pub(crate) use requirements::{
     BATCH_TIMEOUT_DOUBT_KEY, DEFAULT_ENDORSEMENT_KEY_PREFIX, ENDPOINTS_DOUBT_KEY,
     SIGNED_SIZE_DOUBT_KEY, SLOW_ELECTION_DOUBT_KEY, max_bytes_doubt,
@@ -42,7 +42,7 @@ pub(crate) struct Objections {
 pub(crate) fn objections_to_change(
     before: &ConfigGroup,
     after: &ConfigGroup,
-    inputs: &TrialInputs,
+    inputs: &ValidationInputs,
 ) -> Objections {
     find_objections(Some(before), after, inputs, &OwnCertificates::default())
 }
@@ -52,7 +52,7 @@ pub(crate) fn objections_to_change(
 pub(crate) fn find_objections(
     old_root: Option<&ConfigGroup>,
     new_root: &ConfigGroup,
-    inputs: &TrialInputs,
+    inputs: &ValidationInputs,
     certificates: &OwnCertificates<'_>,
 ) -> Objections {
     let mut objections = Objections::default();

@@ -1,7 +1,7 @@
 //! What must be possible in a channel, and which policies and values decide that.
 
 use super::evaluator::{
-    Assumption, ChannelSigner, IdentityKind, PolicyEvaluator, TrialInputs,
+    Assumption, ChannelSigner, IdentityKind, PolicyEvaluator, ValidationInputs,
     satisfies_signature_policy,
 };
 use super::references::{absolute_policy_path, acl_policy, likely_mistakes};
@@ -68,7 +68,7 @@ pub(super) struct Requirement {
 /// The requirements of a configuration, with the worst failure first.
 pub(super) fn evaluate(
     evaluator: &PolicyEvaluator<'_>,
-    inputs: &TrialInputs,
+    inputs: &ValidationInputs,
     undo: &UpdateNeeds,
 ) -> Vec<Requirement> {
     let groups = &evaluator.root.groups;
@@ -508,7 +508,7 @@ impl Requirements<'_> {
 
     /// Requires that peers can endorse each chaincode, which is vital, and future ones, which is
     /// useful.
-    fn require_endorsements(&mut self, inputs: &TrialInputs) {
+    fn require_endorsements(&mut self, inputs: &ValidationInputs) {
         let evaluator = self.evaluator;
         let peer_signers = |assumption| evaluator.signers(&[IdentityKind::Peer], assumption);
         let root_path: &[&str] = &[];

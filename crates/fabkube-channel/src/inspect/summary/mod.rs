@@ -13,7 +13,8 @@ mod update;
 pub(crate) use facts::{ConsensusFact, content_facts, single_fact, value_facts};
 pub(crate) use omitted::undescribed_fields;
 pub(crate) use page::{json_bytes, short_digest};
-pub(crate) use policy::{format_policy, format_policy_in_full};
+pub use policy::format_policy;
+pub(crate) use policy::format_policy_in_full;
 pub(crate) use tree::ADMINS;
 
 use page::Page;

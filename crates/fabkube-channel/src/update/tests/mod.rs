@@ -5,7 +5,7 @@ mod kinds;
 mod reviews;
 
 use super::changes::{ChangeKind, ChangedElement};
-use crate::config::validation::{ChannelPlaces, TrialInputs};
+use crate::config::validation::{ChannelPlaces, ValidationInputs};
 use crate::config::{block, delta};
 use crate::testing::{
     application, block_of, codes, edit_consenters, group, orderer, public, reference_block,
@@ -60,7 +60,7 @@ pub(super) fn updates_of(
     let mut problems = Problems::new();
     let local = local_parts(network.channels.clone(), Some(current), &mut problems).unwrap();
     let encoding = EncodingInput::new(&network, public, AddressForm::AsWritten);
-    let updates = wanted_configs(encoding, local, &mut problems)
+    let updates = desired_configs(encoding, local, &mut problems)
         .and_then(|mut wanted| wanted.remove(0).into_target(current, &mut problems))
         .and_then(|target| current.updates_to(target, UpdateFormat::Bare, &mut problems));
     (updates, problems)
@@ -365,7 +365,7 @@ fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
     let target = super::current::TargetConfig {
         root_group: group,
         places: ChannelPlaces::default(),
-        trial_inputs: TrialInputs::default(),
+        validation_inputs: ValidationInputs::default(),
     };
     let mut problems = Problems::new();
     assert!(

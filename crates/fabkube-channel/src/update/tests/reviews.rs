@@ -243,7 +243,7 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
     let encoding = EncodingInput::new(network, material.public(), AddressForm::AsWritten);
     let problems = &mut Problems::new();
     let local = local_parts(network.channels.clone(), Some(&current), problems).unwrap();
-    let wanted = &wanted_configs(encoding, local, problems).unwrap()[0];
+    let wanted = &desired_configs(encoding, local, problems).unwrap()[0];
     let edit = Edit::State(ConsensusState::Maintenance);
     let update = current
         .encode_update(wanted, &edit, problems)

@@ -25,7 +25,7 @@ impl Executor<'_> {
     /// Installs the chaincode package with this ID on a peer. Succeeds if it is already installed.
     pub(super) async fn install(&self, node: &DesiredNode, package_id: &str) -> Result<(), Error> {
         let package = self
-            .deployment
+            .apply_inputs
             .payload
             .packages
             .get(package_id)

@@ -5,7 +5,7 @@ use crate::controller::NodeFailure;
 use crate::controller::ledger::{POLL_PERIOD, at_node};
 use fabkube_kubernetes::REQUEST_TIMEOUT;
 use fabkube_network::{Listener, Role};
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::action::JoinSource;
 use fabric_client::deliver::BlockPosition;
 use fabric_client::participation::Participation;
@@ -88,7 +88,7 @@ impl Executor<'_> {
     /// Fetches one block of a channel from a node, and returns its encoded bytes.
     async fn fetch_block(
         &self,
-        node: &Key,
+        node: &NamespacedName,
         channel: &str,
         position: BlockPosition,
     ) -> Result<Vec<u8>, Error> {
@@ -114,7 +114,7 @@ impl Executor<'_> {
     /// The encoded genesis block of a channel, or the update that creates it through the system
     /// channel. Fails if the payload has neither.
     pub(super) fn genesis_artifact(&self, channel: &str) -> Result<&[u8], Error> {
-        self.deployment
+        self.apply_inputs
             .payload
             .genesis_artifacts
             .get(channel)

@@ -10,12 +10,12 @@ mod updates;
 pub use proposals::ProposalHandler;
 
 use super::ledger::at_node;
-use super::{Deployment, Live};
+use super::{ApplyInputs, NetworkClient};
 use crate::controller::NodeFailure;
 use fabkube_crypto::Credentials;
 use fabkube_kubernetes::{Script, WriteMode};
 use fabkube_network::{Paths, Role};
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::action::{Action, Step, UpdateDelivery};
 use fabric_client::proposal::EndorsedTransaction;
@@ -62,9 +62,9 @@ impl Error {
 
 /// Runs the actions that were planned from one observation.
 pub struct Executor<'a> {
-    pub live: &'a Rc<Live>,
+    pub live: &'a Rc<NetworkClient>,
     /// The manifests, blocks and packages that actions send, and the administrators who sign them.
-    pub deployment: &'a Deployment,
+    pub apply_inputs: &'a ApplyInputs,
     /// The observation from which the steps were planned.
     pub observed: &'a Observed,
 }
@@ -73,7 +73,7 @@ impl Executor<'_> {
     /// Carries out one step, in the cluster or at the nodes.
     pub(super) async fn run(&self, step: &Step) -> Result<(), Error> {
         let cluster = &self.live.cluster;
-        let manifests = &self.deployment.manifests;
+        let manifests = &self.apply_inputs.manifests;
         match &step.action {
             Action::Apply(object) => cluster.apply(manifests, object).await?,
             Action::Recreate(object) => cluster.recreate(manifests, object).await?,
@@ -184,7 +184,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    fn node(&self, key: &Key) -> Result<&DesiredNode, Error> {
+    fn node(&self, key: &NamespacedName) -> Result<&DesiredNode, Error> {
         self.live
             .desired
             .node(key)
@@ -230,7 +230,11 @@ impl Executor<'_> {
 
     /// Scales a StatefulSet that a killed backup has left stopped back to `replicas` pods. The
     /// backup's helper pod may still hold its volumes.
-    async fn start_workload(&self, workload: &Key, replicas: usize) -> Result<(), Error> {
+    async fn start_workload(
+        &self,
+        workload: &NamespacedName,
+        replicas: usize,
+    ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let scope = self.live.scope();
@@ -324,7 +328,11 @@ fn ignore_already_exists<T>(
 }
 
 /// Describes a shell script to run in the main container of a peer's pod.
-fn peer_script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
+fn peer_script<'a>(
+    pod: &'a NamespacedName,
+    text: &'static str,
+    arguments: &'a [&'a str],
+) -> Script<'a> {
     Script {
         pod,
         container: Role::Peer.as_str(),

@@ -1,7 +1,7 @@
 //! Updates that need the signatures of other companies, and travel as files.
 
 use super::{Error, Executor};
-use crate::controller::{Deployment, Journal, Live};
+use crate::controller::{ApplyInputs, Journal, NetworkClient};
 use fabkube_channel::{ProposalState, RunningConfig, SignableUpdate};
 use fabkube_diagnostics::{Place, Problems};
 use fabkube_network::Role;
@@ -23,13 +23,13 @@ pub struct ProposalHandler<'a> {
 impl<'a> ProposalHandler<'a> {
     /// Prepares the work on proposals. `observed` shows which nodes serve each channel.
     pub(crate) fn new(
-        live: &'a Rc<Live>,
-        deployment: &'a Deployment,
+        live: &'a Rc<NetworkClient>,
+        apply_inputs: &'a ApplyInputs,
         observed: &'a Observed,
     ) -> Self {
         let executor = Executor {
             live,
-            deployment,
+            apply_inputs,
             observed,
         };
         Self { executor }
@@ -65,14 +65,14 @@ impl<'a> ProposalHandler<'a> {
 
     /// Compares a proposal with the running channel and with the files.
     pub(crate) async fn review(&self, proposal: &SignableUpdate) -> Result<ProposalState, Error> {
-        let wanted_config = self
+        let desired_config = self
             .executor
-            .deployment
+            .apply_inputs
             .payload
             .configs
             .get(&proposal.channel);
         let running_config = self.running_config(&proposal.channel).await?;
-        Ok(running_config.review(proposal, wanted_config))
+        Ok(running_config.review(proposal, desired_config))
     }
 
     /// Adds the signatures of those of the project's administrators that the proposal still needs
@@ -80,16 +80,16 @@ impl<'a> ProposalHandler<'a> {
     pub(crate) async fn sign(&self, proposal: &mut SignableUpdate) -> Result<ProposalState, Error> {
         let running_config = self.running_config(&proposal.channel).await?;
         let Executor {
-            live, deployment, ..
+            live, apply_inputs, ..
         } = self.executor;
-        let wanted_config = deployment.payload.configs.get(&proposal.channel);
-        let mut proposal_state = running_config.review(proposal, wanted_config);
+        let desired_config = apply_inputs.payload.configs.get(&proposal.channel);
+        let mut proposal_state = running_config.review(proposal, desired_config);
 
-        let additional_admins = deployment
+        let additional_admins = apply_inputs
             .additional_admins
             .iter()
             .map(|admin| (admin.as_ref() as &dyn Signer, &admin.certificate));
-        let candidate_signers = deployment
+        let candidate_signers = apply_inputs
             .administrators
             .iter()
             .map(|admin| (admin as &dyn Signer, admin.certificate()))
@@ -107,7 +107,7 @@ impl<'a> ProposalHandler<'a> {
                 proposal
                     .add_signature(admin)
                     .map_err(|error| Error::Outdated(error.to_string()))?;
-                proposal_state = running_config.review(proposal, wanted_config);
+                proposal_state = running_config.review(proposal, desired_config);
             }
         }
         Ok(proposal_state)

@@ -129,8 +129,8 @@ impl Executor<'_> {
     ) -> Result<Vec<u8>, Error> {
         let current_config = self.fetch_config(source, channel).await?;
         let has_config_changed = current_config.sequence != planned_sequence;
-        let wanted_config = match self.deployment.payload.configs.get(channel) {
-            Some(wanted_config) if !has_config_changed => wanted_config,
+        let desired_config = match self.apply_inputs.payload.configs.get(channel) {
+            Some(desired_config) if !has_config_changed => desired_config,
             _ => {
                 return Err(Error::Outdated(format!(
                     "`{channel}` has changed meanwhile"
@@ -140,7 +140,7 @@ impl Executor<'_> {
 
         let mut problems = Problems::new();
         let update = RunningConfig::new(channel, current_config).encode_update(
-            wanted_config,
+            desired_config,
             edit,
             &mut problems,
         );
@@ -299,7 +299,7 @@ impl Executor<'_> {
     /// The administrators of these MSPs: `Admin`, and a further one each time an ID is repeated.
     fn signers(&self, msp_ids: &[String]) -> Vec<&dyn Signer> {
         let mut signers: Vec<_> = self
-            .deployment
+            .apply_inputs
             .administrators
             .iter()
             .filter(|admin| msp_ids.iter().any(|id| id == admin.msp_id()))
@@ -307,7 +307,7 @@ impl Executor<'_> {
             .collect();
 
         // Each repetition of an MSP ID asks for one more administrator of that org.
-        let mut unused_admins: Vec<_> = self.deployment.additional_admins.iter().collect();
+        let mut unused_admins: Vec<_> = self.apply_inputs.additional_admins.iter().collect();
         for (position, msp_id) in msp_ids.iter().enumerate() {
             let is_repetition = msp_ids[..position].contains(msp_id);
             if is_repetition

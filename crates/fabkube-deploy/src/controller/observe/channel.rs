@@ -1,8 +1,8 @@
 //! The questions about one channel, which any of its nodes can answer.
 
 use super::node::{Client, NodeProbe};
-use crate::controller::Live;
-use fabkube_channel::{ForeignRight, Membership, RunningConfig, WantedConfig};
+use crate::controller::NetworkClient;
+use fabkube_channel::{DesiredConfig, ForeignRight, Membership, RunningConfig};
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::{Lifecycle, Role};
 use fabkube_pipeline::desired::{self, PlanFacts};
@@ -37,7 +37,7 @@ struct QueriedPeers<'a> {
 pub(super) async fn observe(
     probes: &[NodeProbe<'_>],
     desired_channel: &desired::DesiredChannel,
-    wanted_config: Option<&WantedConfig>,
+    desired_config: Option<&DesiredConfig>,
     height: u64,
 ) -> ObservedChannel {
     let channel = &desired_channel.name;
@@ -55,10 +55,10 @@ pub(super) async fn observe(
     let mut comparison = None;
     let mut rights_of_others = Vec::new();
     if let Some(Ok(config)) = &config_answer {
-        comparison = wanted_config.map(|wanted_config| {
+        comparison = desired_config.map(|desired_config| {
             let current = RunningConfig::new(channel, config.clone());
             current
-                .compare(wanted_config)
+                .compare(desired_config)
                 .map(|comparison| ComparedConfig {
                     sequence: config.sequence,
                     current,
@@ -66,7 +66,7 @@ pub(super) async fn observe(
                 })
         });
         if let Some(probe) = joined_nodes.first() {
-            rights_of_others = foreign_rights(probe.live, desired_channel, wanted_config, config);
+            rights_of_others = foreign_rights(probe.live, desired_channel, desired_config, config);
         }
     }
 
@@ -176,9 +176,9 @@ async fn observe_chaincodes(
 
 /// The rights over our organizations in a channel that other companies share.
 fn foreign_rights(
-    live: &Live,
+    live: &NetworkClient,
     desired: &desired::DesiredChannel,
-    wanted_config: Option<&WantedConfig>,
+    desired_config: Option<&DesiredConfig>,
     config: &Config,
 ) -> Vec<ForeignRight> {
     let is_shared = !desired.external_msp_ids.is_empty() || desired.has_external_consenters;
@@ -191,9 +191,9 @@ fn foreign_rights(
         return running_config.foreign_rights(own_orgs);
     }
 
-    // An agent has no project, so it takes its orgs from the wanted configuration.
-    let own_orgs = wanted_config
-        .map(WantedConfig::own_orgs)
+    // An agent has no project, so it takes its orgs from the desired configuration.
+    let own_orgs = desired_config
+        .map(DesiredConfig::own_orgs)
         .unwrap_or_default();
     running_config.foreign_rights(&own_orgs)
 }

@@ -1,10 +1,10 @@
 //! The observation for a plan: the nodes and channels, and also objects, volume claims and records.
 
-use crate::controller::{Deployment, Live, ObjectStates};
+use crate::controller::{ApplyInputs, NetworkClient, ObjectStates};
 use fabkube_crypto::key_fingerprint;
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, Key, ObjectKey, ProjectFacts};
+use fabkube_pipeline::desired::{Desired, NamespacedName, ObjectKey, ProjectFacts};
 use fabkube_reconcile::observed::{Inventory, ObjectState, ObservedChannel};
 use fabkube_reconcile::record::Record;
 use fabkube_reconcile::{Observed, RunScope};
@@ -12,14 +12,14 @@ use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-impl Live {
+impl NetworkClient {
     /// Observes everything that a plan needs, and changes nothing. Fails if the cluster does not
     /// answer, or hides a namespace that this run may change.
     pub async fn observe_for_plan(
         &self,
-        deployment: &Deployment,
+        apply_inputs: &ApplyInputs,
     ) -> Result<Observed, fabkube_kubernetes::Error> {
-        self.observe_for_plan_reusing_objects(deployment, None)
+        self.observe_for_plan_reusing_objects(apply_inputs, None)
             .await
     }
 
@@ -27,7 +27,7 @@ impl Live {
     /// observation, to reuse if no object was written since; with `None`, they are compared anew.
     pub(in crate::controller) async fn observe_for_plan_reusing_objects(
         &self,
-        deployment: &Deployment,
+        apply_inputs: &ApplyInputs,
         cached_objects: Option<ObjectStates>,
     ) -> Result<Observed, fabkube_kubernetes::Error> {
         let scope = self.scope();
@@ -39,12 +39,14 @@ impl Live {
             inventory.objects = match cached_objects {
                 Some(cached_objects) => cached_objects,
                 None if !scope.applies_manifests() => BTreeMap::new(),
-                None => self.compare_objects(deployment, &inventory).await?,
+                None => self.compare_objects(apply_inputs, &inventory).await?,
             };
             Ok(inventory)
         };
-        let (observed, mut inventory) =
-            tokio::try_join!(self.observe(&deployment.payload.configs), inventory_request)?;
+        let (observed, mut inventory) = tokio::try_join!(
+            self.observe(&apply_inputs.payload.configs),
+            inventory_request
+        )?;
 
         check_managed_namespaces_visible(scope, &observed)?;
 
@@ -54,13 +56,13 @@ impl Live {
                 .channels
                 .get(&signature.channel)
                 .and_then(ObservedChannel::compared_config);
-            let wanted_config = deployment.payload.configs.get(&signature.channel);
-            let (Some(compared_config), Some(wanted_config)) = (compared_config, wanted_config)
+            let desired_config = apply_inputs.payload.configs.get(&signature.channel);
+            let (Some(compared_config), Some(desired_config)) = (compared_config, desired_config)
             else {
                 return false;
             };
             compared_config.sequence == signature.sequence
-                && signature.is_genuine(&compared_config.current, wanted_config)
+                && signature.is_genuine(&compared_config.current, desired_config)
         });
         Ok(Observed {
             inventory,
@@ -71,14 +73,14 @@ impl Live {
     /// Compares the cluster's objects with the manifests, for [`Inventory::objects`].
     async fn compare_objects(
         &self,
-        deployment: &Deployment,
+        apply_inputs: &ApplyInputs,
         inventory: &Inventory,
     ) -> Result<ObjectStates, fabkube_kubernetes::Error> {
         let desired = &self.desired;
         let scope = self.scope();
         let mut searched = scope.project_namespaces();
         for namespace in inventory.former_namespaces(scope) {
-            if self.may_have_own_objects(namespace, deployment).await? {
+            if self.may_have_own_objects(namespace, apply_inputs).await? {
                 searched.insert(namespace);
             }
         }
@@ -89,7 +91,7 @@ impl Live {
         };
         let mut objects = self
             .cluster
-            .object_states(&desired.name, &namespaces, &deployment.manifests)
+            .object_states(&desired.name, &namespaces, &apply_inputs.manifests)
             .await?;
         // Objects that `render` or `flow` prints for Jobs have no manifest here, yet are wanted.
         objects.retain(|object, state| {
@@ -103,7 +105,7 @@ impl Live {
     async fn may_have_own_objects(
         &self,
         namespace: &str,
-        deployment: &Deployment,
+        apply_inputs: &ApplyInputs,
     ) -> Result<bool, fabkube_kubernetes::Error> {
         let network = &self.desired.name;
         let files = match self.cluster.secret_files(network, namespace).await {
@@ -115,7 +117,7 @@ impl Live {
             .iter()
             .filter_map(|file| key_fingerprint(file))
             .collect();
-        let has_own_ca = !fingerprints.is_disjoint(&deployment.ca_fingerprints);
+        let has_own_ca = !fingerprints.is_disjoint(&apply_inputs.ca_fingerprints);
         let is_owner_unknown = fingerprints.is_empty();
         Ok(has_own_ca || is_owner_unknown)
     }
@@ -212,11 +214,11 @@ impl Live {
     /// Reads the checksums of the operators' bundles and of this run's bundle, by the bundle's key.
     async fn read_bundle_checksums(
         &self,
-    ) -> Result<BTreeMap<Key, String>, fabkube_kubernetes::Error> {
+    ) -> Result<BTreeMap<NamespacedName, String>, fabkube_kubernetes::Error> {
         let scope = self.scope();
         let operator_name = names::operator(&self.desired.name);
         let mut bundle_keys: BTreeSet<_> = readable_namespaces(scope)
-            .map(|namespace| Key::new(namespace, &operator_name))
+            .map(|namespace| NamespacedName::new(namespace, &operator_name))
             .collect();
         if let Some(agent_bundle) = scope.agent_bundle_key() {
             bundle_keys.insert(agent_bundle.clone());

@@ -8,12 +8,12 @@ mod operations;
 mod packages;
 mod status;
 
-use super::Live;
-use fabkube_channel::WantedConfig;
+use super::NetworkClient;
+use fabkube_channel::DesiredConfig;
 use fabkube_crypto::{Revocations, key_fingerprint};
 use fabkube_kubernetes::{CONCURRENCY, run_concurrently};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{Key, PlanFacts, digest};
+use fabkube_pipeline::desired::{NamespacedName, PlanFacts, digest};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::observed::{ObservedPod, StaleSecret};
 use futures_util::{StreamExt, stream};
@@ -25,13 +25,13 @@ use tokio::time::Instant;
 /// How long nodes get to reach the highest ledger. In a busy channel, heights always differ.
 const TIME_TO_CATCH_UP: Duration = Duration::from_secs(3);
 
-impl Live {
+impl NetworkClient {
     /// Observes the workloads, nodes and channels, and compares channels with the wanted `configs`,
     /// by channel name. Fails only if the cluster does not answer; all other failures are part of
     /// the observation.
     pub async fn observe(
         &self,
-        configs: &BTreeMap<String, WantedConfig>,
+        configs: &BTreeMap<String, DesiredConfig>,
     ) -> Result<Observed, fabkube_kubernetes::Error> {
         let mut observed = observe_cluster(self).await?;
         self.node_backend
@@ -42,10 +42,10 @@ impl Live {
 }
 
 /// Asks all running nodes and the partners' orderers, and adds the nodes and channels to
-/// `observed`. Channels are also compared with their entry in `wanted_configs`.
+/// `observed`. Channels are also compared with their entry in `desired_configs`.
 pub(super) async fn ask_nodes(
-    live: &Live,
-    wanted_configs: &BTreeMap<String, WantedConfig>,
+    live: &NetworkClient,
+    desired_configs: &BTreeMap<String, DesiredConfig>,
     observed: &mut Observed,
 ) {
     let desired = &live.desired;
@@ -96,8 +96,8 @@ pub(super) async fn ask_nodes(
 
     let channel_futures = desired.channels.iter().filter_map(|desired_channel| {
         let height = *heights.get(&desired_channel.name)?;
-        let wanted_config = wanted_configs.get(&desired_channel.name);
-        let observation = channel::observe(&probes, desired_channel, wanted_config, height);
+        let desired_config = desired_configs.get(&desired_channel.name);
+        let observation = channel::observe(&probes, desired_channel, desired_config, height);
         Some(async { (desired_channel.name.clone(), observation.await) })
     });
     observed
@@ -125,7 +125,7 @@ fn channel_heights<'a, 'live: 'a>(
 /// Raises the `heights` of channels that only others order to those of our orgs' other peers. New
 /// peers would otherwise seem to have caught up as soon as they agree with each other.
 async fn raise_to_announced_heights(
-    live: &Live,
+    live: &NetworkClient,
     probes: &[NodeProbe<'_>],
     heights: &mut BTreeMap<String, u64>,
 ) {
@@ -155,7 +155,7 @@ async fn raise_to_announced_heights(
 
 /// Observes the workloads, and the CAs and revocations in the orgs' Secrets. Asks only Kubernetes,
 /// and no node.
-pub async fn observe_cluster(live: &Live) -> Result<Observed, fabkube_kubernetes::Error> {
+pub async fn observe_cluster(live: &NetworkClient) -> Result<Observed, fabkube_kubernetes::Error> {
     let desired = &live.desired;
     let scope = live.scope();
     let mut observed = Observed {
@@ -199,7 +199,7 @@ pub async fn observe_cluster(live: &Live) -> Result<Observed, fabkube_kubernetes
 
 /// Notes the CAs and the revocations in each org's Secret, if this run can read it.
 async fn observe_org_secrets(
-    live: &Live,
+    live: &NetworkClient,
     observed: &mut Observed,
 ) -> Result<(), fabkube_kubernetes::Error> {
     let scope = live.scope();
@@ -237,7 +237,7 @@ async fn observe_org_secrets(
 /// Fills in [`Observed::nodes_with_outdated_secrets`] and [`Observed::stale_node_secrets`]. A node
 /// reads its Secrets only when it starts, so they only matter for nodes that are about to restart.
 async fn observe_outdated_secrets(
-    live: &Live,
+    live: &NetworkClient,
     facts: &PlanFacts,
     observed: &mut Observed,
 ) -> Result<(), fabkube_kubernetes::Error> {
@@ -250,7 +250,7 @@ async fn observe_outdated_secrets(
         }
 
         for (secret_name, certificate_digest) in facts.secret_digests_of(node) {
-            let secret_key = Key::new(&node.key.namespace, secret_name);
+            let secret_key = NamespacedName::new(&node.key.namespace, secret_name);
             let files = match live.cluster.read_secret(&secret_key).await {
                 Err(
                     fabkube_kubernetes::Error::NotFound(_)

@@ -2,7 +2,7 @@
 
 use super::operations::query_operations;
 use super::packages::{installed_packages, query_runnable};
-use crate::controller::{Live, Session};
+use crate::controller::{NetworkClient, Session};
 use fabkube_crypto::key_fingerprint;
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::{FabricVersion, Listener, Role};
@@ -29,7 +29,7 @@ type Ledgers = BTreeMap<String, QueryResult<ObservedLedger>>;
 
 /// A running node, with its open connections and its answers so far.
 pub(super) struct NodeProbe<'a> {
-    pub live: &'a Live,
+    pub live: &'a NetworkClient,
     pub node: &'a desired::DesiredNode,
     /// The client that asks the node, or why none could be created.
     pub client: QueryResult<Client>,
@@ -53,7 +53,7 @@ pub(super) enum Client {
 impl<'a> NodeProbe<'a> {
     /// Asks for the node's version, health and ledgers.
     pub(super) async fn new(
-        live: &'a Live,
+        live: &'a NetworkClient,
         node: &'a desired::DesiredNode,
         pod: &ObservedPod,
     ) -> Self {
@@ -147,7 +147,7 @@ impl<'a> NodeProbe<'a> {
     /// Asks the orderer of a partner for the heights of these channels. An agent needs that to
     /// notice when all its own peers lag.
     pub(super) async fn for_partner(
-        live: &'a Live,
+        live: &'a NetworkClient,
         node: &'a desired::DesiredNode,
         managed_channels: &BTreeSet<&String>,
     ) -> Self {
@@ -415,7 +415,7 @@ impl<'a> NodeProbe<'a> {
 }
 
 impl Client {
-    fn new(live: &Live, node: &desired::DesiredNode) -> QueryResult<Self> {
+    fn new(live: &NetworkClient, node: &desired::DesiredNode) -> QueryResult<Self> {
         Ok(match (live.admin(&node.org), node.role) {
             (Ok(_), Role::Peer) => Self::Peer(live.peer_as_admin(node)?),
             (Ok(admin), Role::Orderer) => {
@@ -503,7 +503,7 @@ impl Client {
 /// Whether a node presents another TLS key than the files have. `false` if that cannot be found
 /// out.
 async fn presents_outdated_key(
-    live: &Live,
+    live: &NetworkClient,
     node: &desired::DesiredNode,
     pod: &ObservedPod,
 ) -> bool {

@@ -1,6 +1,6 @@
 //! Queries a node's operations service.
 
-use crate::controller::Live;
+use crate::controller::NetworkClient;
 use fabkube_network::{Listener, Role};
 use fabkube_pipeline::desired::DesiredNode;
 use fabkube_reconcile::observed::{ObservedPod, PodState};
@@ -19,7 +19,7 @@ pub(super) struct OperationsAnswers {
 
 /// Asks a node's operations service, and stops at the first failure.
 pub(super) async fn query_operations(
-    live: &Live,
+    live: &NetworkClient,
     node: &DesiredNode,
     pod: &ObservedPod,
 ) -> OperationsAnswers {

@@ -1,28 +1,28 @@
 //! The observation for the status, which must not blame a node for a failed port-forward.
 
-use crate::controller::{Live, is_unanswered};
+use crate::controller::{NetworkClient, is_unanswered};
 use fabkube_crypto::Certificate;
 use fabkube_kubernetes::run_concurrently;
-use fabkube_pipeline::desired::{DesiredNode, Key};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunKind;
 use fabric_client::Error;
 use std::collections::BTreeMap;
 
-impl Live {
+impl NetworkClient {
     /// Observes everything that the status needs.
     ///
     /// If the API server drops or stalls a port-forward, that looks like a failure of the node. So
     /// a node has only failed if it gives no answer twice, and if a new port-forward can be opened
     /// afterwards.
     pub async fn observe_for_status(&self) -> Result<Observed, fabkube_kubernetes::Error> {
-        let no_wanted_configs = BTreeMap::new();
-        let mut observed = self.observe(&no_wanted_configs).await?;
+        let no_desired_configs = BTreeMap::new();
+        let mut observed = self.observe(&no_desired_configs).await?;
         let first_attempt_errors = errors_of_silent_nodes(&mut observed);
         if !first_attempt_errors.is_empty() || has_unanswered_channel(&observed) {
             // Ask again over new connections, in case the old ones were at fault.
             self.sessions.borrow_mut().clear();
-            observed = self.observe(&no_wanted_configs).await?;
+            observed = self.observe(&no_desired_configs).await?;
         }
         self.blame_broken_routes(&first_attempt_errors, &mut observed)
             .await;
@@ -40,7 +40,7 @@ impl Live {
     /// the route works and the node has also failed in the first observation.
     async fn blame_broken_routes(
         &self,
-        first_attempt_errors: &BTreeMap<Key, Error>,
+        first_attempt_errors: &BTreeMap<NamespacedName, Error>,
         observed: &mut Observed,
     ) {
         let second_attempt_errors = errors_of_silent_nodes(observed);
@@ -107,7 +107,7 @@ impl Live {
                     observed
                         .activity
                         .missing_mounts
-                        .insert((kind, Key::new(namespace, name)));
+                        .insert((kind, NamespacedName::new(namespace, name)));
                 }
             }
         }
@@ -141,7 +141,7 @@ impl Live {
                 .iter()
                 .filter_map(|file| Certificate::parse(file).ok())
             {
-                let holder = Key::new(namespace, &certificate.common_name);
+                let holder = NamespacedName::new(namespace, &certificate.common_name);
                 certificates_by_holder
                     .entry(holder)
                     .or_default()
@@ -153,7 +153,7 @@ impl Live {
 
     /// Fails with [`Error::NoRoute`] unless the API server forwards a port of a node now.
     async fn check_route(&self, node: &DesiredNode) -> Result<(), Error> {
-        let Key { namespace, name } = node.pod();
+        let NamespacedName { namespace, name } = node.pod();
         let port = node.ports.first().map_or(0, |port| port.pod_port);
         let dialer = self.cluster.port_forward_dialer(&namespace, name, port);
         dialer.dial().await.map(drop)
@@ -243,7 +243,7 @@ fn default_if_unreadable<T: Default>(
 }
 
 /// The nodes to which a question got no answer, each with the first such error.
-fn errors_of_silent_nodes(observed: &mut Observed) -> BTreeMap<Key, Error> {
+fn errors_of_silent_nodes(observed: &mut Observed) -> BTreeMap<NamespacedName, Error> {
     observed
         .nodes
         .iter_mut()

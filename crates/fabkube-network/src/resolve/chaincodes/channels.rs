@@ -132,7 +132,7 @@ impl ChaincodeReader<'_> {
             .any(|entry| entry.name.value == name);
         let has_profile = self
             .cx
-            .wanted_channels
+            .selected_channels
             .with_profile
             .iter()
             .any(|channel| channel.name == name);

@@ -3,7 +3,7 @@
 
 use super::names::{DEFAULT_CHANNEL, DerivedNames, derive_channel_name};
 use super::profiles::{
-    WantedChannel, invalid_name_problem, is_application_channel, is_consortium_channel,
+    SelectedChannel, invalid_name_problem, is_application_channel, is_consortium_channel,
     is_followed_channel, unknown_profile_problem,
 };
 use super::system_channel::{SystemChannel, find_system_channel, wanted_system_channel};
@@ -19,9 +19,9 @@ use std::path::Path;
 
 /// The channels that the files define.
 #[derive(Default)]
-pub(crate) struct WantedChannels<'a> {
+pub(crate) struct SelectedChannels<'a> {
     /// The channels that have a profile, in the files' order, the system channel first.
-    pub with_profile: Vec<WantedChannel<'a>>,
+    pub with_profile: Vec<SelectedChannel<'a>>,
     /// The channels of other companies, which have an imported block instead of a profile.
     pub followed_channels: Vec<&'a Spanned<ChannelEntry>>,
     /// Whether the files define a system channel, even an invalid one.
@@ -30,7 +30,7 @@ pub(crate) struct WantedChannels<'a> {
     pub problems: Problems,
 }
 
-impl<'a> WantedChannels<'a> {
+impl<'a> SelectedChannels<'a> {
     /// Finds the channels in network.yaml, or in the profiles of configtx.yaml.
     pub(crate) fn new(inputs: &'a Inputs, lock: &Lock) -> Self {
         let Some(configtx) = &inputs.configtx else {
@@ -78,7 +78,7 @@ impl<'a> WantedChannels<'a> {
     /// channel.
     pub(crate) fn oldest_msp_version(&self, org_dir: &Path) -> Option<MspVersion> {
         let msp_dir = org_dir.join("msp");
-        let has_org = |channel: &WantedChannel<'_>| {
+        let has_org = |channel: &SelectedChannel<'_>| {
             channel
                 .profile
                 .organizations()
@@ -86,7 +86,7 @@ impl<'a> WantedChannels<'a> {
                 .any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
         };
         let has_own_capabilities =
-            |channel: &WantedChannel<'_>| channel.created_by != CreatedBy::Transaction;
+            |channel: &SelectedChannel<'_>| channel.created_by != CreatedBy::Transaction;
 
         self.with_profile
             .iter()
@@ -122,8 +122,8 @@ fn channels_with_profile<'a>(
     system_channel: Option<&SystemChannel<'a>>,
     lock: &Lock,
     problems: &mut Problems,
-) -> Vec<WantedChannel<'a>> {
-    let mut channels: Vec<WantedChannel> = Vec::new();
+) -> Vec<SelectedChannel<'a>> {
+    let mut channels: Vec<SelectedChannel> = Vec::new();
     if let Some(system_channel) = system_channel
         && let Some(channel) = wanted_system_channel(system_channel, configtx, lock, problems)
     {
@@ -160,7 +160,7 @@ fn channels_with_profile<'a>(
             problems.push(missing_profile_problem(entry, configtx));
             continue;
         };
-        channels.push(WantedChannel {
+        channels.push(SelectedChannel {
             name: name.value.clone(),
             profile_name: profile_name.value.clone(),
             profile,
@@ -233,7 +233,7 @@ fn infer_channels<'a>(
     system_channel: Option<&SystemChannel<'_>>,
     lock: &Lock,
     problems: &mut Problems,
-) -> Vec<WantedChannel<'a>> {
+) -> Vec<SelectedChannel<'a>> {
     let candidates = channel_profiles(configtx, system_channel);
     let invalid_profile_names: Vec<&Spanned<String>> = candidates
         .iter()
@@ -245,7 +245,7 @@ fn infer_channels<'a>(
         .any(|(name, _)| name.value == DEFAULT_CHANNEL);
     let can_use_default_name = invalid_profile_names.len() == 1 && is_default_name_free;
 
-    let mut channels: Vec<WantedChannel> = Vec::new();
+    let mut channels: Vec<SelectedChannel> = Vec::new();
     for (profile_name, profile) in candidates {
         let name = if check_channel_name(profile_name).is_ok() {
             profile_name.value.clone()
@@ -255,7 +255,7 @@ fn infer_channels<'a>(
             derive_channel_name(profile_name)
         };
         let all_local_peer_orgs = None;
-        channels.push(WantedChannel {
+        channels.push(SelectedChannel {
             name,
             profile_name: profile_name.value.clone(),
             profile,

@@ -1,7 +1,7 @@
 //! Chooses the Fabric version: the one that the user set, or one that fits the files.
 //! `network::fabric::versions` has the data.
 
-use super::{WantedChannel, WantedChannels};
+use super::{SelectedChannel, SelectedChannels};
 use crate::fabric::versions;
 use crate::{CreatedBy, FabricVersion};
 use fabkube_diagnostics::{Code, Place, Problems};
@@ -25,7 +25,7 @@ pub(crate) fn version_setting(inputs: &Inputs) -> Spanned<String> {
 /// avoid misleading problems. Reports an invalid version.
 pub(crate) fn choose_version(
     inputs: &Inputs,
-    channels: &WantedChannels<'_>,
+    channels: &SelectedChannels<'_>,
     problems: &mut Problems,
 ) -> FabricVersion {
     let setting = version_setting(inputs);
@@ -41,7 +41,7 @@ pub(crate) fn choose_version(
 /// version.
 pub(crate) fn inferred_version_reason(
     inputs: &Inputs,
-    channels: &WantedChannels<'_>,
+    channels: &SelectedChannels<'_>,
 ) -> Option<&'static str> {
     if is_non_empty(&version_setting(inputs)) {
         return None;
@@ -86,7 +86,7 @@ struct InferredVersion {
     reason: &'static str,
 }
 
-fn infer_version(inputs: &Inputs, channels: &WantedChannels<'_>) -> InferredVersion {
+fn infer_version(inputs: &Inputs, channels: &SelectedChannels<'_>) -> InferredVersion {
     let default = InferredVersion {
         version: versions::DEFAULT_VERSION,
         reason: "it is the default, and your files need no other version",
@@ -144,7 +144,7 @@ fn needs_fabric_3(configtx: &ConfigTx) -> bool {
 }
 
 /// Whether Fabric 1.4 has every capability of a channel.
-fn runs_on_fabric_1_4(channel: &WantedChannel<'_>) -> bool {
+fn runs_on_fabric_1_4(channel: &SelectedChannel<'_>) -> bool {
     channel.enabled_capabilities().all(|(level, name)| {
         versions::releases_with_capability(level, name).is_some_and(|span| span.since <= (1, 4))
     })

@@ -8,8 +8,8 @@ mod names;
 mod profiles;
 mod system_channel;
 
-pub(super) use channels::WantedChannels;
+pub(super) use channels::SelectedChannels;
 pub use fabric_version::parse_fabric_version;
 pub(super) use fabric_version::{choose_version, inferred_version_reason, version_setting};
-pub(super) use profiles::WantedChannel;
+pub(super) use profiles::SelectedChannel;
 pub(super) use required_features::{RequiredFeatures, version_dependent_keys};

@@ -1,6 +1,6 @@
 //! Names for channels that network.yaml does not name, derived from the names of their profiles.
 
-use super::WantedChannel;
+use super::SelectedChannel;
 use crate::channel::{MAX_CHANNEL_NAME_LENGTH, is_channel_name_char};
 use fabkube_diagnostics::{Code, Problem, help_with_new_network_hint};
 use fabkube_project::lock::Lock;
@@ -28,7 +28,7 @@ pub(super) fn derive_channel_name(profile: &str) -> String {
 /// Channel names that fabkube chose, because the names of the profiles are not valid for channels.
 pub(super) struct DerivedNames<'a> {
     /// All channels that were derived from profiles, with their names.
-    pub channels: &'a [WantedChannel<'a>],
+    pub channels: &'a [SelectedChannel<'a>],
     /// The names of the profiles that are not valid as channel names.
     pub invalid_profile_names: &'a [&'a Spanned<String>],
     /// The profile of the system channel, if there is one.

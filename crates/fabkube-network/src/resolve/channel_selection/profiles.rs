@@ -12,7 +12,7 @@ use fabkube_project::non_empty_text;
 use fabkube_yaml::Spanned;
 
 /// A channel to build from its profile.
-pub(crate) struct WantedChannel<'a> {
+pub(crate) struct SelectedChannel<'a> {
     pub name: String,
     pub profile_name: String,
     pub profile: &'a Spanned<Profile>,
@@ -24,7 +24,7 @@ pub(crate) struct WantedChannel<'a> {
     pub place: Place,
 }
 
-impl WantedChannel<'_> {
+impl SelectedChannel<'_> {
     /// The `OrdererType` of the channel's profile, by default `solo`; `None` if the profile has no
     /// Orderer section.
     pub(crate) fn orderer_type(&self) -> Option<&str> {

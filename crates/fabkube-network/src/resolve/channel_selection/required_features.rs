@@ -1,6 +1,6 @@
 //! The features that the files need, with the Fabric releases that support each.
 
-use super::WantedChannel;
+use super::SelectedChannel;
 use crate::CreatedBy;
 use crate::fabric::versions::{self, ReleaseRange};
 use fabkube_diagnostics::Place;
@@ -21,7 +21,7 @@ impl RequiredFeatures {
     /// Collects the keys of the whole file, and the features of `channels`.
     pub(crate) fn new(
         configtx: &ConfigTx,
-        channels: &[WantedChannel<'_>],
+        channels: &[SelectedChannel<'_>],
         address_form: AddressForm,
     ) -> Self {
         let is_for_deployment = address_form == AddressForm::Deployed;

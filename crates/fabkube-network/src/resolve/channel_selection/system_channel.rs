@@ -1,6 +1,6 @@
 //! The system channel that the files define, with its name and profile.
 
-use super::WantedChannel;
+use super::SelectedChannel;
 use super::profiles::{
     invalid_name_problem, is_followed_channel, is_standalone_channel, is_system_channel,
     needs_system_channel, orderer_type, unknown_profile_problem,
@@ -137,7 +137,7 @@ pub(super) fn wanted_system_channel<'a>(
     configtx: &'a ConfigTx,
     lock: &Lock,
     problems: &mut Problems,
-) -> Option<WantedChannel<'a>> {
+) -> Option<SelectedChannel<'a>> {
     let fallback_name = if lock.system_channel.is_empty() {
         DEFAULT_SYSTEM_CHANNEL
     } else {
@@ -164,7 +164,7 @@ pub(super) fn wanted_system_channel<'a>(
         ));
         return None;
     };
-    Some(WantedChannel {
+    Some(SelectedChannel {
         name: name.value,
         profile_name: system_channel.profile_name.value.clone(),
         profile,

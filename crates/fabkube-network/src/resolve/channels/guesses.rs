@@ -2,7 +2,7 @@
 //! that fits. `hosts` knows the names of nodes.
 
 use super::ProfileReader;
-use crate::resolve::channel_selection::WantedChannel;
+use crate::resolve::channel_selection::SelectedChannel;
 use crate::resolve::endpoints::hosts::ResolvedHost;
 use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
 use crate::{HostPort, Role, Stage, addresses};
@@ -173,7 +173,7 @@ impl ProfileReader<'_> {
     /// Finds endpoints with another deployment's Service name or a loopback address that can mean
     /// only one orderer: either the profile's orgs have no other, or the name contains its
     /// Hostname.
-    pub(super) fn guess_orderer_endpoints(&mut self, channel: &WantedChannel<'_>) {
+    pub(super) fn guess_orderer_endpoints(&mut self, channel: &SelectedChannel<'_>) {
         let Some(orderer_section) = &channel.profile.orderer else {
             return;
         };

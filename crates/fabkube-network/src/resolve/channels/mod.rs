@@ -22,9 +22,9 @@ use crate::resolve::channel_selection::{RequiredFeatures, version_dependent_keys
 use crate::resolve::context::Context;
 use crate::resolve::endpoints::exposure::{self, Exposures};
 use crate::resolve::endpoints::hosts::{self, HostIndex, ResolvedHost};
-use crate::resolve::topology::Roster;
+use crate::resolve::topology::Topology;
 use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
-use crate::resolve::topology::orgs::RosterCompleteness;
+use crate::resolve::topology::orgs::TopologyCompleteness;
 use crate::{
     Address, Addressing, Channel, HostPort, Listener, NodeId, OrgKind, Role, StandaloneOrg,
     addresses,
@@ -43,7 +43,7 @@ const MISSING_CONFIGTX_HELP: &str =
 /// Reads the profiles of configtx.yaml.
 struct ProfileReader<'a> {
     orgs: &'a [OrgDraft],
-    roster_completeness: RosterCompleteness,
+    topology_completeness: TopologyCompleteness,
     exposures: &'a Exposures,
     cx: &'a Context<'a>,
     /// Whether the channel that is being read already has its genesis block.
@@ -58,23 +58,27 @@ struct ProfileReader<'a> {
 
 /// Builds every channel and reports its problems: first the system channel, then the others in the
 /// user's order, and followed channels last. Channels that cannot be read are left out.
-pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Vec<Channel> {
+pub(super) fn build(
+    cx: &Context<'_>,
+    topology: &Topology<'_>,
+    exposures: &Exposures,
+) -> Vec<Channel> {
     let Some(configtx) = &cx.inputs.configtx else {
         report_channels_without_configtx(cx);
         return Vec::new();
     };
 
-    for problem in cx.wanted_channels.problems.iter() {
+    for problem in cx.selected_channels.problems.iter() {
         cx.report(problem.clone());
     }
 
-    let channels_with_profile = &cx.wanted_channels.with_profile;
+    let channels_with_profile = &cx.selected_channels.with_profile;
     let required_features = RequiredFeatures::new(
         &configtx.content,
         channels_with_profile,
         cx.inputs.address_form,
     );
-    let mut reader = ProfileReader::new(cx, roster, exposures, configtx, required_features);
+    let mut reader = ProfileReader::new(cx, topology, exposures, configtx, required_features);
     reader.check_keys_are_supported(&configtx.content);
     for (_, profile) in configtx.content.profiles.iter() {
         reader.record_ordering_orgs(profile);
@@ -91,13 +95,13 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
     }
 
     let mut channels: Vec<Channel> = Vec::new();
-    for wanted_channel in channels_with_profile {
-        reader.has_genesis_block = cx.lock.channels.contains_key(&wanted_channel.name);
-        if let Some(channel) = reader.read_channel(wanted_channel) {
+    for selected_channel in channels_with_profile {
+        reader.has_genesis_block = cx.lock.channels.contains_key(&selected_channel.name);
+        if let Some(channel) = reader.read_channel(selected_channel) {
             channels.push(channel);
         }
     }
-    for entry in &cx.wanted_channels.followed_channels {
+    for entry in &cx.selected_channels.followed_channels {
         if let Some(channel) = reader.followed_channel(entry) {
             channels.push(channel);
         }
@@ -127,7 +131,7 @@ fn report_channels_without_configtx(cx: &Context<'_>) {
 /// given; `None` if it is unknown or invalid, which is reported.
 pub(super) fn build_organization(
     cx: &Context<'_>,
-    roster: &Roster<'_>,
+    topology: &Topology<'_>,
     exposures: &Exposures,
     org_name: &str,
     profile: Option<&str>,
@@ -142,7 +146,7 @@ pub(super) fn build_organization(
     let no_channels = [];
     let required_features =
         RequiredFeatures::new(&configtx.content, &no_channels, cx.inputs.address_form);
-    let mut reader = ProfileReader::new(cx, roster, exposures, configtx, required_features);
+    let mut reader = ProfileReader::new(cx, topology, exposures, configtx, required_features);
     reader.check_keys_are_supported(&configtx.content);
     reader.read_organization(org_name, profile, &configtx.content)
 }
@@ -170,16 +174,16 @@ impl StorePath<'_> {
 impl<'a> ProfileReader<'a> {
     fn new(
         cx: &'a Context<'a>,
-        roster: &'a Roster<'a>,
+        topology: &'a Topology<'a>,
         exposures: &'a Exposures,
         configtx: &'a ConfigTxFile,
         required_features: RequiredFeatures,
     ) -> Self {
-        let external_hosts = exposure::unique_node_hosts(cx, &roster.orgs);
-        let hosts = HostIndex::new(cx, &roster.orgs, &external_hosts);
+        let external_hosts = exposure::unique_node_hosts(cx, &topology.orgs);
+        let hosts = HostIndex::new(cx, &topology.orgs, &external_hosts);
         Self {
-            orgs: &roster.orgs,
-            roster_completeness: roster.completeness,
+            orgs: &topology.orgs,
+            topology_completeness: topology.completeness,
             exposures,
             cx,
             has_genesis_block: false,
@@ -323,7 +327,7 @@ impl ProfileReader<'_> {
     /// Whether orgs or nodes were left out after a reported problem, so that a reference to them
     /// would seem unknown.
     fn has_dropped_orgs_or_nodes(&self) -> bool {
-        matches!(self.roster_completeness, RosterCompleteness::Incomplete)
+        matches!(self.topology_completeness, TopologyCompleteness::Incomplete)
     }
 
     fn report_ambiguous_host(&self, host: &str, node_names: &[String], place: &Place) {

@@ -5,7 +5,7 @@ use super::members::{self, Section};
 use super::policies::PolicyOwner;
 use super::{ProfileReader, keys};
 use crate::fabric::versions::{self, CapabilityLevel};
-use crate::resolve::channel_selection::WantedChannel;
+use crate::resolve::channel_selection::SelectedChannel;
 use crate::{
     Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
     OrgId, OrgKind, Stage, enables_v2_lifecycle,
@@ -18,22 +18,22 @@ use fabkube_yaml::{OrderedMap, Spanned};
 impl ProfileReader<'_> {
     /// Builds a channel from its profile and reports its problems; `None` if a required section is
     /// missing or the consensus cannot be read.
-    pub(super) fn read_channel(&self, wanted_channel: &WantedChannel) -> Option<Channel> {
-        let WantedChannel {
+    pub(super) fn read_channel(&self, selected_channel: &SelectedChannel) -> Option<Channel> {
+        let SelectedChannel {
             name,
             profile_name,
             profile,
             ..
-        } = wanted_channel;
-        let created_by = wanted_channel.created_by;
+        } = selected_channel;
+        let created_by = selected_channel.created_by;
         let group_description = format!("the profile `{profile_name}`");
-        let has_required_sections = self.check_required_sections(wanted_channel);
+        let has_required_sections = self.check_required_sections(selected_channel);
         if !has_required_sections {
             return None;
         }
 
         let checkpoint = self.cx.problem_checkpoint();
-        self.check_orderer_support(wanted_channel);
+        self.check_orderer_support(selected_channel);
         let capabilities =
             self.read_capabilities(CapabilityLevel::Channel, profile.capabilities.as_ref());
         let policies = self.read_policies(
@@ -73,7 +73,7 @@ impl ProfileReader<'_> {
             .as_ref()
             .map(|application| application.orgs.as_slice())
             .unwrap_or_default();
-        let joining_orgs = self.joining_orgs(wanted_channel, application_orgs);
+        let joining_orgs = self.joining_orgs(selected_channel, application_orgs);
         let config = ChannelConfig {
             consortium: non_empty_text(&profile.consortium).map(|name| name.value.clone()),
             capabilities,
@@ -97,27 +97,27 @@ impl ProfileReader<'_> {
             members: joining_orgs,
             config,
             followed: None,
-            place: wanted_channel.place.clone(),
+            place: selected_channel.place.clone(),
         })
     }
 
     /// Whether the profile has the sections that the channel's genesis block or transaction needs
     /// (fabric `cmd/configtxgen/main.go`, `encoder.go`). Reports missing ones.
-    fn check_required_sections(&self, wanted_channel: &WantedChannel) -> bool {
-        let WantedChannel {
+    fn check_required_sections(&self, selected_channel: &SelectedChannel) -> bool {
+        let SelectedChannel {
             name,
             profile_name,
             profile,
             place,
             ..
-        } = wanted_channel;
+        } = selected_channel;
         // Without a system channel, a creation transaction cannot work, so a block is needed.
         let lacks_system_channel =
-            self.cx.stage == Stage::Deployment && !self.cx.wanted_channels.has_system_channel;
+            self.cx.stage == Stage::Deployment && !self.cx.selected_channels.has_system_channel;
         let will_be_created_by = if lacks_system_channel {
             CreatedBy::Block
         } else {
-            wanted_channel.created_by
+            selected_channel.created_by
         };
         let needs_orderer = will_be_created_by != CreatedBy::Transaction;
         let needs_consortium = will_be_created_by == CreatedBy::Transaction;
@@ -156,7 +156,7 @@ impl ProfileReader<'_> {
              {missing_text}"
         );
         let mut help = format!("add to the profile: {}", remedies.join(" and "));
-        if lacks_system_channel && wanted_channel.created_by == CreatedBy::Transaction {
+        if lacks_system_channel && selected_channel.created_by == CreatedBy::Transaction {
             help += "; or, for a system channel, name a profile with `Consortiums` in \
                      network.yaml: `network: {genesisProfile: NAME}`";
         }
@@ -168,9 +168,9 @@ impl ProfileReader<'_> {
 
     /// Reports what configtxgen 3 still encodes but orderers of Fabric 3 refuse. For channels as
     /// written, it is only a warning.
-    fn check_orderer_support(&self, wanted_channel: &WantedChannel) {
+    fn check_orderer_support(&self, selected_channel: &SelectedChannel) {
         let version = self.cx.version;
-        let profile = wanted_channel.profile;
+        let profile = selected_channel.profile;
         let report_unsupported = |feature: &str, place: &Place| {
             let message = format!("orderers of Fabric {version} do not support {feature}");
             let problem = Problem::new(Code::RemovedInFabric3, message)
@@ -179,7 +179,7 @@ impl ProfileReader<'_> {
             self.cx.report(self.as_warning_in_configtxgen_mode(problem));
         };
 
-        let needs_system_channel = wanted_channel.created_by != CreatedBy::Block;
+        let needs_system_channel = selected_channel.created_by != CreatedBy::Block;
         if needs_system_channel && !versions::SYSTEM_CHANNEL_RELEASES.contains(version) {
             report_unsupported(
                 "system channels, or channels created with them",
@@ -351,10 +351,10 @@ impl ProfileReader<'_> {
     /// orgs in its Application section.
     fn joining_orgs(
         &self,
-        wanted_channel: &WantedChannel,
+        selected_channel: &SelectedChannel,
         application_orgs: &[MemberOrg],
     ) -> Vec<OrgId> {
-        let is_system_channel = wanted_channel.created_by == CreatedBy::SystemBlock;
+        let is_system_channel = selected_channel.created_by == CreatedBy::SystemBlock;
         if is_system_channel {
             return Vec::new();
         }
@@ -373,13 +373,13 @@ impl ProfileReader<'_> {
                     .any(|member| member.local_org_id() == Some(*id))
             })
             .collect();
-        let Some(listed_names) = wanted_channel.joining_org_names else {
+        let Some(listed_names) = selected_channel.joining_org_names else {
             return peer_orgs_in_profile;
         };
 
-        let channel_name = &wanted_channel.name;
+        let channel_name = &selected_channel.name;
         // An invalid org is absent from `application_orgs`; don't also report it as a non-member.
-        let are_all_orgs_read = wanted_channel
+        let are_all_orgs_read = selected_channel
             .profile
             .application
             .as_ref()

@@ -15,14 +15,18 @@ mod unused;
 use super::chaincodes::k8s_builder;
 use super::cluster::{namespaces, network_policies};
 use super::context::Context;
-use super::topology::Roster;
-use super::topology::orgs::RosterCompleteness;
+use super::topology::Topology;
+use super::topology::orgs::TopologyCompleteness;
 use crate::{Network, Stage};
 use fabkube_diagnostics::Stop;
 
 /// Runs all checks of the finished network. Those of the deployment as a whole run only if there
 /// are no errors so far. Fails if any error has been reported.
-pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(), Stop> {
+pub(super) fn run(
+    cx: &Context<'_>,
+    topology: &Topology<'_>,
+    network: &Network,
+) -> Result<(), Stop> {
     let Network {
         orgs,
         channels,
@@ -39,9 +43,9 @@ pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> R
         network_policies::check(cx);
         k8s_builder::check_namespaces(cx, orgs);
     }
-    let has_all_orgs_and_nodes = roster.completeness == RosterCompleteness::Complete;
+    let has_all_orgs_and_nodes = topology.completeness == TopologyCompleteness::Complete;
     if has_all_orgs_and_nodes {
-        roster.placement.check_orgs(cx, &roster.orgs);
+        topology.placement.check_orgs(cx, &topology.orgs);
         orgs::check_settings_for_unknown_names(cx, orgs);
     }
     cx.stop_on_errors()?;

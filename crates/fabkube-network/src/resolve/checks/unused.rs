@@ -122,7 +122,7 @@ fn check_network_file(cx: &Context<'_>) {
     };
     let section = &file.content.network;
     if let Some(channel_id) = non_empty_text(&section.system_channel_id)
-        && !cx.wanted_channels.has_system_channel
+        && !cx.selected_channels.has_system_channel
     {
         let message = "`systemChannelID` has no effect: the network has no system channel";
         let help = "remove it, or name the profile of the system channel in `genesisProfile`";

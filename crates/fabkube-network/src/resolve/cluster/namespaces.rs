@@ -1,4 +1,4 @@
-//! The namespaces of a network. `roster::placement` decides which org is in which.
+//! The namespaces of a network. `topology::placement` decides which org is in which.
 
 use super::network_policies::PolicyBuilder;
 use crate::agent::AgentConfig;
@@ -88,7 +88,7 @@ fn org_namespaces(
 
     let mut namespaces = Vec::new();
     for (index, (name, orgs)) in orgs_by_namespace.into_iter().enumerate() {
-        let owner_org_name = match (&layout.roster.placement, orgs.as_slice()) {
+        let owner_org_name = match (&layout.topology.placement, orgs.as_slice()) {
             (NamespacePlacement::PerOrg(_), [org]) => Some(org.name.as_str()),
             _ => None,
         };

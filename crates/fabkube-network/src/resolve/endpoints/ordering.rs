@@ -1,6 +1,6 @@
 //! How orderers start and reach each other, depending on the channels and the Fabric version.
 
-use crate::resolve::channel_selection::WantedChannel;
+use crate::resolve::channel_selection::SelectedChannel;
 use crate::resolve::context::Context;
 use crate::{CreatedBy, Listener, Probe, Tls, names};
 
@@ -48,11 +48,11 @@ impl ClusterPort {
 impl OrderingService {
     /// Derives the settings that all orderers share from the channels and from whether TLS is on.
     pub(crate) fn new(cx: &Context<'_>) -> Self {
-        let channels = &cx.wanted_channels.with_profile;
+        let channels = &cx.selected_channels.with_profile;
         let system_channel = channels
             .iter()
             .find(|channel| channel.created_by == CreatedBy::SystemBlock);
-        let system_orderer_type = system_channel.and_then(WantedChannel::orderer_type);
+        let system_orderer_type = system_channel.and_then(SelectedChannel::orderer_type);
         // Without a system channel, any orderer may become a Raft or BFT consenter later, so only
         // a Solo or Kafka system channel rules out the cluster port.
         let needs_cluster_port = !matches!(system_orderer_type, Some("solo" | "kafka"));

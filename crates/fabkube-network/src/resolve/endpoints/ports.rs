@@ -5,7 +5,7 @@ use super::hosts;
 use super::ordering::{ClusterPort, OrderingService};
 use crate::addresses::port;
 use crate::resolve::context::Context;
-use crate::resolve::topology::Roster;
+use crate::resolve::topology::Topology;
 use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
 use crate::{Channel, HostPort, Listener, NodeId, Port, Role, ServicePort};
 use fabkube_diagnostics::Code;
@@ -54,7 +54,7 @@ impl Endpoints {
     /// channels and external clients use for the node.
     pub(crate) fn new(
         cx: &Context<'_>,
-        roster: &Roster<'_>,
+        topology: &Topology<'_>,
         ordering: &OrderingService,
         exposures: &Exposures,
         channels: &[Channel],
@@ -63,7 +63,7 @@ impl Endpoints {
         let addresses_by_node = collect_node_addresses(channels, ordering, &external_addresses);
 
         let mut endpoints_by_org = Vec::new();
-        for org in &roster.orgs {
+        for org in &topology.orgs {
             let org_endpoints = org
                 .nodes
                 .iter()

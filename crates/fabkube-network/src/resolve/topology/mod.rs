@@ -10,21 +10,21 @@ pub(super) mod placement;
 
 use super::context::Context;
 use drafts::OrgDraft;
-use orgs::RosterCompleteness;
+use orgs::TopologyCompleteness;
 use placement::NamespacePlacement;
 
 /// All orgs of crypto-config.yaml.
 #[derive(Debug)]
-pub(super) struct Roster<'a> {
+pub(super) struct Topology<'a> {
     /// The rule that gives each org its namespace.
     pub placement: NamespacePlacement<'a>,
     /// All valid orgs, ordering orgs first, indexed by their `OrgId`.
     pub orgs: Vec<OrgDraft>,
     /// Whether `orgs` has all orgs and nodes of crypto-config.yaml, or invalid ones were left out.
-    pub completeness: RosterCompleteness,
+    pub completeness: TopologyCompleteness,
 }
 
-impl<'a> Roster<'a> {
+impl<'a> Topology<'a> {
     /// Expands the orgs and nodes of crypto-config.yaml, chooses their namespaces, and reports
     /// problems.
     pub(super) fn new(cx: &Context<'a>) -> Self {

@@ -15,10 +15,10 @@ use fabkube_project::crypto_config::OrgSpec;
 use fabkube_project::{is_non_empty, non_empty_or, place_or_fallback};
 use fabkube_yaml::Spanned;
 
-/// Whether the roster has all orgs and nodes of crypto-config.yaml. If not, references to them in
+/// Whether the topology has all orgs and nodes of crypto-config.yaml. If not, references to them in
 /// other files cannot be checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RosterCompleteness {
+pub(crate) enum TopologyCompleteness {
     /// No org or node was left out.
     Complete,
     /// Some orgs or nodes were left out after a reported problem.
@@ -45,7 +45,7 @@ const MAX_COUNT: i64 = 1000;
 pub(crate) fn expand(
     cx: &Context<'_>,
     placement: &NamespacePlacement<'_>,
-) -> (Vec<OrgDraft>, RosterCompleteness) {
+) -> (Vec<OrgDraft>, TopologyCompleteness) {
     let crypto_config = &cx.inputs.crypto_config;
     let checkpoint = cx.problem_checkpoint();
     let sections = [
@@ -92,9 +92,9 @@ pub(crate) fn expand(
         .iter()
         .any(|code| OMISSION_CODES.contains(code));
     let completeness = if has_left_out_entries {
-        RosterCompleteness::Incomplete
+        TopologyCompleteness::Incomplete
     } else {
-        RosterCompleteness::Complete
+        TopologyCompleteness::Complete
     };
     (orgs, completeness)
 }
@@ -240,7 +240,7 @@ impl OrgExpander<'_> {
             return NodeOus::Off;
         }
         let dir = self.kind.dir(&spec.domain);
-        match self.cx.wanted_channels.oldest_msp_version(&dir) {
+        match self.cx.selected_channels.oldest_msp_version(&dir) {
             Some(MspVersion::V1_0 | MspVersion::V1_1) => NodeOus::ClientsAndPeersOnly,
             Some(MspVersion::V1_4_3) | None => NodeOus::On,
         }

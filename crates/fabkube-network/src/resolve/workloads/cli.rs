@@ -37,7 +37,7 @@ pub(crate) fn build_pod(
         workload: pod::workload(cx, &name, &org.namespace, &pod_settings, managed_parts),
         roots_secret: names::cli_roots(&name),
         roots: layout
-            .roster
+            .topology
             .orgs
             .iter()
             .map(org_root_certificate)
@@ -141,7 +141,11 @@ fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
     let orderer_org = if org.has_orderers() {
         Some(org)
     } else {
-        layout.roster.orgs.iter().find(|other| other.has_orderers())
+        layout
+            .topology
+            .orgs
+            .iter()
+            .find(|other| other.has_orderers())
     };
     if let Some(orderer_org) = orderer_org {
         if let Some(orderer) = bootstrap_endpoint(orderer_org) {
@@ -172,7 +176,7 @@ fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
 /// node's address. A variable's kind comes before the name, so that no name leads to another
 /// variable of the pod.
 fn endpoints_script(layout: &NetworkLayout<'_>, cli_org: &OrgDraft) -> String {
-    let orgs = &layout.roster.orgs;
+    let orgs = &layout.topology.orgs;
     let org_names = VariableNames::new(orgs.iter().map(|org| org.name.as_str()));
     let node_names = VariableNames::new(
         orgs.iter()

@@ -15,12 +15,13 @@ use crate::{
 };
 use fabkube_project::is_non_empty;
 
-/// Builds every org of the roster with its nodes and other workloads, and reports invalid settings.
+/// Builds every org of the topology with its nodes and other workloads, and reports invalid
+/// settings.
 pub(crate) fn build(cx: &Context<'_>, layout: &NetworkLayout<'_>) -> Vec<Org> {
     operations::check(cx);
     let mut databases = state_database::UsedCouchDbs::default();
     layout
-        .roster
+        .topology
         .orgs
         .iter()
         .map(|draft| build_org(cx, layout, draft, &mut databases))
@@ -99,7 +100,7 @@ fn admin_secrets(cx: &Context<'_>, layout: &NetworkLayout<'_>, org: &Org) -> Adm
     let settings = &cx.inputs.values.settings;
     // Scheduled backups run in the namespace of the first org.
     let is_in_backup_namespace = layout
-        .roster
+        .topology
         .orgs
         .first()
         .is_some_and(|first_org| first_org.namespace == org.namespace);

@@ -176,7 +176,7 @@ impl<'a> PreparedChannel<'a> {
         let bundle = &content.public_bundle;
         let desired = &bundle.desired.channels[channel_index];
         let name = &channel.name;
-        let wanted_configs = &bundle.payload.configs;
+        let desired_configs = &bundle.payload.configs;
 
         let mut files = Files::new();
         let mut genesis_header = None;
@@ -187,8 +187,8 @@ impl<'a> PreparedChannel<'a> {
             files.insert(format!("{name}.tx"), creation_tx);
             let system_config = network
                 .system_channel()
-                .map(|system_channel| &wanted_configs[&system_channel.name]);
-            ChannelStart::for_creation_transaction(system_config, &wanted_configs[name])
+                .map(|system_channel| &desired_configs[&system_channel.name]);
+            ChannelStart::for_creation_transaction(system_config, &desired_configs[name])
         } else {
             let genesis_block = &bundle.payload.genesis_artifacts[name];
             genesis_header = genesis_block
@@ -204,7 +204,7 @@ impl<'a> PreparedChannel<'a> {
                 &mut Problems::new(),
             )
             .map_err(|_| Stop::Internal(format!("invalid genesis block of `{name}`")))?;
-            ChannelStart::from_block(&initial_config, &wanted_configs[name])
+            ChannelStart::from_block(&initial_config, &desired_configs[name])
         };
 
         let own_orgs = own_members(network, channel);
@@ -236,7 +236,7 @@ impl<'a> PreparedChannel<'a> {
                 &initial_state.editable_parts,
             ),
             initial_state,
-            own_org_definitions: wanted_configs[name].own_org_definitions(),
+            own_org_definitions: desired_configs[name].own_org_definitions(),
             own_orgs,
         })
     }
@@ -473,7 +473,7 @@ impl<'a> PreparedChannel<'a> {
                 let is_consenter = self
                     .desired
                     .consenters
-                    .contains(&desired::Key::from(&node.workload));
+                    .contains(&desired::NamespacedName::from(&node.workload));
                 // Skip followers, which deliver no blocks. A channel that uses Solo or Kafka, or
                 // inherits its consenters, lists none.
                 if is_consenter || self.desired.consenters.is_empty() {

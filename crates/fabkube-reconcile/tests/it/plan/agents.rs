@@ -4,8 +4,7 @@ use super::lessons::{approve, upgrade};
 use super::policies::two_of;
 use super::*;
 use fabkube_network::Rule;
-use fabkube_pipeline::desired::{DesiredOrg, Key};
-use fabkube_reconcile::RunMode;
+use fabkube_pipeline::desired::{DesiredOrg, NamespacedName};
 use fabkube_reconcile::action::UpdateDelivery;
 use fabkube_reconcile::record::PublishedSignature;
 
@@ -26,7 +25,7 @@ fn with_partners(change: impl FnOnce(&mut World)) -> Case {
         .orgs
         .extend(["b", "o"].map(|name| DesiredOrg {
             msp_id: name.into(),
-            msp_secret: Key::new(name, "msp"),
+            msp_secret: NamespacedName::new(name, "msp"),
             ..DesiredOrg::default()
         }));
     case

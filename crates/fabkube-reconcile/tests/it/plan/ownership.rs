@@ -1,13 +1,13 @@
 //! Objects that may be somebody else's.
 
 use super::*;
-use fabkube_pipeline::desired::{Key, ObjectKey};
+use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::{ObjectChange, ObjectState};
 
 fn service(namespace: &str) -> ObjectKey {
     ObjectKey {
         kind: "Service".to_owned(),
-        key: Key::new(namespace, "db"),
+        key: NamespacedName::new(namespace, "db"),
     }
 }
 

@@ -1,13 +1,13 @@
 //! Tries to write to the private data collections of a chaincode.
 
-use super::{ChaincodeTrial, msp_ids};
+use super::{ChaincodeValidation, msp_ids};
 use crate::config::policy::signature_policy;
 use crate::config::validation::evaluator::{ChannelSigner, satisfies_signature_policy};
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Problem, Severity};
 use fabkube_network::{Collection, Lifecycle, OrgId, Policy, Principal, PrincipalRole, Rule};
 
-impl ChaincodeTrial<'_> {
+impl ChaincodeValidation<'_> {
     /// The reasons why writes to a collection would fail.
     pub(super) fn collection_problems(&self, collection: &Collection) -> Vec<Problem> {
         let mut problems = Vec::new();

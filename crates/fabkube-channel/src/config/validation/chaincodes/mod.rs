@@ -100,7 +100,7 @@ pub(crate) fn chaincode_problems(
 
     let mut problems = Vec::new();
     for definition in definitions {
-        let trial = ChaincodeTrial {
+        let trial = ChaincodeValidation {
             evaluator: &evaluator,
             network,
             channel,
@@ -149,8 +149,8 @@ fn assume_partners_can_endorse(root: &ConfigGroup, channel: &Channel) -> ConfigG
     root
 }
 
-/// The trial of one chaincode in one channel.
-struct ChaincodeTrial<'a> {
+/// The validation of one chaincode in one channel.
+struct ChaincodeValidation<'a> {
     evaluator: &'a PolicyEvaluator<'a>,
     network: &'a Network,
     channel: &'a Channel,
@@ -163,7 +163,7 @@ struct Obstacle {
     help: String,
 }
 
-impl ChaincodeTrial<'_> {
+impl ChaincodeValidation<'_> {
     /// Finds the first step of a deployment that fails.
     fn check_deployment(&self) -> Result<(), Obstacle> {
         let chaincode = self.definition.chaincode;

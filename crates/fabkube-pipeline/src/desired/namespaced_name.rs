@@ -8,7 +8,7 @@ use std::fmt;
 pub struct ObjectKey {
     pub kind: String,
     /// The namespace and name of the object. The namespace is empty if the object is cluster-wide.
-    pub key: Key,
+    pub key: NamespacedName,
 }
 
 impl ObjectKey {
@@ -16,7 +16,7 @@ impl ObjectKey {
     pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
         Self {
             kind: kind.to_owned(),
-            key: Key::new(namespace, name),
+            key: NamespacedName::new(namespace, name),
         }
     }
 
@@ -28,12 +28,12 @@ impl ObjectKey {
 
 /// The namespace and name of a Kubernetes object whose kind is known. It prints as only its name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Key {
+pub struct NamespacedName {
     pub namespace: String,
     pub name: String,
 }
 
-impl Key {
+impl NamespacedName {
     pub fn new(namespace: &str, name: &str) -> Self {
         Self {
             namespace: namespace.to_owned(),
@@ -58,36 +58,36 @@ impl Key {
 
     /// The volume claim that this StatefulSet's only pod gets from a claim template, such as
     /// `data-NAME-0`.
-    pub fn claim_for_template(&self, template: &str) -> Key {
-        Key::new(&self.namespace, &format!("{template}-{self}-0"))
+    pub fn claim_for_template(&self, template: &str) -> NamespacedName {
+        NamespacedName::new(&self.namespace, &format!("{template}-{self}-0"))
     }
 
     /// The volume claim from this StatefulSet's claim template `data`.
-    pub fn data_claim(&self) -> Key {
+    pub fn data_claim(&self) -> NamespacedName {
         self.claim_for_template("data")
     }
 }
 
-impl From<&fabkube_network::Workload> for Key {
+impl From<&fabkube_network::Workload> for NamespacedName {
     fn from(workload: &fabkube_network::Workload) -> Self {
         Self::new(&workload.namespace, &workload.name)
     }
 }
 
-impl fmt::Display for Key {
+impl fmt::Display for NamespacedName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.name.fmt(f)
     }
 }
 
-/// Serializes a map by [`Key::qualified`], because JSON has only strings as keys.
+/// Serializes a map by [`NamespacedName::qualified`], because JSON has only strings as keys.
 pub(super) mod by_qualified_name {
-    use super::Key;
+    use super::NamespacedName;
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
     use std::collections::BTreeMap;
 
     pub(crate) fn serialize<S: Serializer, V: Serialize>(
-        map: &BTreeMap<Key, V>,
+        map: &BTreeMap<NamespacedName, V>,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
         serializer.collect_map(map.iter().map(|(key, value)| (key.qualified(), value)))
@@ -95,13 +95,13 @@ pub(super) mod by_qualified_name {
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>, V: Deserialize<'de>>(
         deserializer: D,
-    ) -> Result<BTreeMap<Key, V>, D::Error> {
+    ) -> Result<BTreeMap<NamespacedName, V>, D::Error> {
         let mut map = BTreeMap::new();
         for (qualified, value) in BTreeMap::<String, V>::deserialize(deserializer)? {
             let (namespace, name) = qualified
                 .split_once('/')
                 .unwrap_or(("", qualified.as_str()));
-            map.insert(Key::new(namespace, name), value);
+            map.insert(NamespacedName::new(namespace, name), value);
         }
         Ok(map)
     }
