@@ -12,7 +12,9 @@ use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, command};
 use fabkube_fs::Dir;
+use fabkube_fs::key_detection::contains_private_key;
 use fabkube_network::{Network, Workload};
+use fabkube_pipeline::{Build, DraftPolicy};
 use fabkube_pipeline::{BuildMode, BuildOptions, Generated, KeyLifetime, Saved, Stores};
 use fabkube_project::Project;
 use fabkube_project::lock::LockPolicy;
@@ -40,8 +42,9 @@ pub(super) struct Args {
     /// Generate nothing, and fail if a key, a block or a node port is missing
     #[arg(long)]
     frozen: bool,
-    /// Start again with new genesis blocks, if the network has no ledgers. Replaces the keys that
-    /// are missing or conflict with your files, and keeps a copy of the old files
+    /// Generate new genesis blocks, and replace the keys that conflict with your files. Use this
+    /// only before the first deployment, or after deleting the volumes: `render` cannot check that.
+    /// Keeps a copy of the old files
     #[arg(long, conflicts_with_all = ["frozen", "check"])]
     new_network: bool,
     #[command(flatten)]
@@ -227,7 +230,14 @@ impl Args {
             KeyRequirement::Optional if mode == BuildMode::Frozen => KeyRequirement::NeverRead,
             requirement => requirement,
         };
+        let drafts = match self.secrets {
+            SecretsArg::Include | SecretsArg::Redact => DraftPolicy::FollowFiles,
+            SecretsArg::Omit | SecretsArg::Only | SecretsArg::External | SecretsArg::Store => {
+                DraftPolicy::Pin
+            }
+        };
         BuildOptions {
+            drafts,
             private_keys,
             progress,
             ..BuildOptions::new(project, mode)
@@ -273,7 +283,7 @@ impl Args {
             .set_kube_context(network.kube_context.as_deref());
         let build = fabkube_pipeline::build(options, network, &templates, problems)?;
 
-        let edit_notes = build.notes_on_new_edits();
+        let edit_notes = report_block_warnings(&build, problems);
         let secrets_mode = SecretsMode::from(self.secrets);
         let (
             Generated {
@@ -313,9 +323,12 @@ impl Args {
             if is_first_render {
                 report_inferred_version(&network);
             }
-            if !self.is_preview() {
-                problems.extend(edit_notes);
-            }
+            // A preview records no edits, and so leaves their notes to the next render.
+            problems.extend(
+                edit_notes
+                    .into_iter()
+                    .filter(|note| !self.is_preview() || note.code == Code::DraftReplaced),
+            );
             next_steps.extend(fabkube_pipeline::commit_advice(project, &saved, problems)?);
         }
 
@@ -329,6 +342,7 @@ impl Args {
             next_steps.clear();
         }
         problems.stop_on_errors()?;
+        problems.extend(self.keys_in_file_note(&objects));
 
         let has_jobs_or_operator =
             || network.agents.has_jobs || !network.operator_agents().is_empty();
@@ -353,6 +367,23 @@ impl Args {
             has_temporary_keys,
             next_steps,
             deferred_messages,
+        })
+    }
+
+    /// The note for private keys that go to a regular file through stdout. fabkube does not know
+    /// that file's name, and so cannot make git ignore it.
+    fn keys_in_file_note(&self, manifests: &[Manifest]) -> Option<Problem> {
+        let writes_keys_to_file = self.output_dir.is_none()
+            && terminal::is_stdout_a_file()
+            && manifests.iter().any(|manifest| {
+                manifest.is_secret() && contains_private_key(manifest.text().as_bytes())
+            });
+        writes_keys_to_file.then(|| {
+            Problem::new(
+                Code::KeysInOutputFile,
+                "the output file contains private keys",
+            )
+            .help("keep it out of git; for a file that you can commit, use `--secrets redact`")
         })
     }
 
@@ -401,12 +432,28 @@ impl Args {
     }
 }
 
+/// Adds the warnings about genesis blocks to `problems`. Returns the notes about the user's edits,
+/// which are only true once the build is saved.
+fn report_block_warnings(build: &Build, problems: &mut Problems) -> Vec<Problem> {
+    let block_problems = build.block_problems();
+    // The note about removals asks for `apply`, which the Job or one of these problems also does.
+    if block_problems.is_empty() {
+        return build.removal_note().into_iter().collect();
+    }
+    let (notes, warnings): (Vec<_>, Vec<_>) = block_problems
+        .into_iter()
+        .partition(|problem| problem.severity == Severity::Note);
+    problems.extend(warnings);
+    notes
+}
+
 /// Whether a problem is printed even by a render that changes nothing. `check` prints all problems.
 fn needs_action(problem: &Problem) -> bool {
     problem.severity != Severity::Note
         || matches!(
             problem.code,
-            Code::OrphanedKeys
+            Code::CertificateLacksSan
+                | Code::OrphanedKeys
                 | Code::LargeObject
                 | Code::KeysEndWithJob
                 | Code::UnknownPatchRelease

@@ -290,6 +290,11 @@ pub(super) fn ask_secret(question: &str) -> Option<String> {
     Term::stderr().read_secure_line().ok()
 }
 
+/// Whether stdout is redirected to a regular file. Always `false` on other systems than Unix.
+pub(super) fn is_stdout_a_file() -> bool {
+    std::fs::metadata("/dev/stdout").is_ok_and(|metadata| metadata.is_file())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

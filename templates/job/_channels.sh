@@ -59,11 +59,22 @@ check_empty_orderers() {
   fi
 }
 
-# Joins the orderers of this namespace to a new channel.
+# Joins the orderers of this namespace to all new channels.
 join_orderers() {
+  grep --quiet --line-regexp null /dev/null "$work"/*.record || return 0
+  for_channels_in_parallel unless_recorded await_empty_orderers
+  await "an orderer did not join" exclusively join_marked_orderers
+}
+
+# Checks the marks again under the Lease, because `fabkube apply` may change them until a node has joined.
+join_marked_orderers() {
+  check_owner
+  for_channels_in_parallel unless_recorded for_each_org channel.ordering_orgs join_own_orderers
+}
+
+await_empty_orderers() {
   await "an orderer did not respond" ask_all_orderers
   await "the nodes did not say whether they have the channel" check_empty_orderers
-  for_each_org channel.ordering_orgs await "an orderer did not join" join_own_orderers
 }
 
 ask_all_orderers() {
@@ -132,7 +143,11 @@ create_channel() {
     $is_new || return 0
     for index in $(fact channel.orderers); do
       has "channel.orderers.$index.is_awaited" || continue
-      at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
+      if at_orderer "$index" channel fetch 0 "$scratch/theirs.block"; then
+        cmp --silent --bytes 36 "$scratch/theirs.block" "$work/$channel.first" || stop_for_other_block "an orderer"
+      else
+        (($(newest_block) > 0))
+      fi
     done
   elif ! fetch_block 0 "$work/$channel.first"; then
     has channel.creator || return

@@ -23,7 +23,6 @@ main() {
   load_facts
   check_domain /etc/resolv.conf
   await "the volumes could not be listed" check_owner
-  correct_notes
   await "the records could not be read" exclusively for_channels_in_parallel check_record
   await "the manifests were not applied" has_manifests
   await "the StatefulSets could not be listed" check_sizes
@@ -43,14 +42,15 @@ main() {
 set_up() {
   for_channels_in_parallel if_recorded check_channel
   for_each_org orgs await "the volumes were not compared" compare_volumes unmarked
-  await "the volumes were not marked" mark_volumes
   await "the records could not be written" exclusively for_channels_in_parallel if_recorded announce_configuration
   touch "$work/may-restart"
 
   for_each_channel if_recorded if_touched await "the configuration was not updated" update_configuration
+  for_each_org orgs await "the volumes were not compared" compare_volumes marked
+  await "the volumes were not marked" exclusively mark_volumes
   for_channels_in_parallel if_recorded set_up_channel
   # The orderers get all new channels first, so that these elect their leaders at the same time.
-  for_channels_in_parallel unless_recorded join_orderers
+  join_orderers
   for_each_channel unless_recorded set_up_channel
   for_each_org orgs install_packages
   for_channels_in_parallel if_touched await_blocks

@@ -1,12 +1,13 @@
 # A node's volume claim has a mark that says whose ledgers it has: the genesis blocks of the network,
-# and the CAs of the node's org. It collects all that it has seen, and one of each is a match.
+# and the CAs of the node's org. It collects all that it has seen, and one of each is a match. It also
+# maps each channel to its genesis block. The first Job to write that wins, and no Job corrects it.
 #
 # Functions with the parameter $claims, a list from Kubernetes, take network.json as their input.
 
 # Whether the input list and $other have an element in common.
 def overlaps($other): . - $other != .;
 
-# The mark of a claim as `{blocks, authorities}`, or nothing if it has no valid one.
+# The mark of a claim as `{blocks, authorities, channels}`, or nothing if it has no valid one.
 def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities?);
 
 # Whether each marked volume of the files' nodes has their network, by the name of its claim.
@@ -16,25 +17,39 @@ def matches($claims):
       | {key: $name, value: ((.blocks | overlaps($files.first_blocks)) and (.authorities | overlaps($authorities)))} ]
   | from_entries;
 
-# The claims whose marks have a CA of the files, but none of their genesis blocks. Their ledgers decide.
-def doubtful_claims($claims):
-  . as $files | select(.first_blocks != []) | $claims.items[] | ($files.claims[.metadata.name] // empty) as $authorities
-  | select(mark | (.authorities | overlaps($authorities)) and (.blocks | overlaps($files.first_blocks) | not));
+# The claims of the files' nodes, and those that the network's removed nodes have left.
+def network_claims($claims):
+  .claims as $own | $claims.items[] | select($own[.metadata.name] or .metadata.labels["fabkube/network"] == env.NETWORK);
 
-# The names of the claims with another network. Its nodes may all have other names.
+# The names of the claims with other CAs. The nodes of another network may all have other names.
 def foreign_claims($claims):
-  [doubtful_claims($claims).metadata.name] as $doubtful
-  | .first_blocks as $blocks | select($blocks != []) | matches($claims)
-  | if . != {} then to_entries[] | select(.value or (.key | IN($doubtful[])) | not).key
-    else $claims.items[] | select(.metadata.labels["fabkube/network"] == env.NETWORK)
-      | select(mark.blocks | overlaps($blocks) | not).metadata.name end;
+  select(.first_blocks != []) | . as $files
+  | [network_claims($claims) | {name: .metadata.name} + mark] as $marks
+  | if matches($claims) != {} then
+      $marks[] | ($files.claims[.name] // empty) as $authorities | select(.authorities | overlaps($authorities) | not).name
+    else
+      select([$marks[].authorities[]] | overlaps([$files.claims[][]]) | not)
+      | $marks[] | select(.blocks | overlaps($files.first_blocks) | not).name end;
 
-# The patches for the claims whose marks lack something, or have wrong blocks.
-def new_marks($claims):
+# The channels for which a mark has another genesis block than the files, as `{channel, block, claim}`.
+def other_blocks($claims):
+  .channel_blocks as $wanted
+  | [ network_claims($claims) | .metadata.name as $claim | mark.channels // {} | to_entries[]
+      | select(.value != ($wanted[.key] // .value)) | {channel: .key, block: .value, claim: $claim} ]
+  | unique_by(.channel);
+
+# The names of the claims whose marks have none of the genesis blocks of the files.
+def doubtful_claims($claims):
+  select(.first_blocks != []) | . as $files | (matches($claims) == {}) as $has_only_other_nodes
+  | network_claims($claims) | select($has_only_other_nodes or $files.claims[.metadata.name])
+  | select(mark.blocks | overlaps($files.first_blocks) | not).metadata.name;
+
+# The patches for the claims that are named in $compared, if their marks lack something.
+def new_marks($claims; $compared):
   . as $files | $claims.items[] | .metadata.name as $name | (mark // {}) as $old
-  | select($files.claims[$name])
-  | ($old.blocks // [] | if overlaps($files.first_blocks) then . else [] end) as $kept
-  | {blocks: ($kept + $files.first_blocks | unique), authorities: ($old.authorities + $files.claims[$name] | unique)}
+  | select($files.claims[$name] and ($compared | index($name)))
+  | {blocks: ($old.blocks + $files.first_blocks | unique), authorities: ($old.authorities + $files.claims[$name] | unique),
+     channels: ($files.channel_blocks + $old.channels)}
   | select(. != $old)
   | {apiVersion: "v1", kind: "PersistentVolumeClaim",
      metadata: {name: $name, labels: {"fabkube/network": env.NETWORK}, annotations: {"fabkube/ledgers": tojson}}};
@@ -44,19 +59,6 @@ def is_abandoned($map; $claims):
   ($map.data["first-blocks"] // "" | split(" ")) as $blocks
   | .first_blocks != [] and $blocks != []
     and (.first_blocks + [$claims.items[] | mark.blocks[]] | overlaps($blocks) | not);
-
-# The patch for a ConfigMap with a record of $channel that has wrong genesis blocks, or nothing. The
-# digest of the channel's own block changes only if a ledger has $confirmed it. A channel that a
-# transaction has created gets a block when the system channel is removed, which is left to `apply`.
-def corrected_note($map; $channel; $confirmed):
-  ($map.data // empty) as $old | ($old.digests // "" | split("\n")) as $lines
-  | (if $confirmed and all($lines[]; endswith(" identity of the first block") | not) then
-      $lines | map(if test("^[^ ]+ the first block$") then "\($channel.digests["the first block"]) the first block" else . end)
-    else $lines end) as $corrected
-  | ($old["first-blocks"] // "" | split(" ")) as $blocks
-  | select($corrected != $lines or ($blocks != [] and .first_blocks != [] and (.first_blocks | overlaps($blocks) | not)))
-  | {apiVersion: "v1", kind: "ConfigMap", metadata: {name: $map.metadata.name},
-     data: ({"first-blocks": (.first_blocks | join(" "))} + if $old.digests then {digests: ($corrected | join("\n"))} else {} end)};
 
 # The number of bytes in a Kubernetes quantity, such as `10Gi`.
 def bytes:

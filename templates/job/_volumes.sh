@@ -8,14 +8,28 @@ with_claims() {
   get '$list[0] as $claims | '"$1" --slurpfile list "$work/claims" "${@:2}"
 }
 
-# Lists the claims, and stops if one has the ledgers of another network.
+# Lists the claims, and stops if one has the ledgers of another network, or another genesis block.
 check_owner() {
-  local foreign
-  api GET "$claims" >"$work/claims"
-  foreign=$(with_claims 'first(foreign_claims($claims))')
-  [[ -n $foreign ]] || return 0
-  if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
-  stop_for_other_network "the volume $foreign has the ledgers"
+  local findings foreign other_block copy doubtful channel='' list=$work/claims.$BASHPID
+  api GET "$claims" >"$list"
+  # Other processes of this Job may be reading the list.
+  mv "$list" "$work/claims"
+  # Anyone who may edit a claim chooses its mark, so only hex digits of it get into a command.
+  findings=$(with_claims 'line(foreign_claims($claims)), line(doubtful_claims($claims)),
+    (other_blocks($claims) | map(.block |= (tostring | ltrimstr("sha256:") | gsub("[^0-9a-f]"; "")))
+      | line(.[0] // empty | "the volume \(.claim) has the genesis block sha256:\(.block) for \(.channel)"),
+        (.[:8] | map("channel-artifacts/replaced-\(.block[:12])/\(.channel).block") | join(" "))), "end"')
+  { read -r foreign; read -r doubtful; read -r other_block; read -r copy; } <<<"$findings"
+
+  if [[ -n $foreign ]]; then
+    if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
+    stop_for_other_network "the volume $foreign has the ledgers"
+  fi
+  [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if \`fabkube render\` has \
+replaced that block, copy it back with \`cp $copy channel-artifacts/\` in the folder of fabkube.lock, and \
+deploy again; to change the running network, run \`fabkube apply\` with the newest files; $start_again"
+  [[ -z $doubtful ]] || stop "the volume $doubtful has other genesis blocks than your files, maybe of another \
+network (FK0920): run \`fabkube apply\`, which compares the ledgers; $start_again"
 }
 
 # Succeeds if the mark of any node's volume matches the network in the files.
@@ -32,7 +46,8 @@ stop_for_other_block() {
   local file=$channel.block
   # Only a system channel has a genesis block that the Job does not get.
   [[ -e $files/$file ]] || file=genesis.block
-  stop "$1 has joined another channel with the same name, of another network (FK0920): to fetch the real \
+  stop "$1 has joined another channel with the same name, of another network (FK0920): if \`fabkube render\` \
+has replaced its genesis block, run \`fabkube apply\`; to fetch the real \
 genesis block, delete $file and its entry under \`channels\` in fabkube.lock, run \`fabkube channel fetch 0 \
 --channel $channel -o channel-artifacts/$file\`, and deploy again; $start_again"
 }
@@ -59,84 +74,50 @@ with_note() {
     with_claims '$map[0] as $note | select(is_abandoned($note; $claims) | not) | '"$2" --slurpfile map /dev/stdin <<<"$map"
 }
 
-# If marks or records have other genesis blocks than the files, asks the ledgers who is right. Then it
-# stops, or corrects the records and the marks.
-correct_notes() {
-  local doubtful patches
-  doubtful=$(with_claims 'first(doubtful_claims($claims)).metadata.name')
-  patches=$(await "the records could not be read" for_channels_in_parallel correction_of record true)
-  [[ -n $doubtful$patches ]] || return 0
-
-  # No node answers during a restore, for which `exclusively` stops.
-  await "the Lease was not free" exclusively true
-  TIMEOUT=$((TIMEOUT / 3)) for_each_org orgs \
-    await "the volumes may have another network (FK0920), and were not compared" compare_volumes all
-  if ! compgen -G "$work/*.confirmed" >/dev/null; then
-    [[ -z $doubtful ]] || stop_for_other_network "the volume $doubtful has the ledgers"
-    return 0
-  fi
-
-  # The records come first: they count only while a mark or the files have their blocks.
-  await "the records could not be written" exclusively for_each_channel correct_records
-  await "the volumes were not marked" mark_volumes
-  await "the volumes could not be listed" check_owner
-  say "the ledgers have the genesis blocks of your files: corrected the marks and records"
-}
-
-# Prints the patch for a record of `channel` that has other genesis blocks, or nothing.
-# Usage: correction_of record|record_of_apply IS_CONFIRMED
-correction_of() {
-  with_note "channel.$1" "corrected_note(\$note; channel; $2)"
-}
-
-# Corrects the genesis blocks in both records of `channel`. With a field manager of its own, a patch
-# leaves all other fields as they are.
-correct_records() {
-  local record patch is_confirmed=false
-  [[ ! -e $work/$channel.confirmed ]] || is_confirmed=true
-  for record in record record_of_apply; do
-    patch=$(correction_of "$record" "$is_confirmed")
-    [[ -z $patch ]] || api PATCH "$config_maps/$(fact "channel.$record")?fieldManager=fabkube-blocks&force=true" \
-      --data @- <<<"$patch" >/dev/null
-  done
-}
-
-# Compares the ledgers of the nodes of `org` with the files. A volume without a mark is new, or was
-# copied or restored from a snapshot. Usage: compare_volumes all|unmarked
+# Compares the ledgers of the nodes of `org` with the files, and lists their claims in $work/compared.
+# `unmarked` selects the volumes that are new, copied or restored from a snapshot. `marked` selects the
+# others, of which only the channels that the mark lacks are compared. Usage: compare_volumes unmarked|marked
 compare_volumes() {
-  local name address admin channels
-  with_claims 'matches($claims) as $marked
-    | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($which == "all" or ($marked[$claim] | not)))
-    | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' --arg which "$1" |
-    while read -r name address admin; do
+  local name address admin has_no_other_block wanted channels
+  with_claims '($claims.items | INDEX(.metadata.name)) as $found
+    | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim])
+    | (($found[$claim] | mark) // null) as $mark | select(($mark != null) == ($which == "marked"))
+    | [.name, .address, if .role == "peer" then "peer" else .admin // "none" end,
+       ($mark != null and $mark.blocks - $network.first_blocks == [] | tostring)]
+      + (($network.channel_blocks | keys) - ($mark.channels // {} | keys)) | join(" ")' --arg which "$1" |
+    while read -r name address admin has_no_other_block wanted; do
+      [[ $1 == unmarked || -n $wanted ]] || admin=skip
       case $admin in
+        skip) channels='' ;;
         peer) channels=$(joined_channels "$address" | sed 1d) ;;
         # Without an admin endpoint, it has a system channel, which comes first.
         none) channels=$(fact channels.0) ;;
         *) channels=$(ask_orderer "$admin" '' | jq -r '(.systemChannel, .channels[]?).name // empty') ;;
       esac
-      [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels"
+      [[ $1 == unmarked ]] || channels=$(grep --fixed-strings --line-regexp "${wanted// /$'\n'}" <<<"$channels" || true)
+      [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels" "$has_no_other_block"
+      echo "data-$name-0" >>"$work/compared"
     done
 }
 
 # Stops if one of a node's ledgers has another genesis block than the files, or if none can be compared.
-# Creates $work/CHANNEL.confirmed for those that match.
-# Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
+# A mark that has never seen another block vouches for the ledgers that the node does not deliver.
+# Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS MARK_VOUCHES
 compare_ledgers() {
-  local channel='' wanted index error is_compared=false block=$work/block.$BASHPID
+  local channel='' wanted index error is_compared=$5 block=$work/block.$BASHPID
   for channel in $4; do
     [[ -e $work/$channel.entry ]] || continue
     wanted=$(fact channel.first_bytes)
     index=$(orderer_index "$2")
     [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
     if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
+      if $5 && [[ $error == *SERVICE_UNAVAILABLE* ]]; then continue; fi
       [[ $error != *SERVICE_UNAVAILABLE* ]] || ((waited < 60)) ||
         fail "$1 has no leader, maybe because it has started with an earlier genesis block; $start_again"
       [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
       continue
     fi
     [[ $(head --bytes 36 "$block" | base64) == "$wanted" ]] || stop_for_other_block "$1"
-    touch "$work/$channel.confirmed"
     is_compared=true
   done
   channel=''
@@ -165,15 +146,18 @@ fetch_first_block() {
   fi
 }
 
-# Adds the network of the files to the mark of each node's claim. Fails while a claim is missing.
+# Adds the network and its channels to the mark of each claim that was compared. Fails while a claim is
+# missing. It needs the Lease, so that no other Job writes another block after the check.
 mark_volumes() {
   local missing name patch
   check_owner
   missing=$(with_claims '(.claims | keys) - [$claims.items[].metadata.name] | .[0] // empty')
   [[ -z $missing ]] || fail "Kubernetes has not created the volume claim $missing"
-  with_claims 'new_marks($claims) | .metadata.name, .' | while read -r name && read -r patch; do
-    api PATCH "$claims/$name?fieldManager=fabkube&force=true" --data "$patch" >/dev/null
-  done
+  touch "$work/compared"
+  with_claims 'new_marks($claims; $compared / "\n") | .metadata.name, .' --rawfile compared "$work/compared" |
+    while read -r name && read -r patch; do
+      api PATCH "$claims/$name?fieldManager=fabkube&force=true" --data "$patch" >/dev/null
+    done
 }
 
 # Restarts the nodes that have started with the Secrets of another network. They can be ready, but serve

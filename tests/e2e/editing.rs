@@ -69,7 +69,8 @@ pub fn long_fewer_orderers_get_the_same_remedy_everywhere() {
     let mut files = smallest("leveldb");
     files.orderers = vec![0, 1, 2];
     let mut network = Network::new("fewer", files);
-    network.sh("fabkube render");
+    // `channel genesis` pins the block.
+    network.sh("fabkube render; fabkube channel genesis");
     network.files.orderers = vec![0];
     network.write();
 

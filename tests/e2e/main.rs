@@ -29,6 +29,7 @@ mod watch;
 mod aging;
 mod chaos;
 mod consortium;
+mod drafts;
 mod drain;
 mod editing;
 mod everyday;
@@ -60,6 +61,9 @@ fn main() -> ExitCode {
         trial(aging::long_peers_join_at_any_age),
         trial(chaos::long_operator_and_scheduled_backup),
         trial(consortium::long_found_admit_and_expel),
+        trial(drafts::long_a_running_draft_is_taken_back),
+        trial(drafts::long_edit_and_pipe_from_raft_to_bft),
+        trial(drafts::long_job_killed_after_each_mark_and_join),
         trial(drain::long_client_loses_no_call),
         trial(editing::long_each_edit_after_a_render),
         trial(editing::long_fewer_orderers_get_the_same_remedy_everywhere),

@@ -3,6 +3,7 @@
 
 use crate::transfer::{BackupStore, Error, RepairOutcome, VolumeRun};
 use fabkube_deploy::{CommandState, DeployTarget, Question, UserInterface, run_until};
+use fabkube_diagnostics::Code;
 use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::Step;
@@ -19,6 +20,7 @@ pub async fn repair(
     node: Option<&NamespacedName>,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
+    target.adopt_running_blocks().await?;
     let mut state = CommandState::new(RunKind::Repair, &target.options.project);
     let result = match Box::pin(repair_until_healthy(&mut target, node, &mut state, user)).await {
         Ok(RepairEnding::Healthy) => Some(Ok(())),
@@ -51,7 +53,13 @@ async fn repair_until_healthy(
         target.live.check_no_unfinished_restore().await?;
         let observed = target.live.observe_for_plan(&target.apply_inputs).await?;
         let mut plan = fabkube_reconcile::plan(&target.input, &observed);
-        if !plan.refusals.is_empty() {
+        // Ledgers with different genesis blocks refuse every plan, but a cure can end that.
+        let may_cure_refusals = !plan.damage.is_empty()
+            && plan
+                .refusals
+                .iter()
+                .all(|refusal| refusal.code == Code::OtherNetwork);
+        if !plan.refusals.is_empty() && !may_cure_refusals {
             return Err(fabkube_deploy::Error::Refused(plan.refusals).into());
         }
         // Reuse the last diagnosis, because a crash-looping pod shows no damage while it restarts.
@@ -62,6 +70,9 @@ async fn repair_until_healthy(
         let damage = damage_to_cure(&plan, selected_node, suspected_node.take());
         let cures = damage::next_cures(input.scope(), &observed, &damage, &applied_cures)?;
         if cures.is_empty() {
+            if !plan.refusals.is_empty() {
+                return Err(fabkube_deploy::Error::Refused(plan.refusals).into());
+            }
             if let Some(ending) = previous_failure {
                 return Err(
                     fabkube_deploy::Error::NotConverged(ending.into(), user.timeout()).into(),
@@ -79,6 +90,7 @@ async fn repair_until_healthy(
             None => return Ok(RepairEnding::Interrupted),
         }
 
+        target.options.pin_blocks()?;
         let outcome = apply_cures(target, &cures, state, user).await?;
         applied_cures.extend(cures);
         if outcome == RepairOutcome::LacksBlocks && selected_node.is_some() {
@@ -97,6 +109,7 @@ async fn repair_until_healthy(
         }
     }
 
+    target.options.pin_blocks()?;
     state.set_done();
     user.note(&format!(
         "the network `{}` shows no damage, and equals your files",

@@ -24,17 +24,35 @@ impl BackupSession {
     /// Replaces the data of the nodes with a backup, after the user has agreed to the loss.
     /// `applied_by` says who deploys the nodes that the cluster lacks.
     pub async fn restore(
-        &self,
+        &mut self,
         name: &str,
         applied_by: AppliedBy,
         unusable_copies: UnusableCopies,
         user: &impl UserInterface,
     ) -> Result<(), Error> {
         self.announce_network(user)?;
+        let index = self.store.open_index(name).await?;
+        // The peers of one org return to a channel that keeps running, so its block counts.
+        if self.options.org.is_some() {
+            self.adopt_running_blocks().await?;
+        } else {
+            self.adopt_blocks_of(&index)?;
+        }
+        self.restore_from(&index, applied_by, unusable_copies, user)
+            .await
+    }
+
+    async fn restore_from(
+        &self,
+        index: &BackupIndex,
+        applied_by: AppliedBy,
+        unusable_copies: UnusableCopies,
+        user: &impl UserInterface,
+    ) -> Result<(), Error> {
+        let name = &index.name;
         let live = self.live()?;
         let input = &*self.input;
         let retired_keys = read_retired_keys(&self.options.project, &self.network)?;
-        let index = self.store.open_index(name).await?;
         for flaw in &index.flaws {
             user.note(&format!("warning: in the backup `{name}`, {flaw}"));
         }
@@ -43,13 +61,13 @@ impl BackupSession {
         let progress = user.copy_progress();
         let new_volume_run = || VolumeRun::new(live, &self.store, user.timeout(), &progress);
         let observed = new_volume_run().observe_objects().await?;
-        let nodes_added_later = plan::nodes_added_since(&input.desired, &observed, &index);
-        let targets = plan::restore_targets(input, &index, &nodes_added_later)?;
+        let nodes_added_later = plan::nodes_added_since(&input.desired, &observed, index);
+        let targets = plan::restore_targets(input, index, &nodes_added_later)?;
         if targets.is_empty() {
             let workloads: Vec<_> = input.scope().stateful_sets().collect();
             return Err(self
                 .store
-                .unsaved_nodes_problem(&index, &workloads)
+                .unsaved_nodes_problem(index, &workloads)
                 .await?
                 .into());
         }
@@ -99,8 +117,9 @@ impl BackupSession {
         new_volume_run()
             .check_secrets_writable(&updated_manifests, &targets)
             .await?;
-        let data_loss = describe_data_loss(&input.desired, &index, &targets, unusable_copies);
+        let data_loss = describe_data_loss(&input.desired, index, &targets, unusable_copies);
         user.confirm(Question::DataLoss(&data_loss)).await?;
+        self.options.pin_blocks()?;
 
         let manifests_to_deploy = match &full_build {
             Some(full_build) if deploys_missing_workloads => {
@@ -109,7 +128,8 @@ impl BackupSession {
             _ => None,
         };
         let restoration = Restoration {
-            index: &index,
+            index,
+            genesis: &input.channels.genesis,
             targets: &targets,
             missing_stateful_sets: MissingStatefulSets {
                 keys: missing_workloads,
@@ -125,7 +145,7 @@ impl BackupSession {
             .await?;
         drop(progress);
         user.note(&format!("restored `{name}`"));
-        warn_of_forgotten_revocations(&index, &restored_subset.targets, user);
+        warn_of_forgotten_revocations(index, &restored_subset.targets, user);
 
         if adjustments.accepts_old_keys
             && let Some(mut full_build) = full_build

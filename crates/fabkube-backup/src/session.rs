@@ -2,8 +2,10 @@
 
 use crate::plan::{BackupIndex, IndexFile, KeyedHash, SCHEDULED_PREFIX};
 use crate::transfer::{BackupStore, Error, VolumeRun, pool_folder, unfreed_parts_warning};
+use fabkube_channel::KeptBlock;
 use fabkube_crypto::{BackupKey, Wallet};
 use fabkube_deploy::controller::{LoadedAgent, NetworkClient};
+use fabkube_deploy::prepare_despite_faults;
 use fabkube_deploy::{
     DeployOptions, Message, Prepared, Question, UserInterface, discarding_warnings,
     read_retired_keys,
@@ -37,6 +39,8 @@ pub struct BackupSession {
     pub store: BackupStore,
     pub(crate) options: DeployOptions,
     pub(crate) network: Network,
+    /// The genesis blocks that the project has replaced, newest first.
+    kept_blocks: Vec<KeptBlock>,
     /// Access to the running network, or why there is none. Not every command needs a cluster.
     live: Result<NetworkClient, fabkube_kubernetes::Error>,
 }
@@ -53,6 +57,7 @@ impl BackupSession {
         let Prepared {
             options,
             generated,
+            kept_blocks,
             wallets,
             input,
             ..
@@ -89,7 +94,46 @@ impl BackupSession {
             store,
             options,
             network,
+            kept_blocks,
         })
+    }
+
+    /// Builds with the kept genesis blocks that a backup has, in place of those in the files.
+    pub fn adopt_blocks_of(&mut self, index: &BackupIndex) -> Result<(), Error> {
+        let mut blocks = self.kept_blocks.clone();
+        blocks.retain(|block| {
+            index.genesis_hashes.get(&block.content.channel) == Some(&hex::encode(&block.data_hash))
+        });
+        self.rebuild_with(blocks)
+    }
+
+    /// Builds with the kept genesis blocks that the cluster has, in place of those in the files.
+    pub(crate) async fn adopt_running_blocks(&mut self) -> Result<(), Error> {
+        let blocks = self
+            .live()?
+            .running_kept_blocks(&self.input, &self.kept_blocks)
+            .await?;
+        self.rebuild_with(blocks)
+    }
+
+    fn rebuild_with(&mut self, blocks: Vec<KeptBlock>) -> Result<(), Error> {
+        let old_blocks = self
+            .options
+            .running_blocks
+            .iter()
+            .map(|block| &block.fingerprint);
+        if old_blocks.eq(blocks.iter().map(|block| &block.fingerprint)) {
+            return Ok(());
+        }
+        self.options.running_blocks = blocks;
+        let prepared = discarding_warnings(|problems| {
+            prepare_despite_faults(self.network.clone(), self.options.clone(), problems)
+        })?;
+        self.input = Rc::new(prepared.input);
+        if let Ok(live) = &mut self.live {
+            *live = NetworkClient::for_plans(&self.input, prepared.wallets, live.cluster.clone());
+        }
+        Ok(())
     }
 
     /// Tells the user which network and cluster the command works on. Fails without a cluster.
@@ -105,11 +149,13 @@ impl BackupSession {
     /// Saves a new backup. A project without a key for backups gets one first.
     pub async fn create(&mut self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
         self.announce_network(user)?;
+        self.adopt_running_blocks().await?;
         if self.store.key.is_none() {
             self.store.key = Some(self.generate_first_key(user).await?);
         }
 
         check_backup_key(self.live()?, &self.store).await?;
+        self.options.pin_blocks()?;
         let index = create_backup(self.live()?, &self.input, &self.store, name, user).await?;
         if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.location {
             user.note(&format!(
@@ -161,7 +207,7 @@ impl BackupSession {
     }
 
     /// Reads a whole backup, and checks that it is intact and fits the files.
-    pub async fn verify(&self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
+    pub async fn verify(&mut self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
         let retired_keys = read_retired_keys(&self.options.project, &self.network)?;
         let index = self.store.open_index(name).await?;
         self.store.verify(&index, &user.copy_progress()).await?;
@@ -170,6 +216,7 @@ impl BackupSession {
             user.note(&format!("warning: the backup is marked, because {flaw}"));
         }
 
+        self.adopt_blocks_of(&index)?;
         let adjustments = index.restore_adjustments(&self.input, &retired_keys)?;
         if adjustments.accepts_old_keys {
             user.note("note: you have replaced or revoked keys since; a restore does that again");

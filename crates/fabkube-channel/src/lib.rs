@@ -15,7 +15,7 @@ mod stored;
 #[cfg(test)]
 mod testing;
 
-pub use config::consensus::OrdererType;
+pub use config::consensus::{OrdererType, is_bft};
 pub use config::membership::{Membership, bft_quorum, raft_quorum};
 pub use config::outline::Outline;
 pub use config::policy::{
@@ -45,6 +45,7 @@ pub use inspect::summary::format_policy as format_json_policy;
 pub use stored::artifacts::{
     Artifacts, ChannelBlock, ensure_genesis_blocks, new_block_for_existing_keys_note, stored_blocks,
 };
+pub use stored::drift::check_kept_block;
 pub use stored::followed::{
     ImportedOrderer, imported_orderers, missing_followed_block_problem, newest_block_file,
     stored_newest_block,
@@ -55,6 +56,7 @@ pub use stored::genesis::{
     without_peer_metadata,
 };
 pub use stored::history::{StoredChannels, read_stored_channels, stored_system_channel};
+pub use stored::kept::{KeptBlock, kept_blocks, replace_genesis_block};
 pub use stored::migration::{check_migration, migration_count};
 pub use stored::overrides::OrdererHistory;
 pub use stored::ownership::SAME_MSP_ID_HELP;

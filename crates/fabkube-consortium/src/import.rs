@@ -475,6 +475,7 @@ fn genesis_lock_entry(
     ChannelLock {
         has_unchecked_rights: !is_trusted && !were_rights_checked,
         block_hash,
+        is_draft: false,
     }
 }
 

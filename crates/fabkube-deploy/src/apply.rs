@@ -22,6 +22,8 @@ pub async fn plan(
     user: &impl UserInterface,
 ) -> Result<Plan, Error> {
     target.adopt_cluster_ca_stages().await?;
+    target.adopt_running_blocks().await?;
+    target.check_running_blocks_can_be_saved()?;
     for proposal in received_proposals {
         let observed = target.observe_own_network().await?;
         let handler = ProposalHandler::new(&target.live, &target.apply_inputs, &observed);
@@ -70,6 +72,8 @@ struct ApplyRun<'a, U> {
 impl<U: UserInterface> ApplyRun<'_, U> {
     async fn run(&mut self, received_proposals: Vec<SignableUpdate>) -> Result<(), Error> {
         self.target.adopt_cluster_ca_stages().await?;
+        self.target.adopt_running_blocks().await?;
+        self.target.check_running_blocks_can_be_saved()?;
         self.target.suggest_pinning_kube_context(self.user).await;
         for proposal in received_proposals {
             self.review_and_sign(proposal).await?;
@@ -228,19 +232,30 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         Ok(())
     }
 
-    /// Saves the keys, the blocks and the lock file that the plan was made with.
+    /// Saves the keys, the blocks and the lock file that the plan was made with, and pins the blocks.
     fn save_generated_files(&mut self, plan: &Plan) -> Result<(), Error> {
         let options = &self.target.options;
         let stores_to_save = self.target.unsaved_stores.take_if(|stores| {
             let is_first_generation = stores.old_lock.is_empty();
             !plan.is_empty() || is_first_generation
         });
-        if let Some(stores) = stores_to_save {
+        if let Some(mut stores) = stores_to_save {
+            stores.new_lock.pin_blocks();
             let saved_stores = discarding_warnings(|problems| stores.save(problems))?;
             self.user.show(Message::Generated(
                 &options.project,
                 &saved_stores.additions,
             ));
+            for channel in saved_stores.additions.replaced_blocks.keys() {
+                self.user.note(&format!(
+                    "note: the genesis block of `{channel}` has changed in `{}`: commit that folder \
+                     and `{}`, and repeat any export",
+                    options.project.blocks_dir().display(),
+                    options.project.lock_file().display()
+                ));
+            }
+        } else if !options.is_frozen {
+            options.pin_blocks()?;
         }
 
         if let Some(ca_rotations) = &options.ca_rotations {

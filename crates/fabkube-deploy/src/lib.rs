@@ -7,6 +7,7 @@
 mod apply;
 mod prepare;
 mod proposals;
+mod running_blocks;
 mod stages;
 mod state;
 mod target;

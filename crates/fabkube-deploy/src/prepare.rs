@@ -1,11 +1,13 @@
 //! Prepares `plan` and `apply`: everything that the files say about a running network.
 
 use crate::controller::ApplyInputs;
+use fabkube_channel::KeptBlock;
 use fabkube_crypto::{Credentials, RetiredKeys, Wallet};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
 use fabkube_fs::FileMode;
 use fabkube_kubernetes::Manifests;
 use fabkube_network::{CreatedBy, Network, Org};
+use fabkube_pipeline::DraftPolicy;
 use fabkube_pipeline::desired::{
     Desired, NamespacedName, ProjectFacts, SettingDigests, WorkloadSettings,
 };
@@ -53,6 +55,8 @@ pub struct DeployOptions {
     /// The stage that each org's CA replacement has reached in the cluster; `None` to use the
     /// stages in the lock file.
     pub ca_rotations: Option<Replacements>,
+    /// The kept genesis blocks with which the running network has started.
+    pub running_blocks: Vec<KeptBlock>,
     /// The only org that may change, by any of its names (`--org`); `None` for all orgs.
     pub org: Option<String>,
 }
@@ -67,8 +71,14 @@ impl DeployOptions {
             applied_by: AppliedBy::Fabkube,
             may_create_shared_channels: false,
             ca_rotations: None,
+            running_blocks: Vec::new(),
             org: None,
         }
+    }
+
+    /// Pins the project's genesis blocks, before a command changes or saves its running network.
+    pub fn pin_blocks(&self) -> Result<(), crate::Error> {
+        crate::discarding_warnings(|problems| fabkube_pipeline::pin_blocks(&self.project, problems))
     }
 
     fn build_options(&self) -> fabkube_pipeline::BuildOptions<'_> {
@@ -81,6 +91,12 @@ impl DeployOptions {
             private_keys: self.applied_by.secrets_mode().private_keys(),
             may_create_shared_channels: self.may_create_shared_channels,
             ca_rotations: self.ca_rotations.as_ref(),
+            drafts: if self.is_frozen {
+                DraftPolicy::Keep
+            } else {
+                DraftPolicy::FollowFiles
+            },
+            running_blocks: &self.running_blocks,
             ..fabkube_pipeline::BuildOptions::new(&self.project, mode)
         }
     }
@@ -91,6 +107,8 @@ pub struct Prepared {
     pub options: DeployOptions,
     /// The resolved network, and its stores with the keys and blocks that are not saved yet.
     pub generated: Generated,
+    /// The genesis blocks that the project has replaced, newest first.
+    pub kept_blocks: Vec<KeptBlock>,
     /// The certificates and users' keys of each org, in the order of the network's orgs.
     pub wallets: Vec<Wallet>,
     /// The desired network, the facts for its plans, and the limits of this run.
@@ -103,12 +121,12 @@ pub struct Prepared {
 /// their actions send. Writes nothing. Fails if the project has errors.
 pub fn prepare(options: DeployOptions, problems: &mut Problems) -> Result<Prepared, Stop> {
     let network = fabkube_pipeline::load_network(&options.project, problems)?;
-    let build = fabkube_pipeline::build(
-        options.build_options(),
-        network,
-        &options.templates,
-        problems,
-    )?;
+    // With `--frozen`, this policy reports a draft that does not fit.
+    let build_options = fabkube_pipeline::BuildOptions {
+        drafts: DraftPolicy::FollowFiles,
+        ..options.build_options()
+    };
+    let build = fabkube_pipeline::build(build_options, network, &options.templates, problems)?;
     prepare_from_build(build, options, problems)
 }
 
@@ -270,6 +288,7 @@ fn prepare_from_build(
         payload: bundle.payload,
     };
     Ok(Prepared {
+        kept_blocks: stores.kept_blocks(network)?,
         options,
         generated: build.generated,
         wallets,

@@ -4,6 +4,7 @@ use crate::controller::{ApplyInputs, NetworkClient};
 use crate::prepare::{DeployOptions, Prepared};
 use crate::{Error, UserInterface};
 use fabkube_chaincode::image;
+use fabkube_channel::KeptBlock;
 use fabkube_crypto::EntryRole;
 use fabkube_diagnostics::words::format_minute;
 use fabkube_diagnostics::{Code, Problem, advice, command};
@@ -32,6 +33,8 @@ pub struct DeployTarget {
     /// The stores with the new keys and blocks that exist only in memory; `None` once they are
     /// saved.
     pub(crate) unsaved_stores: Option<Stores>,
+    /// The genesis blocks that the project has replaced, newest first.
+    pub(crate) kept_blocks: Vec<KeptBlock>,
     /// The stage of each org's CA replacement for which this target was built.
     pub(crate) ca_rotations: Replacements,
 }
@@ -42,6 +45,7 @@ impl DeployTarget {
         let Prepared {
             options,
             generated,
+            kept_blocks,
             wallets,
             input,
             apply_inputs,
@@ -49,6 +53,7 @@ impl DeployTarget {
         let input = Rc::new(input);
         Self {
             options,
+            kept_blocks,
             network: generated.network,
             ca_rotations: generated.stores.old_lock.ca_rotations.clone(),
             unsaved_stores: Some(generated.stores),
@@ -72,6 +77,19 @@ impl DeployTarget {
         if let Some(Stores { additions, .. }) = &self.unsaved_stores {
             for key_dir in &additions.keys {
                 plan.steps.push(generation_step("generate keys", key_dir));
+            }
+            for channel in additions.replaced_blocks.keys() {
+                let is_running = self
+                    .options
+                    .running_blocks
+                    .iter()
+                    .any(|block| block.content.channel == *channel);
+                let title = if is_running {
+                    "take back running genesis block"
+                } else {
+                    "replace genesis block"
+                };
+                plan.steps.push(generation_step(title, channel));
             }
             for block_file in &additions.blocks {
                 plan.steps

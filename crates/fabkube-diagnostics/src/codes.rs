@@ -394,6 +394,11 @@ codes! {
     FK1101 Warning ForeignRightsInBlock
     FK1105 Warning UnusedImport
     FK1106 Error SameOrdererAddress
+    FK1110 Note DraftReplaced
+    FK1111 Warning ExportOfReplacedDraft
+    FK1112 Note CertificateLacksSan
+    FK1113 Note KeptCertificateLifetime
+    FK1114 Note KeysInOutputFile
 }
 
 impl fmt::Display for Code {

@@ -55,6 +55,9 @@ pub struct Node {
     /// The names in a generated TLS server certificate: cryptogen's first, then the Service's.
     /// They include IP addresses.
     pub sans: Vec<String>,
+    /// The names among `sans` that crypto-config.yaml lists under `SANS`.
+    #[serde(skip)]
+    pub configured_sans: Vec<String>,
     /// The host names of the org's shared Service (the gateway), which only clients dial.
     #[serde(rename = "client_names")]
     pub shared_service_hosts: Vec<String>,

@@ -52,8 +52,10 @@ pub use assemble::{Build, build, build_without_deploy_checks};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use load::environments::RenderedObjects;
 pub use load::load_network;
-pub use options::{BuildMode, BuildOptions};
+pub use options::{BuildMode, BuildOptions, DraftPolicy};
 pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_gitignored_files};
-pub use save::lock_file::{locked_genesis_fingerprints, locked_namespaces, save_ca_rotations};
+pub use save::lock_file::{
+    locked_genesis_fingerprints, locked_namespaces, pin_blocks, save_ca_rotations,
+};
 pub use save::{Additions, Saved, Stores};

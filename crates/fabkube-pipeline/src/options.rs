@@ -1,5 +1,6 @@
 //! The options with which a command runs the pipeline.
 
+use fabkube_channel::KeptBlock;
 use fabkube_crypto::KeyRequirement;
 use fabkube_diagnostics::{NoProgress, Progress};
 use fabkube_project::Project;
@@ -18,6 +19,17 @@ pub enum BuildMode {
     Generate(LockPolicy),
 }
 
+/// What a build does with genesis blocks that are drafts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DraftPolicy {
+    /// Uses them as they are.
+    Keep,
+    /// Replaces those with which the Job could not deploy the files.
+    FollowFiles,
+    /// Pins them, because the output can reach nodes without the checks of the Job.
+    Pin,
+}
+
 /// The project to build, and what the build may generate and read.
 #[derive(Clone, Copy)]
 pub struct BuildOptions<'a> {
@@ -31,6 +43,9 @@ pub struct BuildOptions<'a> {
     /// The unfinished CA replacements as the cluster has them; `None` to use those of the lock
     /// file.
     pub ca_rotations: Option<&'a Replacements>,
+    pub drafts: DraftPolicy,
+    /// The kept genesis blocks with which the running network has started. The build uses these.
+    pub running_blocks: &'a [KeptBlock],
     pub progress: &'a dyn Progress,
 }
 
@@ -43,6 +58,8 @@ impl<'a> BuildOptions<'a> {
             private_keys: KeyRequirement::Optional,
             may_create_shared_channels: false,
             ca_rotations: None,
+            drafts: DraftPolicy::Keep,
+            running_blocks: &[],
             progress: &NoProgress,
         }
     }

@@ -90,7 +90,15 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     let mut values = values.ok_or(Stop::Reported)?;
     let configtx_content = configtx.as_ref().map(|file| &file.content);
     org_names::replace_aliases_with_domains(&mut values, &crypto_config, configtx_content);
+    let lists_channels = network
+        .as_ref()
+        .is_some_and(|file| !file.content.network.channels.is_empty());
     Ok(Inputs {
+        stored_channels: if lists_channels {
+            Vec::new()
+        } else {
+            find::stored_channels(project)
+        },
         crypto_config,
         crypto_config_place,
         configtx,

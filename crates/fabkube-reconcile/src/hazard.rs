@@ -43,6 +43,8 @@ pub enum Harm {
     ChangesBackupKey,
     /// Deletes a node's ledgers of these channels.
     DeletesLedgers { channels: Vec<String> },
+    /// Starts a channel with another genesis block than the volume of a removed node was given.
+    AbandonsLedger { channel: String },
     /// Empties a peer, and so loses the private data that no other peer has.
     LosesPrivateData,
     /// The peer forks unless the user empties its external CouchDB, which a peer cannot do itself
@@ -103,6 +105,7 @@ impl Harm {
             Self::ReplacesApproval { .. } => "replace-approval",
             Self::SharesData { .. } => "share-data",
             Self::DeletesLedgers { .. } => "delete-ledger",
+            Self::AbandonsLedger { .. } => "abandon-ledger",
             Self::ChangesBackupKey => "backup-key",
             Self::LosesPrivateData => "lose-private-data",
             Self::KeepsStaleState => "keep-state",
@@ -186,6 +189,11 @@ impl fmt::Display for Harm {
             Self::KeepsStaleState => {
                 f.write_str("forks the peer, unless you have emptied its external CouchDB")
             }
+            Self::AbandonsLedger { channel } => write!(
+                f,
+                "`{channel}` gets another genesis block than this volume of a removed node, whose \
+                 data it then lacks (`fabkube explain drafts`)"
+            ),
             Self::RemovesNode => f.write_str("removes a node, but keeps its volumes"),
             Self::RemovesChaincodeServer { channel } => {
                 write!(f, "`{channel}` still defines its chaincode")

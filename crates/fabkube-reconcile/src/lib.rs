@@ -10,6 +10,7 @@ mod control;
 pub mod damage;
 pub(crate) mod hazard;
 pub mod history;
+mod genesis;
 mod input;
 pub mod observed;
 pub mod older;

@@ -23,6 +23,9 @@ pub struct Record {
     /// Whether no run has seen the channel accept transactions yet. The volumes may still turn out
     /// to have an old channel, so the settings in [`Self::value_digests`] do not count.
     pub is_provisional: bool,
+    /// The fingerprint of the channel's genesis block; `None` if the project has no such block.
+    #[serde(rename = "block", skip_serializing_if = "Option::is_none")]
+    pub genesis_fingerprint: Option<String>,
     /// The oldest Fabric version that the nodes reported when the record was written. `None` if no
     /// node has ever reported one.
     pub fabric_version: Option<String>,

@@ -346,6 +346,7 @@ impl Files {
         let mut channels = ChannelFacts::default();
         for name in &self.channels {
             let genesis = GenesisFacts {
+                fingerprint: name.to_string(),
                 data_hash: Vec::new(),
                 settings: blocks[name].settings(|consenter| blocks[name].keys[consenter].clone()),
                 comparison: Some(blocks[name].compare(self)),

@@ -396,6 +396,14 @@ impl Block {
         transactions
     }
 
+    /// The name of the block's channel, from its first transaction.
+    pub fn channel_id(&self) -> Result<String> {
+        let envelope_bytes = required(self.envelopes().first(), "transaction")?;
+        let envelope = Envelope::decode(envelope_bytes.as_slice())?;
+        let header = required(Payload::decode(&*envelope.payload)?.header, "header")?;
+        Ok(ChannelHeader::decode(&*header.channel_header)?.channel_id)
+    }
+
     /// The channel configuration in a config block. Fails if the block has none.
     pub fn config(&self) -> Result<Config> {
         let envelope_bytes = required(self.envelopes().first(), "transaction")?;

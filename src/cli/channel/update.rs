@@ -177,12 +177,16 @@ impl Update {
         project.address_form = super::address_form(self.as_written);
         let progress = TerminalProgress::new();
         let options = BuildOptions::generating(&project, &progress);
-        let ChannelUpdates { updates, stores } =
-            commands::channel_updates(options, running_config, format, problems)?;
+        let ChannelUpdates {
+            updates,
+            mut stores,
+        } = commands::channel_updates(options, running_config, format, problems)?;
 
-        if !stores.additions.is_empty() {
-            // Save no new keys if the updates cannot be written.
+        let has_drafts = stores.old_lock.has_drafts();
+        if has_drafts || !stores.additions.is_empty() {
+            // Save nothing if the updates cannot be written.
             self.check_outputs_are_new(&project.dir, updates.len(), problems)?;
+            stores.new_lock.pin_blocks();
             let saved = stores.save(problems)?;
             report::list_additions(&project, &saved.additions);
         }

@@ -256,11 +256,14 @@ fn describe_problem(name: &str, problem: &Problem) -> String {
         .replace(&format!("the backup `{name}` "), "")
 }
 
-async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyhow::Result<()> {
+async fn list_backups(session: &mut BackupSession, terminal: &Terminal<'_>) -> anyhow::Result<()> {
     let mut rows = Vec::new();
     for name in session.store.backup_names().await? {
         rows.push(match session.store.open_index(&name).await {
-            Ok(index) => Row::new(index, &session.input),
+            Ok(index) => {
+                session.adopt_blocks_of(&index)?;
+                Row::new(index, &session.input)
+            }
             Err(transfer::Error::Refused(problem)) => Row {
                 content: describe_problem(&name, &problem),
                 name,

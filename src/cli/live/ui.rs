@@ -207,7 +207,11 @@ impl Session<'_> {
         };
 
         let mut target = DeployTarget::new(prepared_project, self.live.cluster.clone());
-        match target.adopt_cluster_ca_stages().await {
+        let adoption = async {
+            target.adopt_cluster_ca_stages().await?;
+            target.adopt_running_blocks().await
+        };
+        match adoption.await {
             Ok(()) => Ok(CachedTarget::Deployable(Box::new(target))),
             Err(fabkube_deploy::Error::Cluster(error)) => Err(self.message_with_help(&error)),
             Err(_) => Ok(CachedTarget::InvalidFiles),

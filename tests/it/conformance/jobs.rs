@@ -16,7 +16,7 @@ use std::time::Instant;
 pub const ALL: &[&str] = &["records=$RECORDS; main"];
 
 /// Steps of a Job, for channels that a test also changes by hand. They find no record.
-pub const ORDERERS: &str = "for_each_channel join_orderers";
+pub const ORDERERS: &str = "join_orderers";
 pub const PEERS: &str = "for_each_channel set_up_channel";
 pub const CHANNELS: &[&str] = &[ORDERERS, PEERS];
 pub const CHAINCODES: &[&str] = &["for_each_org orgs install_packages
@@ -71,7 +71,6 @@ check_owner() { :; }
 check_sizes() { :; }
 restart_foreign_nodes() { :; }
 compare_volumes() { :; }
-correct_notes() { :; }
 mark_volumes() { :; }
 echo '{"items": []}' >"$work/claims"
 

@@ -13,6 +13,7 @@ use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::{Backoff, Manifests, RestoreMarker, StatefulSet};
 use fabkube_network::Role;
+use fabkube_pipeline::desired::GenesisFacts;
 use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunOutcome;
@@ -31,6 +32,8 @@ const DISCARD_LOGS_SCRIPT: &str = r#"cd /volume
 pub(crate) struct Restoration<'r, 'a> {
     /// The index of the backup to restore.
     pub index: &'r BackupIndex,
+    /// The genesis blocks with which the restored ledgers begin, by channel name.
+    pub genesis: &'r BTreeMap<String, GenesisFacts>,
     /// The StatefulSets whose volumes are replaced.
     pub targets: &'r [RestoreTarget<'a>],
     /// The StatefulSets that the cluster lacks, which the restore deploys first.
@@ -132,7 +135,37 @@ impl<'a> VolumeRun<'a> {
         journal.begin(self.live).await;
         self.replace_data(restoration, &restorable_subset, &marker)
             .await?;
+        self.correct_marks(restoration, &marker).await?;
         Ok(restorable_subset)
+    }
+
+    /// Gives the marks of the restored volumes the genesis blocks that their ledgers have now.
+    async fn correct_marks(
+        &self,
+        restoration: &Restoration<'_, '_>,
+        marker: &RestoreMarker,
+    ) -> Result<(), Error> {
+        let claims = self.live.read_inventory().await?.claims;
+        for claim in marker.stateful_sets.iter().map(NamespacedName::data_claim) {
+            let Some(old_mark) = claims.get(&claim).and_then(|claim| claim.mark.as_ref()) else {
+                continue;
+            };
+            let mut mark = old_mark.clone();
+            for (channel, marked_block) in &mut mark.channels {
+                if let Some(genesis) = restoration.genesis.get(channel) {
+                    marked_block.clone_from(&genesis.fingerprint);
+                    mark.genesis_fingerprints
+                        .insert(genesis.fingerprint.clone());
+                }
+            }
+            if mark != *old_mark {
+                self.live
+                    .cluster
+                    .mark_claim(&self.live.desired.name, &claim, &mark)
+                    .await?;
+            }
+        }
+        Ok(())
     }
 
     /// The reasons why a restore in this cluster needs consent, even if the backup is intact.

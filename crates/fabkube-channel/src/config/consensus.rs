@@ -94,7 +94,7 @@ pub(crate) fn orderer_type(group: &ConfigGroup) -> Option<OrdererType> {
 }
 
 /// Whether a channel is ordered with BFT.
-pub(crate) fn is_bft(group: &ConfigGroup) -> bool {
+pub fn is_bft(group: &ConfigGroup) -> bool {
     orderer_type(group) == Some(OrdererType::Bft)
 }
 

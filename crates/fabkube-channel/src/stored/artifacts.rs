@@ -6,8 +6,7 @@ use super::overrides::{OrdererHistory, orderer_endpoints};
 use super::{drift, followed, imported, ownership};
 use crate::config::block;
 use crate::encode::groups;
-use crate::encode::input::{AddressForm, EncodingInput};
-use fabkube_crypto::PublicMaterial;
+use crate::encode::input::EncodingInput;
 use fabkube_diagnostics::{
     Code, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
 };
@@ -47,14 +46,19 @@ impl Artifacts {
             .collect()
     }
 
-    /// Records the hash of each genesis block in the lock file, and marks it as checked.
+    /// Records the hash of each new genesis block in the lock file as a draft, and marks all blocks
+    /// as checked.
     pub fn record_in_lock(&self, lock: &mut Lock) {
         for block in &self.blocks {
-            let entry = ChannelLock {
+            let new_entry = ChannelLock {
                 block_hash: block.sha256.clone(),
+                is_draft: true,
                 has_unchecked_rights: false,
             };
-            lock.channels.insert(block.channel.clone(), entry);
+            lock.channels
+                .entry(block.channel.clone())
+                .and_modify(|entry| entry.has_unchecked_rights = false)
+                .or_insert(new_entry);
         }
     }
 }
@@ -89,13 +93,13 @@ impl ChannelBlock {
 /// Returns the genesis block of every channel, and stages missing ones in `store`. Fails if nodes
 /// cannot work with a stored block, or if a missing one must not be created here.
 pub fn ensure_genesis_blocks(
-    network: &Network,
-    public_material: &PublicMaterial,
+    encoding: EncodingInput<'_>,
     stored: StoredChannels,
     store: &Store,
+    lock: &Lock,
     problems: &mut Problems,
 ) -> Result<Artifacts, Stop> {
-    let encoding = EncodingInput::new(network, public_material, AddressForm::Deployed);
+    let network = encoding.network;
     let mut blocks = Vec::new();
     let mut created_files = Vec::new();
     let mut orderer_history = OrdererHistory::new(network);
@@ -105,8 +109,8 @@ pub fn ensure_genesis_blocks(
         .channels_with_block()
         .zip(stored.genesis_per_channel);
     for (channel, stored_genesis) in channels_with_genesis {
-        let locked_orderer_states = stored
-            .orderer_states
+        let locked_orderer_states = lock
+            .orderer_history
             .get(&channel.name)
             .cloned()
             .unwrap_or_default();

@@ -17,10 +17,7 @@ impl BlockContent {
     /// it.
     pub fn describe(&self) -> Mapping {
         let root_path = &[];
-        let mut unusual_lines = describe_unusual_elements(&self.group, root_path);
-        if self.sequence != 0 {
-            unusual_lines.push(format!("the configuration has sequence {}", self.sequence));
-        }
+        let unusual_lines = self.unusual_elements();
 
         let mut description = Mapping::new();
         description.insert("Name".into(), self.channel.as_str().into());
@@ -32,6 +29,16 @@ impl BlockContent {
             words::describe_group(&self.group, root_path).into(),
         );
         description
+    }
+
+    /// A line for each thing in the block that configtx.yaml cannot express.
+    pub fn unusual_elements(&self) -> Vec<String> {
+        let root_path = &[];
+        let mut unusual_lines = describe_unusual_elements(&self.group, root_path);
+        if self.sequence != 0 {
+            unusual_lines.push(format!("the configuration has sequence {}", self.sequence));
+        }
+        unusual_lines
     }
 
     /// Lists the rights that only the block or only the files give; empty if they agree. In the

@@ -1,7 +1,8 @@
 //! Checks that nodes can work with a stored block. It may differ from the files: updates lead from
-//! one to the other, and stored blocks are never changed.
+//! one to the other, and pinned blocks are never changed.
 
 use super::genesis::StoredGenesis;
+use super::kept::KeptBlock;
 use super::ownership::SAME_MSP_ID_HELP;
 use crate::config::addresses::orderer_addresses;
 use crate::config::orgs::{OrgRoots, stored_msp};
@@ -9,7 +10,9 @@ use crate::encode::input::EncodingInput;
 use fabkube_diagnostics::{Code, Place, Problems, Severity, help_with_new_network_hint};
 use fabkube_network::addresses::is_loopback;
 use fabkube_network::{Channel, MspSource, Network};
+use fabric_proto::configtx::ConfigGroup;
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// Reports errors if nodes cannot work with a stored genesis block: it has other CAs than the
 /// store, or names orderers that do not resolve.
@@ -20,12 +23,26 @@ pub(super) fn check(
     problems: &mut Problems,
 ) {
     let errors_before = problems.count(Severity::Error);
-    check_root_cas(genesis, channel, encoding, problems);
+    check_root_cas(&genesis.group, &genesis.path, channel, encoding, problems);
     let roots_match = problems.count(Severity::Error) == errors_before;
 
     // A partner's orderers may share our nodes' host names, so its channels are skipped.
     if roots_match && !channel.belongs_to_other_party() {
         check_hosts(genesis, channel, encoding.network, problems);
+    }
+}
+
+/// Reports errors if a kept block has other CAs than the store. A network may run with that block,
+/// and the manifests would overwrite its keys.
+pub fn check_kept_block(block: &KeptBlock, encoding: EncodingInput<'_>, problems: &mut Problems) {
+    if let Some(channel) = encoding.network.channel(&block.content.channel) {
+        check_root_cas(
+            &block.content.group,
+            &block.path,
+            channel,
+            encoding,
+            problems,
+        );
     }
 }
 
@@ -75,7 +92,8 @@ fn check_hosts(
 /// Reports orgs that have other CAs in a block than in the store. A channel recognizes the nodes
 /// and users of an org by the root certificates in its block.
 fn check_root_cas(
-    genesis: &StoredGenesis,
+    block_config: &ConfigGroup,
+    block_path: &Path,
     channel: &Channel,
     encoding: EncodingInput<'_>,
     problems: &mut Problems,
@@ -84,7 +102,7 @@ fn check_root_cas(
         let MspSource::Org(org_id) = org.msp else {
             continue;
         };
-        let Some(block_msp) = stored_msp(&genesis.group, &section_path, org) else {
+        let Some(block_msp) = stored_msp(block_config, &section_path, org) else {
             continue;
         };
 
@@ -110,7 +128,7 @@ fn check_root_cas(
                  explain changes`); or restore the keys of this channel, or its original block",
                 )
             };
-            let places = [&Place::file(&genesis.path), &org.place];
+            let places = [&Place::file(block_path), &org.place];
             problems.report_at_both(Code::BlockWithOtherCas, places, message, help);
         }
     }

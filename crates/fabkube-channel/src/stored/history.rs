@@ -3,17 +3,18 @@
 
 use super::genesis::{StoredGenesis, sha256, without_peer_metadata};
 use super::{brokers, followed};
+use crate::EncodingInput;
 use crate::config::consensus::consenters;
 use crate::config::{block, orgs};
+use crate::encode::groups::new_channel_group;
 use fabkube_crypto::{ConsenterKeyKind, KeyInBlock, OrgInBlock, key_fingerprint};
 use fabkube_diagnostics::{
     Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
 };
 use fabkube_network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK_FILE};
-use fabkube_project::lock::{ChannelLock, Lock, OrdererStates};
+use fabkube_project::lock::Lock;
 use fabkube_project::store::Store;
 use fabric_proto::smartbft;
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network, and what they contain.
@@ -31,9 +32,6 @@ pub struct StoredChannels {
     pub orgs_in_blocks: Vec<OrgInBlock>,
     /// The name of the network's former system channel, if the files no longer define one.
     pub(super) former_system_channel: Option<String>,
-    /// How the orderers have changed since each genesis block, by channel name: a copy of
-    /// [`Lock::orderer_history`].
-    pub(super) orderer_states: BTreeMap<String, OrdererStates>,
 }
 
 impl StoredChannels {
@@ -85,32 +83,72 @@ impl StoredChannels {
             .filter(|channel| self.blockless_channels.contains(&channel.name))
     }
 
-    /// Records the hash of each stored genesis block in the lock file.
+    /// Records the hash of each stored genesis block in the lock file. A block that the user has
+    /// supplied or copied back pins all of them.
     pub fn record_in_lock(&self, network: &Network, lock: &mut Lock) {
         for (channel, genesis) in network.channels_with_block().zip(&self.genesis_per_channel) {
-            if let Some(genesis) = genesis {
-                let entry = ChannelLock {
-                    block_hash: sha256(&genesis.bytes),
-                    has_unchecked_rights: genesis.is_unchecked_import,
-                };
-                lock.channels.insert(channel.name.clone(), entry);
+            let Some(genesis) = genesis else { continue };
+            let hash = sha256(&genesis.bytes);
+            if lock
+                .channels
+                .get(&channel.name)
+                .is_none_or(|entry| entry.block_hash != hash)
+            {
+                lock.switch_block(&channel.name, &hash);
+                lock.pin_blocks();
+            }
+        }
+    }
+
+    /// The channels whose stored genesis block is not what the files would generate now, each with
+    /// that block. A channel that cannot be encoded is left to the step that reports it.
+    pub fn edited_channels<'n>(&self, encoding: EncodingInput<'n>) -> Vec<(&'n Channel, &[u8])> {
+        let mut edited = Vec::new();
+        for (channel, genesis) in encoding
+            .network
+            .channels_with_block()
+            .zip(&self.genesis_per_channel)
+        {
+            if let Some(genesis) = genesis
+                && let Ok(config) = new_channel_group(channel, encoding, &mut Problems::new())
+                && config != genesis.group
+            {
+                edited.push((channel, genesis.bytes.as_slice()));
+            }
+        }
+        edited
+    }
+
+    /// Reports the stored block of `channel` if nodes could not work with it.
+    pub fn check_block(
+        &self,
+        channel: &Channel,
+        encoding: EncodingInput<'_>,
+        problems: &mut Problems,
+    ) {
+        for (stored_channel, genesis) in encoding
+            .network
+            .channels_with_block()
+            .zip(&self.genesis_per_channel)
+        {
+            if stored_channel.name == channel.name
+                && let Some(genesis) = genesis
+            {
+                super::drift::check(genesis, channel, encoding, problems);
             }
         }
     }
 }
 
 /// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be
-/// unchanged. Errors are only collected, so that the next stage can add those of the keys.
+/// unchanged, or be a kept one. Errors are only collected, so that the next stage can add those of the keys.
 pub fn read_stored_channels(
     network: &Network,
     store: &Store,
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<StoredChannels, Stop> {
-    let mut stored = StoredChannels {
-        orderer_states: lock.orderer_history.clone(),
-        ..StoredChannels::default()
-    };
+    let mut stored = StoredChannels::default();
     if network.system_channel().is_none() {
         let name_in_lock_file =
             (!lock.system_channel.is_empty()).then(|| lock.system_channel.clone());
@@ -133,7 +171,7 @@ pub fn read_stored_channels(
             continue;
         };
 
-        let mut genesis = parse_stored_genesis(channel, path, bytes, channel_lock, problems);
+        let mut genesis = parse_stored_genesis(channel, path, bytes, lock, problems);
         if let Some(genesis) = &mut genesis {
             genesis.newest_block =
                 followed::read_newest_block(channel, &genesis.bytes, network, store, problems)?;
@@ -181,14 +219,16 @@ fn parse_stored_genesis(
     channel: &Channel,
     path: PathBuf,
     bytes: Vec<u8>,
-    channel_lock: Option<&ChannelLock>,
+    lock: &Lock,
     problems: &mut Problems,
 ) -> Option<StoredGenesis> {
     let place = Place::file(&path);
     let bytes = without_peer_metadata(bytes);
     let hash = sha256(&bytes);
+    let channel_lock = lock.channels.get(&channel.name);
     if let Some(locked_hash) = channel_lock.map(|channel_lock| &channel_lock.block_hash)
         && *locked_hash != hash
+        && !lock.replaced_blocks.contains(&hash)
     {
         problems.push(changed_block_problem(&channel.name, locked_hash).at(&place));
         return None;

@@ -6,11 +6,12 @@ pub(crate) mod followed;
 pub(crate) mod founding;
 pub(crate) mod genesis;
 pub(crate) mod history;
+pub(crate) mod kept;
 pub(crate) mod migration;
 mod imported;
 mod brokers;
 mod description;
-mod drift;
+pub(crate) mod drift;
 pub(crate) mod overrides;
 pub(crate) mod ownership;
 

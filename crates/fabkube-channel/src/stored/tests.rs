@@ -16,7 +16,11 @@ fn validated(network: &Network, block: &[u8]) -> Problems {
     let mut problems = Problems::new();
     let store = Store::open(&plain_path(dir.path())).unwrap();
     let _ = read_stored_channels(network, &store, &Lock::default(), &mut problems).and_then(
-        |history| ensure_genesis_blocks(network, &public(network), history, &store, &mut problems),
+        |history| {
+            let public = public(network);
+            let encoding = crate::EncodingInput::new(network, &public, AddressForm::Deployed);
+            ensure_genesis_blocks(encoding, history, &store, &Lock::default(), &mut problems)
+        },
     );
     problems
 }

@@ -5,7 +5,7 @@
 use super::has_verifiably_signed;
 use super::pairs::{Holder, NewPair};
 use crate::msp::revocations::Revocations;
-use crate::store::check::{OrgCheck, missing_required_sans};
+use crate::store::check::{MissingSans, OrgCheck};
 use crate::store::missing::MissingMaterial;
 use crate::store::own_ca::{CertificateOrder, KeysToCertify};
 use crate::store::reader::{IssuedCerts, StoredOrg};
@@ -238,7 +238,7 @@ impl Adoption<'_> {
             ));
         }
 
-        let missing_hosts = missing_required_sans(member, certificate);
+        let missing_hosts = MissingSans::find(member, certificate).required;
         if *usage == Usage::Tls && !missing_hosts.is_empty() {
             let hosts = missing_hosts.join("`, `");
             return Some(format!("its TLS certificate is not valid for `{hosts}`"));

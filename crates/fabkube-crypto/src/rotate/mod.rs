@@ -13,7 +13,7 @@ mod revoke;
 
 use crate::msp::folder::PemFile;
 use crate::msp::ou_config::OuConfig;
-use crate::store::check::{lock_file, missing_required_sans, missing_sans};
+use crate::store::check::{MissingSans, lock_file};
 use crate::store::layout;
 use crate::store::missing::IssuingObstacle;
 use crate::store::own_ca::{CertificateOrder, KeysToCertify};
@@ -390,13 +390,12 @@ impl<'a> Renewal<'a> {
             .expiring_within
             .is_some_and(|window| time_left <= window);
         // Without the CA's key, the user has to order the certificate from an external CA. That is
-        // only worth the effort if a required name is missing.
+        // not worth the effort for optional names.
         let has_ca_key = stored_org.ca_pair(usage).key().is_some();
-        let sans_to_add = if has_ca_key {
-            missing_sans(member, certificate)
-        } else {
-            missing_required_sans(member, certificate)
-        };
+        let mut sans_to_add = MissingSans::find(member, certificate);
+        if !has_ca_key {
+            sans_to_add.optional.clear();
+        }
         let needs_more_sans =
             self.selection.adds_missing_sans && usage == Usage::Tls && !sans_to_add.is_empty();
         is_expiring || needs_more_sans || self.is_selected_by_name(member)

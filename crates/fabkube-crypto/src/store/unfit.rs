@@ -4,6 +4,7 @@
 //! and the checks of the store do not object to it. An org loses as little as possible: single
 //! members, or else all members, or else its CAs too.
 
+use super::check::MissingSans;
 use super::check::{OrgCheck, orphans};
 use super::layout;
 use super::missing::MissingMaterial;
@@ -14,6 +15,7 @@ use super::sealed::backup_key::backup_key;
 use crate::msp::ou_config::OuConfig;
 use crate::x509::certificate::{Certificate, KeyKind};
 use crate::x509::profile::{CertProfile, Member, Usage};
+use fabkube_diagnostics::Code;
 use fabkube_diagnostics::{Problems, Severity, Stop};
 use fabkube_network::addresses::{is_service_fqdn, namespace_of};
 use fabkube_network::{KeyAlgorithm, NodeOus, Org, PrincipalRole};
@@ -96,7 +98,7 @@ fn hide_unusable_keys_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), 
     for (member, stored_member) in stored_org.members_of(org) {
         let member_dir = store.path(&layout::member_dir(org, member));
         let has_problem = has_problem_under(&problems, &member_dir);
-        if has_problem || (has_ca_keys && member_differs_from_config(org, member, stored_member)) {
+        if has_problem || (has_ca_keys && member_differs_from_config(member, stored_member)) {
             hide_member(store, org, member)?;
         }
     }
@@ -134,6 +136,7 @@ fn read_and_check_org(request: &KeyRequest<'_>, org: &Org) -> Result<(StoredOrg,
     let missing = MissingMaterial::for_org(org, &stored_org);
     missing.check_can_generate(request, org, &stored_org, &mut problems);
     OrgCheck::new(request, org, &stored_org, &missing).run(&mut problems);
+    problems.retain(|problem| problem.code != Code::CertificateLacksSan);
     Ok((stored_org, problems))
 }
 
@@ -180,21 +183,17 @@ fn ca_differs_from_config(org: &Org, usage: Usage, ca: &Certificate) -> bool {
     key_algorithm_differs(ca, org.ca.key_algorithm) || subject.iter().any(|(_, value)| lacks(value))
 }
 
-fn member_differs_from_config(org: &Org, member: Member<'_>, stored_member: &StoredMember) -> bool {
+fn member_differs_from_config(member: Member<'_>, stored_member: &StoredMember) -> bool {
     let Some(certificate) = stored_member.tls.certificate() else {
         return false;
     };
-    // Other tools never add all the SANs that fabkube does, so their SANs are not compared.
+    // Keys from other tools stay unless a dialled name is missing, which is a problem of its own.
     let is_from_fabkube = certificate
         .dns_names
         .iter()
         .any(|name| is_service_fqdn(name));
-    let required_sans = CertProfile::for_member(org, member, Usage::Tls).sans;
-    let lacks_san = |name: &String| {
-        !certificate.dns_names.contains(name) && !certificate.is_valid_for_host(name)
-    };
     key_algorithm_differs(certificate, member.key_algorithm())
-        || (is_from_fabkube && required_sans.iter().any(lacks_san))
+        || (is_from_fabkube && !MissingSans::find(member, certificate).is_empty())
 }
 
 /// Whether the org's MSP has other CAs, roles or administrators than new members would need.

@@ -5,6 +5,7 @@
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
 use crate::Generated;
+use crate::Stores;
 use crate::desired::{digest, sanitize_subject};
 use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
 use fabkube_diagnostics::advice::Advice;
@@ -46,8 +47,16 @@ pub(crate) fn find_edits_by_channel(
             continue;
         }
 
-        let mut edits = combine_by_part(&prepared_channel.refused_edits());
-        let has_corrected_fault = prepared_channel.faults.corrected_genesis_fault.is_some();
+        let mut edits = combine_by_part(
+            &prepared_channel
+                .edits
+                .refused_edits(&prepared_channel.digests),
+        );
+        let has_corrected_fault = prepared_channel
+            .edits
+            .faults
+            .corrected_genesis_fault
+            .is_some();
         if has_corrected_fault {
             edits.insert(CORRECTED_FAULT.to_owned(), "corrected".to_owned());
         }
@@ -141,11 +150,8 @@ pub(crate) fn corrected_fault_notes(
     let mut notes = Vec::new();
     for channel in &network.channels {
         let name = &channel.name;
-        let was_reported = stores
-            .old_lock
-            .edits_since_genesis
-            .get(name)
-            .is_some_and(|edits| edits.contains_key(CORRECTED_FAULT));
+        let was_reported =
+            reported_edits(stores, name).is_some_and(|edits| edits.contains_key(CORRECTED_FAULT));
         if !was_reported && let Some(message) = &faults[name].corrected_genesis_fault {
             let remedy = advice!(
                 "run {}; if no node has joined this channel, first run {}",
@@ -178,7 +184,7 @@ pub(crate) fn undeployable_edits_note(
     let mut most_drastic_remedy = Remedy::Apply;
     for (name, edits) in &stores.new_lock.edits_since_genesis {
         let channel = network.channel(name)?;
-        let old_edits = stores.old_lock.edits_since_genesis.get(name);
+        let old_edits = reported_edits(stores, name);
         let mut new_edits = unreported_edits(edits, old_edits);
         if new_edits.is_empty() {
             continue;
@@ -220,6 +226,15 @@ pub(crate) fn undeployable_edits_note(
     );
     let help = edit_help(network, &edited_channels, most_drastic_remedy.advice());
     Some(Problem::new(Code::BlockDiffers, message).help(help))
+}
+
+/// The edits of a channel that need no further report. Those of a draft are always reported,
+/// because nothing shows that its network runs.
+fn reported_edits<'a>(stores: &'a Stores, channel: &str) -> Option<&'a ChannelEdits> {
+    if stores.new_lock.has_drafts() {
+        return None;
+    }
+    stores.old_lock.edits_since_genesis.get(channel)
 }
 
 /// The edits that the old lock file lacks, except for a corrected fault, which has its own note.

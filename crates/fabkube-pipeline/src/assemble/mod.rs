@@ -11,7 +11,7 @@
 pub(crate) mod bundle;
 mod descriptions;
 mod genesis_edits;
-mod jobs;
+pub(crate) mod jobs;
 mod removals;
 
 use crate::desired::{Bundle, digest};
@@ -20,6 +20,7 @@ use crate::{BuildOptions, Generated, generate};
 use bundle::BundleContent;
 use fabkube_channel::Faults;
 use fabkube_crypto::Wallet;
+use fabkube_diagnostics::Code;
 use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
 use fabkube_network::Network;
 use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
@@ -188,21 +189,35 @@ fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
 }
 
 impl Build {
-    /// The notes about edits since the last render that `kubectl apply` cannot deploy.
-    pub fn notes_on_new_edits(&self) -> Vec<Problem> {
+    /// The problems of genesis blocks that the files no longer match: a note for a replaced draft,
+    /// a warning for a draft that cannot be replaced, and a note for a new edit of a pinned block.
+    pub fn block_problems(&self) -> Vec<Problem> {
         let generated = &self.generated;
-        let mut notes = genesis_edits::corrected_fault_notes(generated, &self.faults);
-        if let Some(note) = genesis_edits::undeployable_edits_note(generated, &self.content) {
-            notes.push(note);
+        let mut problems = genesis_edits::corrected_fault_notes(generated, &self.faults);
+        problems.extend(genesis_edits::undeployable_edits_note(
+            generated,
+            &self.content,
+        ));
+        if generated.stores.new_lock.has_drafts() {
+            for problem in &mut problems {
+                problem.severity = Severity::Warning;
+            }
         }
 
-        // The removal note asks for `apply`, which is redundant after any of the notes above.
-        if notes.is_empty()
-            && let Some(note) = removals::removal_note(&generated.network, &generated.stores)
-        {
-            notes.push(note);
+        for (channel, kept_path) in &generated.stores.additions.replaced_blocks {
+            let message = format!(
+                "`render` replaces the genesis block of `{channel}` to follow your files, and keeps \
+                 the old one as `{}`",
+                kept_path.display()
+            );
+            problems.push(Problem::new(Code::DraftReplaced, message));
         }
-        notes
+        problems
+    }
+
+    /// The note about what has left the files since the last render, which kubectl does not stop.
+    pub fn removal_note(&self) -> Option<Problem> {
+        removals::removal_note(&self.generated.network, &self.generated.stores)
     }
 
     /// The manifests that `render` prints, and the unsaved keys and blocks. Objects that only Jobs

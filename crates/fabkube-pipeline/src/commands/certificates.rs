@@ -115,7 +115,7 @@ pub fn replace_keys(
     progress: &dyn Progress,
 ) -> Result<Vec<fabkube_crypto::ReplacedKeys>, Stop> {
     let save_lock = |lock: &Lock| lock.save(&project.lock_file());
-    change_project_keys(project, problems, progress, |request, problems| {
+    change_keys_and_pin_blocks(project, problems, progress, |request, problems| {
         new_keys.replace(request, problems, save_lock)
     })
 }
@@ -128,7 +128,7 @@ pub fn replace_cas(
     progress: &dyn Progress,
 ) -> Result<Vec<fabkube_crypto::ReplacedCa>, Stop> {
     let save_lock = |lock: &Lock| lock.save(&project.lock_file());
-    change_project_keys(project, problems, progress, |request, problems| {
+    change_keys_and_pin_blocks(project, problems, progress, |request, problems| {
         new_cas.replace(request, problems, save_lock)
     })
 }
@@ -141,7 +141,7 @@ pub fn seal(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<fabkube_crypto::SealCounts, Stop> {
-    change_project_keys(project, problems, progress, |request, _| {
+    change_keys_and_pin_blocks(project, problems, progress, |request, _| {
         let fabkube_crypto::KeyRequest { network, store, .. } = *request;
         if fabkube_crypto::backup_key(network, store)?.is_none() {
             fabkube_crypto::generate_backup_key(network, store)?;
@@ -212,9 +212,21 @@ pub fn revoke(
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<fabkube_crypto::Revoked>, Stop> {
-    change_project_keys(project, problems, progress, |request, problems| {
+    change_keys_and_pin_blocks(project, problems, progress, |request, problems| {
         fabkube_crypto::revoke(request, names, problems)
     })
+}
+
+/// Runs a change that only the keys of a running network need, and so pins the genesis blocks.
+fn change_keys_and_pin_blocks<T>(
+    project: &Project,
+    problems: &mut Problems,
+    progress: &dyn Progress,
+    change: impl FnOnce(&fabkube_crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
+) -> Result<T, Stop> {
+    let outcome = change_project_keys(project, problems, progress, change)?;
+    lock_file::pin_blocks(project, problems)?;
+    Ok(outcome)
 }
 
 /// Resolves the project's network, and runs a change of its keys with [`change_network_keys`].

@@ -5,11 +5,9 @@ use crate::save::lock_file;
 use crate::{BuildOptions, Saved, Stores, generate, load};
 use fabkube_channel::EncodingInput;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
-use fabkube_fs::FileMode;
 use fabkube_network::{Channel, Network, Stage};
-use fabkube_project::lock::ChannelLock;
 use fabkube_project::store::Store;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Generates and saves the missing blocks of all channels, or of the one that the project selects.
 pub fn generate_blocks(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
@@ -30,6 +28,7 @@ pub fn generate_blocks(options: BuildOptions<'_>, problems: &mut Problems) -> Re
     for faults in faults_by_channel.into_values() {
         problems.extend(faults.problems);
     }
+    stores.new_lock.pin_blocks();
     stores.save(problems)
 }
 
@@ -155,8 +154,7 @@ fn ambiguous_channel_problem(candidates: &[&Channel]) -> Problem {
     Problem::new(Code::ChannelNotSelected, message).help(help)
 }
 
-/// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a
-/// dated folder.
+/// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one.
 pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
     let NewBlock {
         channel,
@@ -168,22 +166,18 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
         problems.stop_on_errors()?;
     }
 
-    let block_store = &stores.blocks;
-    let block_file = PathBuf::from(channel.artifact_file());
-    let backup_path = back_up_block(block_store, &block_file)?;
-    block_store.replace(&block_file, &bytes)?;
+    let backup_path = fabkube_channel::replace_genesis_block(
+        &channel,
+        &bytes,
+        &stores.blocks,
+        &mut stores.new_lock,
+    )?;
+    stores.new_lock.pin_blocks();
+    let block_path = stores.blocks.path(Path::new(&channel.artifact_file()));
     stores
         .additions
         .blocks
-        .push(block_store.path(&block_file).display().to_string());
-
-    let lock_entry = ChannelLock {
-        block_hash: fabkube_channel::sha256(&bytes),
-        has_unchecked_rights: false,
-    };
-    if let Some(old_entry) = stores.new_lock.channels.insert(channel.name, lock_entry) {
-        stores.new_lock.replaced_blocks.insert(old_entry.block_hash);
-    }
+        .push(block_path.display().to_string());
 
     let saved = stores.save(problems)?;
     if let Some(backup_path) = backup_path {
@@ -192,14 +186,4 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
             .note(&format!("moved the old block to {}", backup_path.display()));
     }
     Ok(saved)
-}
-
-/// Copies a stored block to a dated folder. Returns the new path; `None` if there is no block.
-fn back_up_block(store: &Store, block_file: &Path) -> Result<Option<PathBuf>, Stop> {
-    let Some(block) = store.read(block_file)? else {
-        return Ok(None);
-    };
-    let backup_file = store.unused_dated_folder("replaced")?.join(block_file);
-    store.add(&backup_file, &block, FileMode::Public)?;
-    Ok(Some(store.path(&backup_file)))
 }

@@ -4,6 +4,7 @@
 use crate::save::lock_file;
 use crate::{BuildOptions, generate, load};
 use fabkube_consortium::{Export, ExportOptions, Import, LocalState, PartyFile};
+use fabkube_diagnostics::{Code, advice, command};
 use fabkube_diagnostics::{NoProgress, Place, Problem, Problems, Progress, Stop};
 use fabkube_network::{
     CreatedBy, MemberOrg, Network, Stage, StandaloneOrg, resolve_standalone_org,
@@ -35,7 +36,23 @@ pub fn export(
     )?;
 
     lock_file::allocate_ports(build_options, &network, &mut stores, problems);
-    if stores.additions.is_empty() {
+    let has_drafts = stores.old_lock.has_drafts();
+    if !stores.new_lock.is_pinned()
+        && let Some(kept_block) = stores.kept_blocks(&network)?.first()
+    {
+        let message = format!(
+            "the genesis block of `{}` was replaced, so a running network may have another one \
+             than this export",
+            kept_block.content.channel
+        );
+        let help = advice!(
+            "if the network is running, run {}, and export again",
+            command::apply()
+        );
+        problems.push(Problem::new(Code::ExportOfReplacedDraft, message).help(help));
+    }
+    stores.new_lock.pin_blocks();
+    if stores.additions.is_empty() && !has_drafts {
         // There is nothing to save, but git must still ignore the existing keys.
         stores.prepare_saving(problems)?;
     } else {
@@ -96,6 +113,7 @@ pub fn import(
 
     let old_lock = lock.clone();
     import.record_in_lock(&mut lock);
+    lock.pin_blocks();
 
     // Resolving again checks that the external nodes can be reached, before anything is written.
     let mut resolve_problems = Problems::new();

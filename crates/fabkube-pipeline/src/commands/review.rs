@@ -1,5 +1,6 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
+use crate::DraftPolicy;
 use crate::{BuildOptions, Generated, build, build_without_deploy_checks, load_network};
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::PackageContent;
@@ -16,9 +17,13 @@ pub fn check(
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
     let network = load_network(project, problems)?;
-    let options = BuildOptions::for_review(project);
-    let (generated, manifests) = build(options, network, templates, problems)?
-        .into_manifests(SecretsMode::Redact, problems)?;
+    let options = BuildOptions {
+        drafts: DraftPolicy::FollowFiles,
+        ..BuildOptions::for_review(project)
+    };
+    let build = build(options, network, templates, problems)?;
+    problems.extend(build.block_problems());
+    let (generated, manifests) = build.into_manifests(SecretsMode::Redact, problems)?;
     let Generated {
         network, stores, ..
     } = generated;

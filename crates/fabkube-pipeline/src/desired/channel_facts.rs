@@ -23,6 +23,8 @@ pub struct ChannelFacts {
 /// The facts that a plan needs about the genesis block of a channel.
 #[derive(Clone, Debug)]
 pub struct GenesisFacts {
+    /// `sha256:` and the hex SHA-256 of the block, as in the lock file and the marks of volumes.
+    pub fingerprint: String,
     /// The hash of the genesis block's data, not of its header.
     pub data_hash: Vec<u8>,
     /// The settings in the genesis block.
@@ -58,6 +60,7 @@ impl Bundle {
             let genesis_config =
                 RunningConfig::from_bytes(block_bytes, channel.place.clone(), problems)?;
             let genesis = GenesisFacts {
+                fingerprint: fabkube_channel::sha256(block_bytes),
                 data_hash: Block::from_bytes(block_bytes)
                     .unwrap_or_default()
                     .data_hash(),

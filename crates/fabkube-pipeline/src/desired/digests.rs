@@ -5,6 +5,7 @@
 
 use super::{Bundle, Desired, DesiredChaincode, DesiredChannel, OrgPackages, digest};
 use fabkube_channel::{DesiredConfig, consenter_identities, definition_digest, definition_json};
+use fabkube_network::FabricVersion;
 use fabkube_network::{CreatedBy, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -53,7 +54,7 @@ impl Digests {
         let mut digests = Self::default();
         digests.add_unhashed(FORMAT_SUBJECT.to_owned(), DIGEST_FORMAT.to_string());
         if let Some(config) = payload.configs.get(&channel.name) {
-            digests.add_config(config, channel, desired);
+            digests.add_config(config, desired.version);
         }
 
         let version = format!("{}.{}", desired.version.major, desired.version.minor);
@@ -92,14 +93,26 @@ impl Digests {
         self.0.insert(subject, value);
     }
 
-    fn add_config(&mut self, config: &DesiredConfig, channel: &DesiredChannel, desired: &Desired) {
+    /// Whether these recorded digests are from a channel with another genesis block than `files`.
+    pub fn has_other_genesis_block(&self, files: &Self) -> bool {
+        let has_block = |digests: &Self| {
+            !digests.lacks("the first block") && digests.lacks("identity of the first block")
+        };
+        has_block(self)
+            && has_block(files)
+            && self.digest_of("the first block") != files.digest_of("the first block")
+    }
+
+    /// Adds the digests of a channel's settings, as this version of Fabric compares them.
+    pub(crate) fn add_config(&mut self, config: &DesiredConfig, version: FabricVersion) {
         for (subject, value) in config.texts_by_subject() {
             self.add(&subject, &value);
         }
 
-        let features = desired.version.features();
+        let features = version.features();
         let identifies_consenters_by_key = features.raft_matches_by_public_key
-            && (!channel.is_bft || features.bft_matches_by_public_key);
+            && (!fabkube_channel::is_bft(config.root_group())
+                || features.bft_matches_by_public_key);
         if identifies_consenters_by_key {
             for (subject, value) in consenter_identities(config.root_group()) {
                 self.add(&format!("identity of {subject}"), &value);

@@ -4,7 +4,7 @@
 
 use super::{Desired, DesiredNode};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The annotation of a volume claim that identifies the network of its ledgers. Channels and CAs
 /// come and go, so a volume collects all that it has seen, and one of each is enough for a match.
@@ -18,6 +18,10 @@ pub struct VolumeMark {
     /// genesis blocks, but not CAs.
     #[serde(rename = "authorities")]
     pub ca_fingerprints: BTreeSet<String>,
+    /// The fingerprint of each channel's genesis block, by channel name. It is written before any
+    /// node joins, so that no two nodes get different blocks.
+    #[serde(default)]
+    pub channels: BTreeMap<String, String>,
 }
 
 impl VolumeMark {
@@ -29,19 +33,20 @@ impl VolumeMark {
             && !self.ca_fingerprints.is_disjoint(&other.ca_fingerprints)
     }
 
-    /// Adds the genesis blocks and CAs of an `earlier` mark to this one.
+    /// Adds the genesis blocks, CAs and channels of an `earlier` mark to this one.
     pub fn merged_with(mut self, earlier: Option<&Self>) -> Self {
         if let Some(earlier) = earlier.cloned() {
             self.genesis_fingerprints
                 .extend(earlier.genesis_fingerprints);
             self.ca_fingerprints.extend(earlier.ca_fingerprints);
+            self.channels.extend(earlier.channels);
         }
         self
     }
 }
 
 impl Desired {
-    /// The mark for the volume of a node. `None` if the project has no genesis block, or the node's
+    /// The mark for the volume of a node, still without channels. `None` if the project has no genesis block, or the node's
     /// org is unknown.
     pub fn volume_mark(&self, node: &DesiredNode) -> Option<VolumeMark> {
         if self.genesis_fingerprints.is_empty() {
@@ -49,6 +54,7 @@ impl Desired {
         }
         let org = self.orgs.iter().find(|org| org.name == node.org)?;
         Some(VolumeMark {
+            channels: BTreeMap::new(),
             genesis_fingerprints: self.genesis_fingerprints.clone(),
             ca_fingerprints: org
                 .ca_fingerprints

@@ -1,15 +1,19 @@
 //! The second stage: reads the keys and genesis blocks of a network, and generates the missing ones
 //! in memory. The changes wait in [`Stores`] until they are saved.
 //!
+//! - `drafts` replaces the genesis blocks that no longer fit the files, until they are pinned.
 //! - `namespace` refuses stored genesis blocks that name the orderers of another namespace.
 //! - `new_network` sets aside the stored keys and blocks that `--new-network` cannot use.
 
+mod drafts;
 mod namespace;
 mod new_network;
 
 use crate::save::{input_files, lock_file};
 use crate::{BuildMode, BuildOptions, KeyLifetime, Stores};
+use drafts::Drafts;
 use fabkube_chaincode::PackageIds;
+use fabkube_channel::EncodingInput;
 use fabkube_channel::{AddressForm, Artifacts, StoredChannels};
 use fabkube_crypto::{Material, TlsChains};
 use fabkube_diagnostics::{Code, NoProgress, Problem, Problems, Stop};
@@ -88,15 +92,24 @@ pub(crate) fn provision_keys_and_blocks(
         options.project.address_form,
         problems,
     )?;
-    let stored_channels =
-        fabkube_channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
-    fabkube_channel::check_migration(
+    let drafts = Drafts {
+        options,
         network,
-        &stored_channels,
-        &stores.blocks,
-        &stores.old_lock,
-        problems,
-    )?;
+        kept: stores.kept_blocks(network)?,
+    };
+    drafts.restore_chosen_blocks(stores)?;
+    let mut stored_channels = stores.read_channels(network, problems)?;
+    drafts.record_in_lock(&mut stores.new_lock);
+    let drafts_follow_files = drafts.follow_files(&stores.new_lock);
+    if !drafts_follow_files {
+        fabkube_channel::check_migration(
+            network,
+            &stored_channels,
+            &stores.blocks,
+            &stores.old_lock,
+            problems,
+        )?;
+    }
     if options.mode == BuildMode::Frozen {
         stored_channels.require_all_blocks(network, &stores.blocks, problems);
     }
@@ -114,15 +127,26 @@ pub(crate) fn provision_keys_and_blocks(
         stage: Stage::Channels,
     };
     let material = provision_material(request, &stored_channels, stores, problems)?;
+    if drafts_follow_files {
+        drafts.replace_outdated(&material, &mut stored_channels, stores, problems)?;
+    }
+
+    let encoding = EncodingInput::new(network, material.public(), AddressForm::Deployed);
     let channels_getting_new_block: Vec<_> =
         stored_channels.channels_without_block(network).collect();
     let artifacts = fabkube_channel::ensure_genesis_blocks(
-        network,
-        material.public(),
+        encoding,
         stored_channels,
         &stores.blocks,
+        &stores.new_lock,
         problems,
     )?;
+    if !stores.old_lock.is_pinned() {
+        for block in &drafts.kept {
+            fabkube_channel::check_kept_block(block, encoding, problems);
+            problems.stop_on_errors()?;
+        }
+    }
     if !channels_getting_new_block.is_empty()
         && network_may_run_elsewhere(request, &material, stores)?
     {
@@ -135,6 +159,7 @@ pub(crate) fn provision_keys_and_blocks(
     }
 
     artifacts.record_in_lock(&mut stores.new_lock);
+    drafts.record_in_lock(&mut stores.new_lock);
     stores.additions.blocks.clone_from(&artifacts.created_files);
     Ok((material, artifacts))
 }
@@ -173,8 +198,7 @@ pub(crate) fn provision_keys(
             problems,
         )?;
     }
-    let stored_channels =
-        fabkube_channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
+    let stored_channels = stores.read_channels(network, problems)?;
 
     let request = ProvisionRequest {
         options,
@@ -182,7 +206,6 @@ pub(crate) fn provision_keys(
         stage,
     };
     let material = provision_material(request, &stored_channels, &mut stores, problems)?;
-    stored_channels.record_in_lock(network, &mut stores.new_lock);
     Ok((material, stores))
 }
 
@@ -235,6 +258,7 @@ fn provision_material(
         checks_hosts: uses_deployed_addresses,
     };
     let material = fabkube_crypto::provision(&key_request, options.progress, problems)?;
+    problems.extend(new_network::kept_lifetime_note(options, network, &material));
     // `Generate` mode warns later, once it has added the keys to `.gitignore`.
     if !matches!(options.mode, BuildMode::Generate(_)) {
         fabkube_crypto::warn_of_committable_keys(&stores.keys, problems);

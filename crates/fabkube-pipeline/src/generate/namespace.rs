@@ -43,6 +43,17 @@ pub(crate) fn check_orderers_have_not_moved(
             places.push(Place::file(&block_store.path(&file)));
         }
     }
+    // Until the blocks are pinned, a network may run with any of the drafts.
+    if first_moved.is_none() && !lock.is_pinned() {
+        for block in fabkube_channel::kept_blocks(network, block_store, lock)? {
+            if let Some(channel) = network.channel(&block.content.channel)
+                && let Some(moved) = find_moved_orderer(network, channel, &block.content.addresses)
+            {
+                first_moved.get_or_insert((channel, moved));
+                places.push(Place::file(&block.path));
+            }
+        }
+    }
     let Some((channel, moved_orderer)) = first_moved else {
         return Ok(());
     };

@@ -4,6 +4,7 @@ use super::namespace;
 use crate::load::environments::check_isolation;
 use crate::{BuildOptions, Stores};
 use fabkube_crypto::KeyRequirement;
+use fabkube_crypto::Material;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_network::{Network, Stage};
 use fabkube_project::Project;
@@ -57,6 +58,33 @@ pub(crate) fn discard_unusable_files(
     }
 
     discard_old_blocks(network, stage, &discarded_lock, stores)
+}
+
+/// With `--new-network`, the note for kept certificates that outlive `certificates.lifetime`.
+pub(crate) fn kept_lifetime_note(
+    options: BuildOptions<'_>,
+    network: &Network,
+    material: &Material,
+) -> Option<Problem> {
+    if options.lock_policy() != LockPolicy::Replace {
+        return None;
+    }
+    // A day's margin covers the backdating of new certificates.
+    let longest_days = network
+        .nodes()
+        .filter_map(|node| {
+            let certificate = &material.public().node(node.id).tls.certificate;
+            let days = (certificate.not_after - certificate.not_before).whole_days();
+            let lifetime = network.org(node.id.org()).ca.issued_cert_lifetime;
+            (days > lifetime.whole_days() + 1).then_some(days)
+        })
+        .max()?;
+    let message = "the new network keeps certificates that outlive `certificates.lifetime`";
+    let command = command::fabkube(format!("crypto renew --expiring {}d", longest_days + 1));
+    Some(
+        Problem::new(Code::KeptCertificateLifetime, message)
+            .help(advice!("to give them that lifetime, run {}", command)),
+    )
 }
 
 /// Removes the stored blocks, except imported config blocks and, after [`Stage::Keys`], those

@@ -4,6 +4,7 @@ use super::input_files;
 use crate::Saved;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice};
 use fabkube_fs::Dir;
 use fabkube_network::{CreatedBy, MspSource, Network};
@@ -39,18 +40,23 @@ pub fn commit_advice(
         return Ok(None);
     }
 
-    let advice_on_new_files =
-        if saved.additions.keys.is_empty() && saved.additions.blocks.is_empty() {
-            ""
-        } else if git_ignores_keys {
-            " and the new files; git ignores private keys (`fabkube explain sealing`)"
-        } else {
-            " and the new files, but no private key"
-        };
-    Ok(Some(advice!(
-        "commit `{}`{advice_on_new_files}",
-        lock_file.display()
-    )))
+    let additions = &saved.additions;
+    let mut paths = vec![lock_file];
+    if !additions.keys.is_empty() {
+        paths.push(project.crypto_dir().to_path_buf());
+    }
+    if !additions.blocks.is_empty() || !additions.replaced_blocks.is_empty() {
+        paths.push(project.blocks_dir().to_path_buf());
+    }
+    let remark = if additions.keys.is_empty() {
+        ""
+    } else if git_ignores_keys {
+        "; git ignores the private keys there (`fabkube explain sealing`)"
+    } else {
+        ", but no private key"
+    };
+    let paths = list_all(paths.iter().map(|path| format!("`{}`", path.display())));
+    Ok(Some(advice!("commit {paths}{remark}")))
 }
 
 /// Adds one warning with all files that a clone needs, but that git ignores. Git can only be asked

@@ -3,12 +3,15 @@
 
 use crate::{BuildMode, BuildOptions, Stores};
 use fabkube_channel::AddressForm;
+use fabkube_diagnostics::NoProgress;
 use fabkube_diagnostics::{
     Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
 };
+use fabkube_fs::Dir;
 use fabkube_network::{Addressing, CreatedBy, Network};
 use fabkube_project::Project;
 use fabkube_project::lock::{Lock, LockPolicy, Replacements};
+use fabkube_project::store::Store;
 use std::collections::BTreeSet;
 
 /// The lock file of a project; empty if it has none.
@@ -26,6 +29,25 @@ pub fn save_ca_rotations(
     let mut lock = load(project, problems)?;
     lock.ca_rotations.clone_from(replacing);
     lock.save(&project.lock_file())
+}
+
+/// Pins the project's genesis blocks in its lock file, before a command that relies on them. A lock
+/// file that cannot be written stays as it is, because no render could replace a block there either.
+pub fn pin_blocks(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
+    let file = project.lock_file();
+    let has_drafts = load(project, problems)?.has_drafts();
+    if !has_drafts
+        || Dir::from_user_path(&file.parent_dir())?
+            .check_can_create_files()
+            .is_err()
+    {
+        return Ok(());
+    }
+
+    let _store_guard = Store::open(&project.crypto_dir())?.lock_exclusive(&NoProgress)?;
+    let mut lock = load(project, problems)?;
+    lock.pin_blocks();
+    lock.save(&file)
 }
 
 /// The fingerprints of the present and former genesis blocks in the lock file, for commands that do

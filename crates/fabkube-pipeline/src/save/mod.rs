@@ -12,11 +12,14 @@ pub(crate) mod input_files;
 pub(crate) mod lock_file;
 
 use crate::{BuildMode, BuildOptions, KeyLifetime};
+use fabkube_channel::{KeptBlock, StoredChannels};
 use fabkube_crypto::{KeyRequirement, NetworkArchive};
 use fabkube_diagnostics::{Code, NoProgress, Place, Problem, Problems, Stop};
 use fabkube_fs::{Dir, DirLock, UserPath};
+use fabkube_network::Network;
 use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// A project's keys, blocks and lock file, with the unsaved changes of a build. [`Stores::save`]
@@ -49,6 +52,8 @@ pub struct Additions {
     pub keys: Vec<String>,
     /// The files of the new genesis blocks.
     pub blocks: Vec<String>,
+    /// The path at which each replaced genesis block is kept, by channel name.
+    pub replaced_blocks: BTreeMap<String, PathBuf>,
     /// The newly allotted node ports, each as text that also names its owner.
     pub ports: Vec<String>,
     /// With `--new-network`, the domains of the orgs whose CAs are replaced.
@@ -60,7 +65,10 @@ pub struct Additions {
 impl Additions {
     /// Whether the build has generated no key, genesis block or node port.
     pub fn is_empty(&self) -> bool {
-        self.keys.is_empty() && self.blocks.is_empty() && self.ports.is_empty()
+        self.keys.is_empty()
+            && self.blocks.is_empty()
+            && self.replaced_blocks.is_empty()
+            && self.ports.is_empty()
     }
 }
 
@@ -118,11 +126,35 @@ impl Stores {
         })
     }
 
+    /// Reads the genesis blocks of a network, and records them in the new lock file.
+    pub(crate) fn read_channels(
+        &mut self,
+        network: &Network,
+        problems: &mut Problems,
+    ) -> Result<StoredChannels, Stop> {
+        let stored =
+            fabkube_channel::read_stored_channels(network, &self.blocks, &self.new_lock, problems)?;
+        stored.record_in_lock(network, &mut self.new_lock);
+        Ok(stored)
+    }
+
+    /// The kept genesis blocks of a network, newest first, including those that this build replaces.
+    pub fn kept_blocks(&self, network: &Network) -> Result<Vec<KeptBlock>, Stop> {
+        fabkube_channel::kept_blocks(network, &self.blocks, &self.new_lock)
+    }
+
     /// Undoes all changes of the new lock file except new keys, blocks and node ports, because a
     /// preview is not deployed.
     pub fn treat_as_preview(&mut self) {
         let preview_lock = std::mem::replace(&mut self.new_lock, self.old_lock.clone());
         let lock = &mut self.new_lock;
+
+        // The output can be deployed after all, so the state of the blocks is always saved.
+        for (name, entry) in &preview_lock.channels {
+            lock.switch_block(name, &entry.block_hash);
+        }
+        lock.channels = preview_lock.channels;
+        lock.drafts_span_namespaces = preview_lock.drafts_span_namespaces;
 
         let is_first_run = lock.orgs.is_empty();
         if is_first_run {
@@ -132,7 +164,6 @@ impl Stores {
         }
         if is_first_run || !self.additions.is_empty() {
             lock.orgs = preview_lock.orgs;
-            lock.channels = preview_lock.channels;
             lock.node_ports = preview_lock.node_ports;
         }
     }

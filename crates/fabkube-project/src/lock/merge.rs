@@ -121,8 +121,39 @@ impl Merge {
 
         let mut lock = Lock::deserialize(merged_json).ok()?;
         self.release_duplicate_ports(&mut lock, problems);
+        self.let_pins_win(&mut lock);
         lock.has_conflicts_on_disk = true;
         Some(lock)
+    }
+
+    /// Pins all blocks if one side has, and lists the drafts that have lost as replaced.
+    fn let_pins_win(&self, lock: &mut Lock) {
+        if lock
+            .channels
+            .keys()
+            .all(|name| self.pinned_blocks(name).is_empty())
+        {
+            return;
+        }
+        lock.pin_blocks();
+        for (name, entry) in &lock.channels {
+            for value in self.distinct_values_at(&["channels", name, "block"]) {
+                let hash = value.as_str().unwrap_or_default().to_owned();
+                if hash != entry.block_hash && !lock.replaced_blocks.contains(&hash) {
+                    lock.replaced_blocks.push(hash);
+                }
+            }
+        }
+    }
+
+    /// The fingerprints of a channel's genesis block on the sides that have pinned it.
+    fn pinned_blocks(&self, channel: &str) -> Vec<&Value> {
+        distinct_values(
+            self.sides
+                .iter()
+                .filter(|side| side.values_at(&["channels", channel, "draft"]).is_empty())
+                .flat_map(|side| side.values_at(&["channels", channel, "block"])),
+        )
     }
 
     fn distinct_values_at(&self, path: &[&str]) -> Vec<&Value> {
@@ -158,6 +189,16 @@ impl Merge {
                 }
                 None => {}
             }
+        }
+
+        // A draft that has replaced a block yields to it, if the other side has pinned that block.
+        if let ["channels", channel, "block"] = path
+            && let [pinned_block] = self.pinned_blocks(channel)[..]
+            && self
+                .distinct_list_items_at(&["replacedBlocks"])
+                .contains(&pinned_block)
+        {
+            return Some(pinned_block.clone());
         }
 
         let is_list = values.first()?.is_array();

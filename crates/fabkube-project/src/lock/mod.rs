@@ -1,9 +1,11 @@
 //! `fabkube.lock`: public data about generated keys and blocks, which users commit to git. It
 //! contains fingerprints and no secrets. `crypto` and `channel` compare it with the stores.
 
+mod blocks;
 mod holders;
 mod merge;
 
+pub use blocks::ChannelLock;
 pub use holders::{CertificateLock, HolderLock};
 
 use fabkube_diagnostics::{
@@ -72,13 +74,19 @@ pub struct Lock {
         skip_serializing_if = "BTreeMap::is_empty"
     )]
     pub imported_channels: BTreeMap<String, ImportedChannel>,
-    /// The fingerprints of the genesis blocks that `channel genesis --replace` has replaced.
-    /// Volumes are marked before their nodes join a channel, so they may know the network only by
-    /// these.
-    #[serde(rename = "replacedBlocks", skip_serializing_if = "BTreeSet::is_empty")]
-    pub replaced_blocks: BTreeSet<String>,
-    /// How the orderers of a channel have changed since its genesis block, by channel name.
-    /// Channels without such changes have no entry.
+    /// The fingerprints of the genesis blocks that `render` or `channel genesis --replace` has
+    /// replaced and kept, oldest first. A running network may have started with one of them.
+    #[serde(rename = "replacedBlocks", skip_serializing_if = "Vec::is_empty")]
+    pub replaced_blocks: Vec<String>,
+    /// Whether drafts have been rendered for several namespaces. They are then never replaced,
+    /// because a Job sees only the volumes of its own namespace.
+    #[serde(
+        rename = "severalNamespaces",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub drafts_span_namespaces: bool,
+    /// How the orderers of a channel have changed since its genesis block, by channel name, or for
+    /// a replaced block by its fingerprint. Channels without such changes have no entry.
     #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_history: BTreeMap<String, OrdererStates>,
     /// The edits since each genesis block that the Job's scripts cannot make, by channel name.
@@ -263,18 +271,6 @@ pub struct OrgLock {
     pub replaced_keys: Vec<String>,
 }
 
-/// The genesis block of a channel.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ChannelLock {
-    /// `sha256:` and the hex SHA-256 of the block file.
-    #[serde(rename = "block")]
-    pub block_hash: String,
-    /// Whether the block was imported, and still has to be compared with configtx.yaml.
-    #[serde(rename = "unchecked", skip_serializing_if = "std::ops::Not::not")]
-    pub has_unchecked_rights: bool,
-}
-
 /// What `fabkube import` has read in the blocks of a channel.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -349,17 +345,6 @@ impl Lock {
                 && server.chaincode == chaincode
                 && server.version == version
         })
-    }
-
-    /// The fingerprints of all recorded genesis blocks, including replaced ones and those of
-    /// channels that the user's files no longer have.
-    pub fn genesis_fingerprints(&self) -> BTreeSet<String> {
-        self.channels
-            .values()
-            .map(|channel| &channel.block_hash)
-            .chain(&self.replaced_blocks)
-            .cloned()
-            .collect()
     }
 
     /// The namespace of each org with rendered nodes.

@@ -127,6 +127,7 @@ impl<'a> Planner<'a> {
             nodes: node_names,
             is_shared: view.is_shared(),
             is_provisional,
+            genesis_fingerprint: view.genesis_fingerprint.cloned(),
             fabric_version: oldest_version
                 .map(|version| version.to_string())
                 .or(old_record.fabric_version),

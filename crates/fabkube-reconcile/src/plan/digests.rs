@@ -101,15 +101,19 @@ impl<'a> Planner<'a> {
                 .all(|org| org.msp_secret.namespace != namespace || scope.manages(&org.name))
     }
 
-    /// The digests of a channel in all namespaces.
+    /// The digests of a channel in all namespaces, except those of a discarded one with this name.
     pub(super) fn stored_digests(&self, channel: &str) -> Vec<&'a Digests> {
         let name = names::digests_config_map(&self.desired.name, channel);
+        let file_digests = self.input.channels.digests.get(channel);
         self.observed
             .inventory
             .channel_digests
             .iter()
             .filter(|(key, _)| key.name == name)
             .map(|(_, digests)| digests)
+            .filter(|digests| {
+                !file_digests.is_some_and(|files| digests.has_other_genesis_block(files))
+            })
             .collect()
     }
 }

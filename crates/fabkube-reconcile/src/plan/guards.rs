@@ -144,7 +144,7 @@ fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<Str
 
 /// The problem to report if a node has a channel whose genesis block differs from the one in the
 /// files; otherwise `None`.
-fn other_genesis_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
+pub(super) fn other_genesis_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
     input.desired.channels.iter().find_map(|channel| {
         let expected_hash = &input.channels.genesis.get(&channel.name)?.data_hash;
         let differing_node = input.desired.nodes_of(channel).find(|node| {
@@ -167,6 +167,26 @@ fn other_genesis_problem(input: &PlanInput, observed: &Observed) -> Option<Probl
             command::on_cluster("destroy --delete-volumes")
         )))
     })
+}
+
+/// The problem to report if an agent finds a mark with another genesis block; otherwise `None`. The
+/// agent may have older files than the run that wrote the mark, so only a person corrects one.
+pub(super) fn mark_conflict_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
+    if !input.scope().is_agent() {
+        return None;
+    }
+    let conflict = observed.mark_conflicts(input).into_iter().next()?;
+    let message = format!(
+        "the volume `{}` has the genesis block {} for `{}`, but your files have another",
+        conflict.claim.qualified(),
+        conflict.marked_block,
+        conflict.channel
+    );
+    Some(Problem::new(Code::OtherNetwork, message).help(advice!(
+        "run {} with the newest files; to delete all ledgers and start again, run {}",
+        command::apply(),
+        command::on_cluster("destroy --delete-volumes")
+    )))
 }
 
 impl Planner<'_> {

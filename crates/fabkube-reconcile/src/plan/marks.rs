@@ -3,6 +3,8 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, ActionKind, Effect, Step, Wait};
+use crate::genesis::MarkConflict;
+use crate::hazard::Harm;
 use crate::owner::LedgerVerdict;
 use fabkube_pipeline::desired::DesiredNode;
 use std::collections::BTreeSet;
@@ -46,6 +48,13 @@ impl Planner<'_> {
             new_mark
                 .genesis_fingerprints
                 .retain(|fingerprint| !wrong_fingerprints.contains(fingerprint));
+            for (channel, genesis) in &self.input.channels.genesis {
+                if self.observed.agrees_with_genesis(self.input, node, channel) {
+                    new_mark
+                        .channels
+                        .insert(channel.clone(), genesis.fingerprint.clone());
+                }
+            }
             if old_mark != Some(&new_mark) {
                 nodes_to_mark.insert(&node.key);
                 let action = Action::MarkVolume {
@@ -57,9 +66,21 @@ impl Planner<'_> {
             }
         }
 
-        // A volume gets its mark before its node joins a channel.
+        let mut conflicts = self.observed.mark_conflicts(self.input);
+        let namespaces = self.scope.managed_namespaces();
+        conflicts.retain(|conflict| match conflict.node {
+            Some(node) => nodes_to_mark.contains(&node.key),
+            None => namespaces.contains(conflict.claim.namespace.as_str()),
+        });
+        for claim_conflicts in conflicts.chunk_by(|one, next| one.claim == next.claim) {
+            plan.steps
+                .extend(step_to_overrule_removed_node(claim_conflicts));
+        }
+
+        // A volume gets its mark before its node joins a channel, and no mark has another block.
         for step in &mut plan.steps {
-            if matches!(&step.action, Action::Join { node, .. } if nodes_to_mark.contains(node)) {
+            if matches!(&step.action, Action::Join { node, .. } if nodes_to_mark.contains(node) || !conflicts.is_empty())
+            {
                 step.wait.get_or_insert(Wait::EarlierSteps);
             }
         }
@@ -76,9 +97,13 @@ impl Planner<'_> {
     /// Keeps only the steps that start nodes, as long as the marks have other genesis blocks and no
     /// ledger has shown whether they are right. Only a running node can show that.
     pub(super) fn restrict_until_ledgers_are_compared(&self, mut plan: Plan) -> Plan {
-        let LedgerVerdict::Pending(pending_nodes) = self.observed.ledger_verdict(self.input) else {
-            return plan;
+        let pending_nodes = match self.observed.ledger_verdict(self.input) {
+            LedgerVerdict::Pending(nodes) => nodes,
+            _ => self.observed.nodes_with_doubtful_genesis(self.input),
         };
+        if pending_nodes.is_empty() {
+            return plan;
+        }
 
         plan.unread_channels.extend(
             self.desired
@@ -117,4 +142,27 @@ impl Planner<'_> {
                 .filter_map(|channel| self.observed.ledger(node, channel))
                 .any(|ledger| ledger.genesis_data_hash.is_some() || !ledger.block_hashes.is_empty())
     }
+}
+
+/// The step that takes the conflicting channels out of one mark, if the files no longer have its
+/// node. It needs consent, because no node can say what that volume contains.
+fn step_to_overrule_removed_node(conflicts: &[MarkConflict<'_>]) -> Option<Step> {
+    let first = conflicts
+        .first()
+        .filter(|conflict| conflict.node.is_none())?;
+    let mut mark = first.mark.clone();
+    for conflict in conflicts {
+        mark.channels.remove(conflict.channel);
+    }
+
+    let harm = Harm::AbandonsLedger {
+        channel: first.channel.to_owned(),
+    };
+    let hazard = harm.identified_by(&[&first.claim.qualified(), first.marked_block]);
+    let action = Action::MarkVolume {
+        claim: first.claim.clone(),
+        mark,
+        wrong_fingerprints: BTreeSet::new(),
+    };
+    Some(Step::new(action, Effect::Remove, "abandon volume", first.claim).with_hazard(hazard))
 }

@@ -50,9 +50,18 @@ use restarts::RestartReasons;
 pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     let refusal = older::outdated_files_problem(input, &observed.inventory)
         .or_else(|| other_ledgers_problem(input, observed))
+        .or_else(|| guards::mark_conflict_problem(input, observed))
         .or_else(|| agents::bundle_mismatch_problem(input.scope(), observed));
     if let Some(refusal) = refusal {
-        return Plan::from_refusals([refusal]);
+        let mut plan = Plan::from_refusals([refusal.clone()]);
+        // If only some ledgers have another genesis block, `repair` can empty those nodes.
+        let has_matching_ledger = |node| observed.matching_ledgers(input, node).next().is_some();
+        if guards::other_genesis_problem(input, observed) == Some(refusal)
+            && input.desired.nodes.iter().any(has_matching_ledger)
+        {
+            plan.damage = crate::damage::diagnose(input.scope(), observed);
+        }
+        return plan;
     }
 
     let mut planner = Planner::new(input, observed);

@@ -9,9 +9,16 @@ use fabkube_network::CreatedBy;
 use fabkube_pipeline::desired::DesiredChaincode;
 
 impl<'a> ChannelView<'a> {
-    /// The record in the cluster, unless it is [provisional](Record::is_provisional).
+    /// The record in the cluster, unless it is [provisional](Record::is_provisional), or is that of a
+    /// discarded channel with the same name.
     pub(super) fn non_provisional_record(&self) -> Option<&'a Record> {
-        self.stored_record.filter(|record| !record.is_provisional)
+        self.stored_record.filter(|record| {
+            let blocks = record
+                .genesis_fingerprint
+                .as_ref()
+                .zip(self.genesis_fingerprint);
+            !record.is_provisional && blocks.is_none_or(|(recorded, current)| recorded == current)
+        })
     }
 
     /// Whether fabkube or its Job has managed the running channel before.

@@ -30,6 +30,8 @@ pub(super) struct ChannelView<'a> {
     pub comparison: Option<&'a Comparison>,
     /// The settings in the genesis block. `None` if the project has no such block.
     pub genesis_settings: Option<&'a ChannelSettings>,
+    /// The fingerprint of the genesis block in the files, if they have one.
+    pub genesis_fingerprint: Option<&'a String>,
     /// The channel's record in the cluster, if it has one.
     pub stored_record: Option<&'a Record>,
     /// The digests of the files that were last deployed to the channel, from each namespace.
@@ -239,6 +241,7 @@ impl<'a> Planner<'a> {
             is_new,
             comparison,
             genesis_settings: genesis.map(|genesis| &genesis.settings),
+            genesis_fingerprint: genesis.map(|genesis| &genesis.fingerprint),
             stored_record,
             deployed_digests: self.stored_digests(name),
             sees_all_digests: !self.scope.is_agent() && !has_external_members,

@@ -1,7 +1,9 @@
 //! Files that differ from the genesis block of their channel.
 
 use super::{CARRY_OUT, Job};
-use indoc::{formatdoc, indoc};
+use crate::render::drafts::{Files, edit_at_random, project_with};
+use fabkube_project::test_sampling;
+use indoc::formatdoc;
 
 #[test]
 #[ignore = "needs jq"]
@@ -33,36 +35,76 @@ fn a_system_channel_needs_new_volumes_for_a_new_genesis_block_with_jq() {
     );
 }
 
+/// Marks the claims of all nodes as the Job of the current files does, and then edits each mark with
+/// a jq filter.
+fn mark_claims(job: &Job, filter: &str) {
+    job.run(&formatdoc! {r#"
+        get '{{items: [new_marks({{items: [{{metadata: {{name: (.claims | keys[])}}}}]}}; .claims | keys)
+          | .metadata.annotations[] |= (fromjson | {filter} | tojson)]}}' >answers/persistentvolumeclaims.json
+        cp files/mychannel.block earlier.block
+    "#}).ok();
+}
+
 #[test]
 #[ignore = "needs jq"]
-fn the_ledgers_decide_between_the_files_and_the_notes_with_jq() {
-    let job = Job::deployed();
-    job.run(indoc! {"
-        get '{items: [new_marks({items: [{metadata: {name: (.claims | keys[])}}]})]}' \\
-          >answers/persistentvolumeclaims.json
-        cp files/mychannel.block earlier.block
-    "})
-        .ok();
-    job.0.ok("render --new-network");
+fn the_first_block_in_a_mark_wins_even_for_a_removed_node_with_jq() {
+    let job = Job::new();
+    mark_claims(&job, ".");
+    job.0.ok("channel genesis --replace --channel mychannel");
     job.render();
-    let with_ledger = |block: &str| {
+    job.stops("", "has the genesis block sha256:");
+
+    let mut claims = job.answer("persistentvolumeclaims");
+    claims["items"].as_array_mut().unwrap().truncate(1);
+    claims["items"][0]["metadata"]["name"] = "data-removed-0".into();
+    job.set_answer("persistentvolumeclaims", &claims);
+    let said = job.run("").stdout;
+    let copy_command = said
+        .split('`')
+        .find(|part| part.starts_with("cp "))
+        .unwrap();
+    job.bash(&["-c", copy_command]).ok();
+    job.render();
+    job.run("").ok();
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn a_mark_gets_a_channel_only_after_its_ledger_is_compared_with_jq() {
+    let job = Job::new();
+    mark_claims(&job, "del(.channels)");
+    let compare = |block: &str| {
         formatdoc! {"
-            peer_at() {{ [[ $3 == list ]] && printf 'Channels:\\nmychannel\\n' || cp {block} $5; }}
-            ask_orderer() {{ echo null; }}
-            mark_volumes() {{ with_claims 'new_marks($claims)' >marks; }}
-            channel= correct_notes
-        "}
+        peer_at() {{ [[ $3 == list ]] && printf 'Channels:\\nmychannel\\n' || cp {block} $5; }}
+        org=org1 channel=; compare_volumes marked; cat $work/compared
+    "}
     };
+    job.stops(&compare("checksum"), "FK0920");
+    assert_eq!(job.prints(&compare("earlier.block")), "data-org1-peer0-0");
+    assert_eq!(job.prints("with_claims 'new_marks($claims; [])'"), "");
+}
 
-    job.stops(&with_ledger("earlier.block"), "fabkube channel fetch 0");
-    job.stops("compare_volumes() { :; }; correct_notes", "FK0920");
-    job.stops("check_record", "change the genesis block");
+#[test]
+#[ignore = "needs jq"]
+fn the_job_accepts_each_render_of_a_draft_on_an_empty_cluster_with_jq() {
+    for seed in test_sampling::seeds(3) {
+        let mut random = fastrand::Rng::with_seed(seed);
+        let mut files = Files::default();
+        let job = Job::of(project_with(&files));
+        for _ in 0..5 {
+            edit_at_random(&mut files, &mut random);
+            files.write(job.0.path(), "p");
+            let keys = job.0.tree("crypto-config");
+            let manifests = job.0.stdout("render");
+            assert!(job.0.stdout("render") == manifests, "seed {seed}");
 
-    job.run(&with_ledger("files/mychannel.block")).ok();
-    job.run("echo '{\"items\": []}' >$work/claims; check_record; is_recorded")
-        .ok();
-    assert_eq!(
-        job.prints("get '$marks[0] | mark.blocks' --slurpfile marks marks"),
-        job.prints("get .first_blocks")
-    );
+            let new_keys = job.0.tree("crypto-config");
+            assert!(
+                keys.iter().all(|(path, key)| new_keys[path] == *key),
+                "seed {seed}"
+            );
+            job.render();
+            job.run("channel=; for_each_channel check_record").ok();
+        }
+    }
 }

@@ -347,8 +347,8 @@ fn answers_cannot_control_a_terminal_with_jq() {
 fn an_orderers_answer_is_not_executed_with_jq() {
     let job = Job::new();
     job.set_answer("channel", &json!({"height": "work[$(touch executed)0]"}));
-    let heights =
-        job.prints("http() { cat answers/channel.json; }; join_orderers; cat $work/*.heights");
+    let heights = job
+        .prints("http() { cat answers/channel.json; }; await_empty_orderers; cat $work/*.heights");
     assert!(!job.0.join("executed").exists());
     assert!(heights.ends_with(" 1"), "{heights}");
 }

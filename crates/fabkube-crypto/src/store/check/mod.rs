@@ -31,7 +31,7 @@ use fabkube_diagnostics::{
 use fabkube_network::{FabricVersion, NodeOus, Org};
 use fabkube_project::store::Store;
 use folder::{MspCheck, MspFinding};
-pub(crate) use names::{missing_required_sans, missing_sans};
+pub(crate) use names::MissingSans;
 pub use others::check_external_msp;
 pub(crate) use pair::merge_missing_key_problems;
 use pair::reissue_help;

@@ -20,7 +20,8 @@ impl OrgCheck<'_> {
             return None;
         }
         // If other clients need this SAN too, `missing_sans_problem` reports it.
-        if missing_sans(Member::Node(node), certificate).contains(&server_name) {
+        let missing = MissingSans::find(Member::Node(node), certificate);
+        if missing.required.contains(&server_name) || missing.optional.contains(&server_name) {
             return None;
         }
 
@@ -39,14 +40,16 @@ impl OrgCheck<'_> {
         )
     }
 
-    /// The problem of a TLS certificate that lacks names by which its holder is dialled.
+    /// The problem of a TLS certificate that lacks names; a note if no node dials them.
     pub(super) fn missing_sans_problem(
         &self,
         member: Member<'_>,
         pair: &StoredPair,
     ) -> Option<Problem> {
         let certificate = pair.certificate()?;
-        let missing_hosts = missing_required_sans(member, certificate);
+        let missing = MissingSans::find(member, certificate);
+        let is_dialled = !missing.required.is_empty();
+        let missing_hosts = [missing.required, missing.configured].concat();
         if missing_hosts.is_empty() {
             return None;
         }
@@ -55,6 +58,19 @@ impl OrgCheck<'_> {
             "run {} to add the missing names to the certificate (its key stays the same)",
             command::fabkube("crypto renew --missing-sans")
         );
+        let message = format!(
+            "the TLS certificate of `{}` is not valid for `{}`",
+            member.common_name(),
+            missing_hosts.join("`, `")
+        );
+        if !is_dialled {
+            return Some(
+                Problem::new(Code::CertificateLacksSan, message)
+                    .at(&self.place(pair))
+                    .help(reissue_advice),
+            );
+        }
+
         let code = match member {
             Member::Node(node) if node.role == Role::Orderer => Code::OrdererLacksSan,
             _ => Code::PeerLacksSans,
@@ -64,11 +80,6 @@ impl OrgCheck<'_> {
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => reissue_advice,
         };
 
-        let message = format!(
-            "the TLS certificate of `{}` is not valid for `{}`",
-            member.common_name(),
-            missing_hosts.join("`, `")
-        );
         let mut problem = Problem::new(code, message)
             .at(&self.place(pair))
             .help(help_with_new_network_hint(help));
@@ -81,27 +92,54 @@ impl OrgCheck<'_> {
     }
 }
 
-/// The names by which a member is dialled, and which its TLS certificate lacks.
-pub(crate) fn missing_sans<'m>(member: Member<'m>, certificate: &Certificate) -> Vec<&'m str> {
-    let mut hosts: Vec<&str> = member
-        .dialled_hosts()
-        .filter(|name| !certificate.is_valid_for_host(name))
-        .collect();
-    hosts.dedup();
-    hosts
+/// The host names that a member's TLS certificate needs and lacks. Every check, renewal and new
+/// network uses this definition.
+#[derive(Default)]
+pub(crate) struct MissingSans<'m> {
+    /// The names by which nodes or clients dial the member.
+    pub required: Vec<&'m str>,
+    /// The further names under `SANS` in crypto-config.yaml.
+    pub configured: Vec<&'m str>,
+    /// The Service names of a node that is dialled by its host in the user's files. It can do
+    /// without them, because clients dial each peer separately.
+    pub optional: Vec<&'m str>,
 }
 
-/// The [`missing_sans`] that a member cannot do without. Nodes that are dialled by the hosts in the
-/// user's files need no Service names, because clients dial each peer separately.
-pub(crate) fn missing_required_sans<'m>(
-    member: Member<'m>,
-    certificate: &Certificate,
-) -> Vec<&'m str> {
-    let mut hosts = missing_sans(member, certificate);
-    if matches!(member, Member::Node(node) if !is_service_fqdn(&node.host)) {
-        hosts.retain(|name| !is_service_fqdn(name));
+impl<'m> MissingSans<'m> {
+    pub(crate) fn find(member: Member<'m>, certificate: &Certificate) -> Self {
+        // A wildcard is not a host, so the certificate has to list it literally.
+        let lacks = |name: &&str| {
+            !certificate.is_valid_for_host(name)
+                && !certificate.dns_names.iter().any(|listed| listed == name)
+        };
+        let mut required: Vec<_> = member.dialled_hosts().filter(lacks).collect();
+        required.dedup();
+        let Member::Node(node) = member else {
+            return Self {
+                required,
+                ..Self::default()
+            };
+        };
+
+        let (optional, required): (Vec<_>, Vec<_>) = required
+            .into_iter()
+            .partition(|name| is_service_fqdn(name) && !is_service_fqdn(&node.host));
+        let configured = node
+            .configured_sans
+            .iter()
+            .map(String::as_str)
+            .filter(|name| !name.is_empty() && lacks(name) && !required.contains(name))
+            .collect();
+        Self {
+            required,
+            configured,
+            optional,
+        }
     }
-    hosts
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.required.is_empty() && self.configured.is_empty() && self.optional.is_empty()
+    }
 }
 
 /// Extends `reissue_advice` with a workaround for the node, or with the effect of waiting.

@@ -132,7 +132,13 @@ fn channels_with_profile<'a>(
 
     let entries = channel_entries(inputs);
     if entries.is_empty() {
-        channels.extend(infer_channels(configtx, system_channel, lock, problems));
+        channels.extend(infer_channels(
+            configtx,
+            &inputs.stored_channels,
+            system_channel,
+            lock,
+            problems,
+        ));
         return channels;
     }
 
@@ -227,9 +233,10 @@ fn channel_profiles<'a>(
 }
 
 /// Without channels in network.yaml: one for each suitable profile, named after it. If only one
-/// profile has no valid channel name, its channel is `mychannel`.
+/// profile has no valid channel name, its channel is that of a stored block, or else `mychannel`.
 fn infer_channels<'a>(
     configtx: &'a ConfigTx,
+    stored_channels: &[String],
     system_channel: Option<&SystemChannel<'_>>,
     lock: &Lock,
     problems: &mut Problems,
@@ -250,7 +257,7 @@ fn infer_channels<'a>(
         let name = if check_channel_name(profile_name).is_ok() {
             profile_name.value.clone()
         } else if can_use_default_name {
-            DEFAULT_CHANNEL.to_owned()
+            default_name(configtx, stored_channels, lock).to_owned()
         } else {
             derive_channel_name(profile_name)
         };
@@ -266,9 +273,10 @@ fn infer_channels<'a>(
     }
 
     // A profile that differs from the default channel name only in case is not worth a report.
-    let has_only_default_profile = channels
-        .iter()
-        .all(|channel| channel.profile_name.eq_ignore_ascii_case(DEFAULT_CHANNEL));
+    let has_only_default_profile = channels.iter().all(|channel| {
+        channel.profile_name.eq_ignore_ascii_case(DEFAULT_CHANNEL)
+            && channel.name == DEFAULT_CHANNEL
+    });
     let has_derived_names = !invalid_profile_names.is_empty();
     if has_derived_names && !has_only_default_profile {
         let genesis_profile =
@@ -281,4 +289,24 @@ fn infer_channels<'a>(
         problems.push(derived_names.problem(lock));
     }
     channels
+}
+
+/// The name for the only profile that has no valid one: that of the only stored block without a
+/// profile, unless the project already has the channel `mychannel`.
+fn default_name<'a>(configtx: &ConfigTx, stored_channels: &'a [String], lock: &Lock) -> &'a str {
+    let unclaimed: Vec<_> = stored_channels
+        .iter()
+        .filter(|name| {
+            check_channel_name(name).is_ok()
+                && configtx.profiles.get(name).is_none()
+                && !lock.imported_channels.contains_key(*name)
+                && !lock.removed_channels.contains(*name)
+        })
+        .collect();
+    let has_default_channel = lock.channels.contains_key(DEFAULT_CHANNEL)
+        || lock.guessed_channels.contains_key(DEFAULT_CHANNEL);
+    match unclaimed[..] {
+        [name] if !has_default_channel => name,
+        _ => DEFAULT_CHANNEL,
+    }
 }

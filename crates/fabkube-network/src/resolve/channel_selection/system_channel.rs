@@ -40,7 +40,7 @@ pub(super) fn find_system_channel<'a>(
 
     let configtx = &inputs.configtx.as_ref()?.content;
     let profiles = &configtx.profiles;
-    let candidates: Vec<&(Spanned<String>, Spanned<Profile>)> = profiles
+    let mut candidates: Vec<&(Spanned<String>, Spanned<Profile>)> = profiles
         .iter()
         .filter(|(_, profile)| is_system_channel(profile))
         .collect();
@@ -63,8 +63,30 @@ pub(super) fn find_system_channel<'a>(
         return None;
     }
 
+    candidates.sort_by_key(|(_, candidate)| !can_create_all_channels(candidate, configtx));
     let profile_name = choose_profile(&candidates, orderer_count, problems)?;
     Some(SystemChannel { profile_name, name })
+}
+
+/// Whether the consortiums of a system channel's profile have the members of all other profiles.
+fn can_create_all_channels(system_profile: &Profile, configtx: &ConfigTx) -> bool {
+    configtx.profiles.iter().all(|(_, profile)| {
+        let (Some(name), Some(application)) = (&profile.consortium, &profile.application) else {
+            return true;
+        };
+        let consortium = system_profile
+            .consortiums
+            .as_ref()
+            .and_then(|all| all.get(name));
+        consortium.is_some_and(|consortium| {
+            application.organizations.iter().all(|member| {
+                consortium
+                    .organizations
+                    .iter()
+                    .any(|org| org.name.value == member.name.value)
+            })
+        })
+    })
 }
 
 /// Whether network.yaml lists channels of this network, and each needs a system channel.

@@ -104,6 +104,29 @@ fn check_consortiums(cx: &Context<'_>, system_channel: &Channel, channels: &[Cha
             );
             cx.report_at(Code::UnknownConsortium, &channel.place, message, help);
         }
+
+        // A running channel can admit others, so this only concerns one that was never rendered.
+        let consortium = consortiums
+            .iter()
+            .find(|consortium| Some(&consortium.name) == channel.config.consortium.as_ref());
+        if let Some(consortium) = consortium
+            && !cx.lock.channels_without_blocks.contains(&channel.name)
+            && let Some(outsider) = channel
+                .config
+                .application_orgs()
+                .iter()
+                .find(|member| consortium.orgs.iter().all(|org| org.name != member.name))
+        {
+            let message = format!(
+                "orderers cannot create `{}`, because `{}` is not in the consortium `{}`",
+                channel.name, outsider.name, consortium.name
+            );
+            let help = format!(
+                "add it to that consortium in the profile `{}`",
+                system_channel.profile
+            );
+            cx.report_at(Code::UnknownConsortium, &channel.place, message, help);
+        }
     }
 }
 

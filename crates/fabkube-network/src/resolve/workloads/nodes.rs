@@ -89,6 +89,8 @@ impl NodeBuilder<'_> {
             secrets,
             uses_hsm,
             sans: self.sans(draft, &endpoint.dialled_hosts, &shared_service_hosts),
+            // cryptogen puts the common name and the hostname first.
+            configured_sans: draft.cryptogen_sans.iter().skip(2).cloned().collect(),
             host: endpoint.host.clone(),
             address: endpoint.address.clone(),
             dialled_hosts: endpoint.dialled_hosts.clone(),

@@ -1,23 +1,24 @@
 //! The channels of network.json: who creates them, and which Job may set each part.
 
-use super::chaincodes::{self, JobChaincode, SHARED_CHANNEL_REASON};
+use super::chaincodes::{self, JobChaincode};
 use super::config_maps::Files;
+use super::edits::{JobEdits, has_ledger, own_members};
 use super::endorsers::{JobEndpoint, external_root_file, orgs_with_nodes};
 use crate::Generated;
 use crate::assemble::bundle::BundleContent;
-use crate::desired::{self, Digests, org_joins_channel, sanitize_subject};
+use crate::desired::{self, Digests, sanitize_subject};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_channel::{
     ChannelStart, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart,
 };
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::{
-    Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, Rule, names,
+    Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, names,
 };
 use rayon::prelude::*;
 use serde::Serialize;
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The length in bytes of the encoded header of a genesis block.
 const GENESIS_HEADER_LENGTH: usize = 36;
@@ -120,19 +121,15 @@ pub(in crate::assemble) struct PreparedChannel<'a> {
     network: &'a Network,
     desired: &'a desired::DesiredChannel,
     facts: &'a desired::PlanFacts,
-    pub faults: &'a Faults,
-    digests: Digests,
+    pub digests: Digests,
     genesis_header: Option<String>,
-    initial_state: ChannelStart,
+    pub edits: JobEdits<'a>,
     /// Our members of a followed channel, in JSON.
     own_org_definitions: BTreeMap<String, Value>,
     /// The orderers of a followed channel.
     imported_orderers: Vec<JobEndpoint>,
     /// The project's orgs that are in the channel's configuration, or whose nodes join it.
     own_orgs: Vec<&'a Org>,
-    /// For each of the editable parts in `initial_state`, the first namespace that has all keys for
-    /// a change; `None` if no namespace has them.
-    signing_namespaces: Vec<Option<&'a str>>,
 }
 
 /// The number of a channel's consenters, and how many of them must agree.
@@ -226,16 +223,9 @@ impl<'a> PreparedChannel<'a> {
             network,
             desired,
             facts: &bundle.facts,
-            faults: &faults_by_channel[name],
             digests: Digests::new(desired, bundle),
             genesis_header,
-            signing_namespaces: signing_namespaces(
-                network,
-                channel,
-                &own_orgs,
-                &initial_state.editable_parts,
-            ),
-            initial_state,
+            edits: JobEdits::new(network, channel, &faults_by_channel[name], initial_state),
             own_org_definitions: desired_configs[name].own_org_definitions(),
             own_orgs,
         })
@@ -284,7 +274,7 @@ impl<'a> PreparedChannel<'a> {
             digests_config_map: names::digests_config_map(&network.name, &channel.name),
             record_config_map: names::record_config_map(&network.name, &channel.name),
             digests: &self.digests,
-            initial_digests: Digests::from_subjects(&self.initial_state.differences),
+            initial_digests: Digests::from_subjects(&self.edits.initial_state.differences),
             genesis_header: self.genesis_header.clone(),
             is_bft: desired.is_bft,
             is_shared: !desired.external_msp_ids.is_empty(),
@@ -311,6 +301,7 @@ impl<'a> PreparedChannel<'a> {
             consenters: quorum.consenter_count,
             quorum: quorum.required_votes,
             parts: self
+                .edits
                 .parts_with_signing_namespace()
                 .filter_map(|(part, signing_namespace)| {
                     self.part_entry(part, signing_namespace, namespace)
@@ -318,60 +309,6 @@ impl<'a> PreparedChannel<'a> {
                 .collect(),
             chaincodes: chaincodes::entries(network, channel, desired, self.facts, namespace),
         })
-    }
-
-    fn parts_with_signing_namespace(
-        &self,
-    ) -> impl Iterator<Item = (&EditablePart, Option<&'a str>)> {
-        self.initial_state
-            .editable_parts
-            .iter()
-            .zip(self.signing_namespaces.iter().copied())
-    }
-
-    /// The settings that differ between the genesis block and the files, and that the scripts
-    /// cannot change, each with the digest of its value in the files. `obstacle` in
-    /// `templates/job/_record.jq` has the same rules.
-    pub(in crate::assemble) fn refused_edits(&self) -> BTreeMap<&str, &str> {
-        let mut editable_subjects = BTreeSet::new();
-        let mut new_org_prefixes = Vec::new();
-        for (part, signing_namespace) in self.parts_with_signing_namespace() {
-            if self.is_compared_by_job(part)
-                && self.refusal_reason(part, signing_namespace).is_none()
-            {
-                editable_subjects.insert(sanitize_subject(&part.key.to_string()));
-            }
-            let is_new_org = part.key.part == SettingPart::Group;
-            if is_new_org {
-                new_org_prefixes.push(format!("{} ", part.key));
-            }
-        }
-
-        let mut edits = BTreeMap::new();
-        for subject in self.initial_state.differences.keys() {
-            let identity_subject = format!("identity of {subject}");
-            let genesis_identity = self.initial_state.consenter_identities.get(subject);
-            let is_renewed_consenter = genesis_identity
-                .is_some_and(|identity| self.digests.has_value(&identity_subject, Some(identity)));
-            let is_editable = editable_subjects.contains(&sanitize_subject(subject));
-            let is_in_new_org = new_org_prefixes
-                .iter()
-                .any(|prefix| subject.starts_with(prefix));
-            let is_deployable = is_renewed_consenter || is_editable || is_in_new_org;
-            // A value subject only repeats a setting, with its content instead of its digest.
-            let is_value_subject = subject.starts_with("value of ");
-            if !is_deployable && !is_value_subject {
-                // Prefer the identity digest, so that renewing the certificate of an added
-                // consenter does not count as a new edit.
-                let digest_subject = if self.digests.lacks(&identity_subject) {
-                    subject
-                } else {
-                    &identity_subject
-                };
-                edits.insert(subject.as_str(), self.digests.digest_of(digest_subject));
-            }
-        }
-        edits
     }
 
     /// Describes an editable part for the Job of a namespace. `None` if the Job does not even
@@ -382,7 +319,7 @@ impl<'a> PreparedChannel<'a> {
         signing_namespace: Option<&str>,
         job_namespace: &str,
     ) -> Option<PartEntry<'p>> {
-        if !self.is_compared_by_job(part) {
+        if !self.edits.is_compared_by_job(part) {
             return None;
         }
         Some(PartEntry {
@@ -395,38 +332,8 @@ impl<'a> PreparedChannel<'a> {
             // that the orderers report the reason.
             is_set_here: signing_namespace
                 .is_none_or(|signing_namespace| signing_namespace == job_namespace),
-            refusal_reason: self.refusal_reason(part, signing_namespace),
+            refusal_reason: self.edits.refusal_reason(part, signing_namespace),
         })
-    }
-
-    /// Whether Jobs compare a part with the files. In a shared channel, that is true only for the
-    /// anchor peers of our own orgs.
-    fn is_compared_by_job(&self, part: &EditablePart) -> bool {
-        if self.desired.external_msp_ids.is_empty() {
-            return true;
-        }
-        let is_in_own_org = self.channel.config.application_orgs().iter().any(|member| {
-            member.local_org_id().is_some() && part.key.group.last() == Some(&member.name)
-        });
-        is_in_own_org && part.key.is_value_named("AnchorPeers")
-    }
-
-    /// The reason why a Job must not edit a part; `None` if it may.
-    fn refusal_reason<'p>(
-        &'p self,
-        part: &'p EditablePart,
-        signing_namespace: Option<&str>,
-    ) -> Option<&'p str> {
-        let is_shared = !self.desired.external_msp_ids.is_empty();
-        if is_shared {
-            Some(SHARED_CHANNEL_REASON)
-        } else if self.desired.is_bft {
-            Some("it is a BFT channel")
-        } else if signing_namespace.is_none() {
-            Some("no namespace has all the keys that must sign")
-        } else {
-            self.faults.risk_of_changing(&part.key).map(String::as_str)
-        }
     }
 
     /// The number of consenters and their quorum; `None` for Solo and Kafka, and for a followed
@@ -527,45 +434,6 @@ fn anchors_file(org: &Org, channel: &Channel) -> String {
     format!("{}.{}.{}.anchors.tx", org.name, org.namespace, channel.name)
 }
 
-fn has_ledger(network: &Network, org: &Org, channel: &Channel) -> bool {
-    let is_joined = org.kind == OrgKind::Orderer || channel.created_by != CreatedBy::SystemBlock;
-    is_joined && !org.nodes.is_empty() && org_joins_channel(network, org.id, channel)
-}
-
-/// For each part, the first namespace whose administrators can sign a change; `None` if there is
-/// none. A Job has one administrator of each org in its namespace.
-fn signing_namespaces<'a>(
-    network: &Network,
-    channel: &Channel,
-    members: &[&'a Org],
-    parts: &[EditablePart],
-) -> Vec<Option<&'a str>> {
-    let mut msp_ids_by_namespace: BTreeMap<&str, Vec<&str>> = members
-        .iter()
-        .filter(|org| has_ledger(network, org, channel))
-        .map(|org| (org.namespace.as_str(), Vec::new()))
-        .collect();
-    // Only the Job of a namespace with a ledger can send an update, but all its orgs can sign.
-    for org in members {
-        if let Some(msp_ids) = msp_ids_by_namespace.get_mut(org.namespace.as_str()) {
-            msp_ids.push(&org.msp_id);
-        }
-    }
-
-    parts
-        .iter()
-        .map(|part| {
-            let can_sign = |msp_ids: &[&str]| {
-                Rule::missing_admins([&part.required_signers], msp_ids).is_none()
-            };
-            msp_ids_by_namespace
-                .iter()
-                .find(|(_, msp_ids)| can_sign(msp_ids))
-                .map(|(namespace, _)| *namespace)
-        })
-        .collect()
-}
-
 /// Adds the TLS roots of the orderers in an imported block to `files`, and returns their endpoints.
 fn add_imported_orderers(
     channel_name: &str,
@@ -582,20 +450,4 @@ fn add_imported_orderers(
         });
     }
     endpoints
-}
-
-/// The project's orgs that are in the channel's configuration, or whose nodes join it.
-fn own_members<'a>(network: &'a Network, channel: &Channel) -> Vec<&'a Org> {
-    let config_org_ids: Vec<_> = channel
-        .config
-        .orgs()
-        .filter_map(|(_, org)| org.local_org_id())
-        .collect();
-    network
-        .orgs
-        .iter()
-        .filter(|org| {
-            config_org_ids.contains(&org.id) || org_joins_channel(network, org.id, channel)
-        })
-        .collect()
 }

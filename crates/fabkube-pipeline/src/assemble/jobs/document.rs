@@ -46,10 +46,12 @@ pub(super) struct Document<'a> {
     msp_ids: Vec<&'a str>,
     /// The nodes of all namespaces, orderers first.
     nodes: Vec<NodeEntry<'a>>,
-    /// The fingerprints of the network's present and former genesis blocks, for the marks of
-    /// volumes.
+    /// The fingerprints of the genesis blocks of the network's present and former channels, for the
+    /// marks of volumes. Kept blocks are left out, so that a replaced draft leaves no trace.
     #[serde(rename = "first_blocks")]
-    genesis_fingerprints: &'a BTreeSet<String>,
+    genesis_fingerprints: BTreeSet<&'a str>,
+    /// The fingerprint of the genesis block of each present channel that has one, by channel name.
+    channel_blocks: BTreeMap<&'a str, &'a str>,
     /// The [`crate::desired::VolumeMark::ca_fingerprints`] of each node in this namespace, by the
     /// name of its volume claim.
     #[serde(rename = "claims")]
@@ -147,7 +149,19 @@ impl<'a> Document<'a> {
             metrics_urls: metrics_urls(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: node_entries(network, namespace, objects),
-            genesis_fingerprints: &desired.genesis_fingerprints,
+            genesis_fingerprints: generated
+                .stores
+                .new_lock
+                .channels
+                .values()
+                .map(|entry| &*entry.block_hash)
+                .collect(),
+            channel_blocks: generated
+                .artifacts
+                .blocks
+                .iter()
+                .map(|block| (&*block.channel, &*block.sha256))
+                .collect(),
             ca_fingerprints_by_claim: ca_fingerprints_by_claim(desired, namespace),
             consenter_keys: consenter_keys(desired, namespace),
             orgs: job

@@ -4,6 +4,7 @@ mod chaincodes;
 mod channels;
 mod config_maps;
 mod document;
+pub(crate) mod edits;
 mod endorsers;
 mod files;
 

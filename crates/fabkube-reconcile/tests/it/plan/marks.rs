@@ -1,7 +1,7 @@
 //! The marks that tie volumes to their network.
 
 use super::*;
-use fabkube_pipeline::desired::DesiredOrg;
+use fabkube_pipeline::desired::{DesiredOrg, VolumeMark};
 use fabkube_reconcile::status::{Cause, Finding, Status};
 use time::OffsetDateTime;
 
@@ -24,6 +24,7 @@ fn marked() -> Case {
     for claim in case.observed.inventory.claims.values_mut() {
         claim.network.clone_from(&case.input.desired.name);
         claim.mark = case.input.desired.volume_mark(&case.input.desired.nodes[0]);
+        claim.mark.as_mut().unwrap().channels = [("one".into(), "one".into())].into();
     }
     case
 }
@@ -127,7 +128,10 @@ fn a_ledger_corrects_the_blocks_of_its_mark_but_not_the_cas() {
     let desired = &case.input.desired;
     let correction = Action::MarkVolume {
         claim: key("o0").data_claim(),
-        mark: desired.volume_mark(&desired.nodes[0]).unwrap(),
+        mark: VolumeMark {
+            channels: [("one".into(), "one".into())].into(),
+            ..desired.volume_mark(&desired.nodes[0]).unwrap()
+        },
         wrong_fingerprints: ["one".into()].into(),
     };
     assert_eq!(case.ready(), ["mark volume: o0"]);
@@ -183,4 +187,114 @@ fn a_new_volume_does_not_speak_for_the_others() {
     case.ledger("o0").genesis_data_hash = Some(Vec::new());
     case.ledger("o0").height = 1;
     assert!(case.ready().is_empty());
+}
+
+/// A network whose marks have the block `one`, which the files have replaced by `new`.
+fn with_replaced_block() -> Case {
+    let mut case = marked();
+    case.input.desired.genesis_fingerprints.insert("new".into());
+    let genesis = case.input.channels.genesis.get_mut("one").unwrap();
+    genesis.fingerprint = "new".into();
+    genesis.data_hash = vec![2];
+    case
+}
+
+impl Case {
+    /// Takes the channel from all nodes except these, as if a Job had been killed.
+    fn keep_only_ledgers_of(&mut self, names: &[&str]) {
+        self.observed.channels.clear();
+        self.observed.inventory.records.clear();
+        for (key, node) in &mut self.observed.nodes {
+            if !names.contains(&key.name.as_str()) {
+                node.ledgers.as_mut().unwrap().clear();
+            }
+        }
+    }
+
+    fn joins_a_node(&mut self) -> bool {
+        self.plan()
+            .ready_steps()
+            .any(|step| matches!(step.action, Action::Join { .. }))
+    }
+
+    fn takes_kept_block_back(&self) -> bool {
+        let file = "../../tests/fixtures/samples/channel-artifacts/mychannel.block";
+        let bytes = fabkube_fs::testing::read(file.as_ref()).unwrap();
+        let mut content = fabkube_channel::read_genesis_block(&bytes).unwrap();
+        content.channel = "one".into();
+        let kept = fabkube_channel::KeptBlock {
+            path: file.into(),
+            bytes,
+            fingerprint: "one".into(),
+            data_hash: vec![1],
+            content,
+        };
+        !self
+            .observed
+            .running_kept_blocks(&self.input, &[kept])
+            .is_empty()
+    }
+}
+
+#[test]
+fn a_mark_stands_while_its_node_cannot_show_its_block() {
+    let mut case = with_replaced_block();
+    case.keep_only_ledgers_of(&["o0"]);
+    assert!(case.takes_kept_block_back());
+    assert_eq!(case.ready(), [""; 0]);
+
+    // An earlier fabkube has marked no channels.
+    for claim in case.observed.inventory.claims.values_mut() {
+        claim.mark.as_mut().unwrap().channels.clear();
+    }
+    case.ledger("o0").has_leader = Some(false);
+    case.ledger("o0").height = 1;
+    assert_eq!(case.ready(), [""; 0]);
+}
+
+#[test]
+fn the_marks_of_empty_nodes_yield_to_a_person_but_not_to_an_agent() {
+    let mut case = with_replaced_block();
+    case.keep_only_ledgers_of(&[]);
+    assert!(!case.takes_kept_block_back());
+    assert!(case.ready().contains(&"mark volume: o0".to_owned()));
+    assert!(!case.joins_a_node());
+
+    case.hand_to_operator();
+    assert_eq!(case.refusals(), [Code::OtherNetwork]);
+}
+
+#[test]
+fn the_mark_of_a_removed_node_yields_only_with_consent() {
+    let mut case = with_replaced_block();
+    case.keep_only_ledgers_of(&[]);
+    let claims = &mut case.observed.inventory.claims;
+    let old_claim = claims[&key("o0").data_claim()].clone();
+    for mark in claims.values_mut().flat_map(|claim| &mut claim.mark) {
+        mark.channels.insert("one".into(), "new".into());
+        mark.genesis_fingerprints.insert("new".into());
+    }
+    assert!(case.joins_a_node());
+
+    case.observed
+        .inventory
+        .claims
+        .insert(key("o9").data_claim(), old_claim);
+    assert!(case.hazards()[0].starts_with("abandon-ledger"));
+    assert!(!case.joins_a_node());
+}
+
+#[test]
+fn a_peers_ledger_decides_after_the_orderers_and_all_marks_are_lost() {
+    let mut case = with_replaced_block();
+    case.keep_only_ledgers_of(&["a0"]);
+    case.ledger("a0").genesis_data_hash = Some(vec![2]);
+    assert!(!case.takes_kept_block_back());
+
+    case.ledger("a0").genesis_data_hash = Some(vec![1]);
+    for claim in case.observed.inventory.claims.values_mut() {
+        claim.mark = None;
+    }
+    assert!(case.takes_kept_block_back());
+    assert_eq!(case.refusals(), [Code::OtherNetwork]);
 }
