@@ -107,6 +107,9 @@ image:
 defaults:
   # Run pods only on machines with these labels: `{disk: ssd}`.
   nodeSelector: {}
+  storage:
+    # The StorageClass of all volume claims. Empty: the cluster's default. It cannot be changed once a claim exists.
+    className: ""
   # Kubernetes tolerations.
   tolerations: []
   # Whether to run the peers of an org, and the orderers, on different machines: `soft` (if possible), `hard` (always; a pod
@@ -176,8 +179,8 @@ peer:
   storage:
     # The size of the ledger's volume, as a Kubernetes quantity (`10Gi`). `fabkube apply` can enlarge it, if its class allows that.
     size: 10Gi
-    # The StorageClass. Empty: the cluster's default.
-    className: ""
+    # The StorageClass, if it is not `defaults.storage.className`.
+    className:
     # Labels for the volume claim, which does not get `commonLabels`. After the first deployment, only `fabkube apply` can change them.
     labels: {}
   nodeSelector: {}
@@ -232,6 +235,7 @@ peer:
       # The name of its TLS passthrough listener. Empty: any matching listener.
       sectionName: ""
   # Additional environment variables of the container, as in Kubernetes: `[{name: NAME, value: text}]`, or with `valueFrom`.
+  # They merge by name with those of earlier files and more general levels, and `null` clears those.
   extraEnv: []
   # Additional volumes of the pod, as in Kubernetes.
   extraVolumes: []
@@ -260,7 +264,7 @@ orderer:
     requests: {cpu: 100m, memory: 256Mi}
   storage:
     size: 10Gi
-    className: ""
+    className:
   nodeSelector: {}
   # Kubernetes tolerations. They replace those in `defaults`.
   # tolerations: []
@@ -303,7 +307,7 @@ couchdb:
   storage:
     # The size of the state database's volume, as a Kubernetes quantity. `fabkube apply` can enlarge it, if its class allows that.
     size: 10Gi
-    className: ""
+    className:
   # Your own CouchDB, for `stateDatabase: external`. Each peer needs its own, reachable over plain HTTP.
   external:
     # Its `host:port`.
@@ -331,7 +335,7 @@ kafka:
   storage:
     # The size of a broker's volume, which holds all channels in full. Cannot be changed once brokers run.
     size: 10Gi
-    className: ""
+    className:
   nodeSelector: {}
   # Kubernetes tolerations. They replace those in `defaults`.
   # tolerations: []
@@ -356,7 +360,7 @@ zookeeper:
   storage:
     # The size of a server's volume, which holds the list of brokers and topics. Cannot be changed once ZooKeeper runs.
     size: 2Gi
-    className: ""
+    className:
   nodeSelector: {}
   # tolerations: []
   serviceAccount: {annotations: {}}
@@ -432,8 +436,8 @@ chaincode:
       # The size of the volume. Empty: 10Gi with `servers: org`; no volume with `servers: peer`, so chaincodes are built again after a
       # restart. With `servers: peer`, it cannot be changed once the peer runs.
       size: ""
-      # The StorageClass. Empty: the cluster's default.
-      className: ""
+      # The StorageClass, if it is not `defaults.storage.className`.
+      className:
     # Kubernetes resources of the container.
     resources:
       # The CPU and memory that are reserved for the container.
@@ -505,7 +509,7 @@ ca:
   storage:
     # The size of the volume for registered users and for issued and revoked certificates.
     size: 1Gi
-    className: ""
+    className:
   nodeSelector: {}
   # Kubernetes tolerations. They replace those in `defaults`.
   # tolerations: []
@@ -616,7 +620,11 @@ backup:
 #   patches:
 #     - target: {kind: StatefulSet, name: org1-peer.*}
 #       patch: {spec: {template: {spec: {containers: [{name: peer, livenessProbe: {periodSeconds: 30}}]}}}}
+# The patches of all values files add up, and `null` clears the earlier ones.
 patches: []
+
+# Your own values, which your templates read as `{{ custom.NAME }}`. They are not secret.
+custom: {}
 
 # Settings for one org, by its Domain: `name` (the prefix of its objects' names), `defaults` for all its pods, `peer`, `orderer`, `gateway`,
 # `couchdb`, `chaincode`, `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`),

@@ -1,6 +1,5 @@
-# The channels, and the organizations whose peers join them.
+# The channels, and their profiles in configtx.yaml.
 network:
   channels:
     - name: mychannel
       profile: TwoOrgs
-      orgs: [Org1, Org2]

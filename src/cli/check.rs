@@ -12,7 +12,7 @@ use fabkube_render::Manifest;
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     /// How to print problems
-    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = Format::Text)]
     output: Format,
     #[command(flatten)]
     templates: TemplateArgs,

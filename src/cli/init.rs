@@ -26,6 +26,7 @@ pub(super) struct Args {
     #[arg(
         long,
         value_enum,
+        ignore_case = true,
         value_name = "LANGUAGE",
         conflicts_with = "chaincode"
     )]
@@ -43,11 +44,11 @@ pub(super) struct Args {
     /// Orderers (default: 3 for Raft, 4 for BFT)
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100))]
     orderers: Option<u32>,
-    /// The consensus protocol; BFT needs Fabric 3
-    #[arg(long, value_enum, default_value_t = ConsensusArg::Raft)]
+    /// The consensus protocol; BFT needs Fabric 3, which has no Kafka
+    #[arg(long, value_enum, ignore_case = true, default_value_t = ConsensusArg::Raft)]
     consensus: ConsensusArg,
     /// The state database of the peers
-    #[arg(long, value_enum, default_value_t = DatabaseArg::Couchdb)]
+    #[arg(long, value_enum, ignore_case = true, default_value_t = DatabaseArg::Couchdb)]
     database: DatabaseArg,
     /// A channel with all organizations, or only with those after `=`; repeatable (default:
     /// mychannel)
@@ -75,6 +76,7 @@ enum SampleArg {
 enum ConsensusArg {
     Raft,
     Bft,
+    Kafka,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -237,7 +239,7 @@ impl Args {
     }
 
     fn scaffold_choices(&self, project_args: &ProjectArgs, dir: &Path) -> anyhow::Result<Choices> {
-        const DEFAULT_RAFT_ORDERERS: u32 = 3;
+        const DEFAULT_ORDERERS: u32 = 3;
         const DEFAULT_BFT_ORDERERS: u32 = 4;
         const DEFAULT_PEERS_PER_ORG: u32 = 2;
 
@@ -245,7 +247,8 @@ impl Args {
         let dir_name = project_dir.real_path().file_name().unwrap_or_default();
         let network_name = scaffold::network_name_for_folder(&dir_name.to_string_lossy());
         let (consensus, default_orderers) = match self.consensus {
-            ConsensusArg::Raft => (ConsensusChoice::Raft, DEFAULT_RAFT_ORDERERS),
+            ConsensusArg::Raft => (ConsensusChoice::Raft, DEFAULT_ORDERERS),
+            ConsensusArg::Kafka => (ConsensusChoice::Kafka, DEFAULT_ORDERERS),
             ConsensusArg::Bft => (ConsensusChoice::Bft, DEFAULT_BFT_ORDERERS),
         };
         let orgs = self.orgs_or_default(&network_name);

@@ -21,7 +21,7 @@ pub(super) struct Args {
     #[arg(long, conflicts_with = "outside")]
     local: bool,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Json)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = Format::Json)]
     output: Format,
 }
 

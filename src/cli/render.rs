@@ -37,7 +37,7 @@ pub(super) struct Args {
     #[arg(short = 's', long = "show-only", value_name = "GLOB")]
     show_only: Vec<Pattern>,
     /// How to output Secrets
-    #[arg(long, value_enum, default_value_t = SecretsArg::Include)]
+    #[arg(long, value_enum, ignore_case = true, default_value_t = SecretsArg::Include)]
     secrets: SecretsArg,
     /// Generate nothing, and fail if a key, a block or a node port is missing
     #[arg(long)]
@@ -453,6 +453,7 @@ fn needs_action(problem: &Problem) -> bool {
         || matches!(
             problem.code,
             Code::CertificateLacksSan
+                | Code::CouchDbWithoutClass
                 | Code::OrphanedKeys
                 | Code::LargeObject
                 | Code::KeysEndWithJob
@@ -531,6 +532,10 @@ fn render_summary(objects: &[Manifest]) -> String {
 }
 
 fn matches_object(pattern: &Pattern, object: &Manifest) -> bool {
+    let any_case = glob::MatchOptions {
+        case_sensitive: false,
+        ..glob::MatchOptions::new()
+    };
     pattern.matches(&object.template)
-        || pattern.matches(&format!("{}/{}", object.kind, object.name))
+        || pattern.matches_with(&format!("{}/{}", object.kind, object.name), any_case)
 }

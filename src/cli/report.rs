@@ -163,10 +163,29 @@ pub(super) fn format_problems(problems: &Problems, reporter: &Reporter) -> Text 
     });
 
     let mut counts_by_severity = BTreeMap::<Severity, usize>::new();
-    for problem in visible_problems {
-        text.push(format_problem(problem, reporter)).push("\n\n");
+    for problem in &visible_problems {
         *counts_by_severity.entry(problem.severity).or_default() += 1;
     }
+
+    // Problems with the same code and help usually have one cause, so they share that help.
+    while let Some(&first) = visible_problems.first() {
+        let group: Vec<_> = visible_problems
+            .extract_if(.., |other| {
+                other.code == first.code
+                    && other.severity == first.severity
+                    && other.help == first.help
+            })
+            .collect();
+        for (index, &problem) in group.iter().enumerate() {
+            let mut problem = problem.clone();
+            if index + 1 < group.len() {
+                problem.help = None;
+            }
+            text.push(format_problem(&problem, reporter)).push("\n");
+        }
+        text.push("\n");
+    }
+
     let totals: Vec<String> = counts_by_severity
         .iter()
         .map(|(severity, number)| count(*number, &severity.to_string()))

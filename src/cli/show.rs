@@ -22,7 +22,7 @@ const MAX_LISTED_PORTS: usize = 5;
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Tree)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = Format::Tree)]
     output: Format,
 }
 

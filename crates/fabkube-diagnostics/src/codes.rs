@@ -399,6 +399,9 @@ codes! {
     FK1112 Note CertificateLacksSan
     FK1113 Note KeptCertificateLifetime
     FK1114 Note KeysInOutputFile
+    FK1115 Note CouchDbWithoutClass
+    FK1116 Error InvalidFabricValue
+    FK1117 Warning UnknownFabricVariable
 }
 
 impl fmt::Display for Code {

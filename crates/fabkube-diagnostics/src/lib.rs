@@ -187,7 +187,11 @@ impl Problems {
         if problem.severity == Severity::Warning && self.policy.is_strict {
             problem.severity = Severity::Error;
         }
-        if let Some(place) = problem.places.first()
+        // The line of a variable can contain its value, which may be a secret.
+        if !matches!(
+            problem.code,
+            Code::InvalidFabricValue | Code::UnknownFabricVariable
+        ) && let Some(place) = problem.places.first()
             && let Some(source) = self.sources.get(place.source_name())
         {
             problem = problem.with_excerpt(source);

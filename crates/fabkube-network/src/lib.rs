@@ -148,6 +148,8 @@ pub struct Network {
     /// The user's changes to rendered objects, in their order.
     #[serde(skip)]
     pub patches: Vec<Patch>,
+    /// The map `custom` of values.yaml, for the user's templates.
+    pub custom: fabkube_yaml::Value,
     /// The cluster's DNS domain: `cluster.local` in most clusters.
     pub cluster_domain: String,
     /// Whether the cluster is OpenShift, which assigns the user and group IDs of pods.

@@ -338,7 +338,7 @@ fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValu
             if pivt::is_network_key(&assignment.path) {
                 network_overrides.assignments.push(assignment);
             } else {
-                user_values.set(&assignment.path, assignment.value);
+                values::assign(&mut user_values, &assignment.path, assignment.value);
             }
         }
     }
@@ -402,7 +402,7 @@ fn merge_values_files(
         });
 
         match &file_tree.content {
-            YamlContent::Mapping(_) => merged_tree.overlay(file_tree),
+            YamlContent::Mapping(_) => values::merge(&mut merged_tree, file_tree),
             // Only a mapping can be merged, so let `check` report the wrong type.
             YamlContent::Scalar(_) | YamlContent::Sequence(_) => {
                 values::check(&file_tree, problems);

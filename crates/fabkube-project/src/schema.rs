@@ -10,6 +10,21 @@ use serde_json::{Map, Value, json};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
+/// How Kubernetes and Fabric spell some of the choices. fabkube ignores case, but a schema cannot.
+const UPSTREAM_SPELLINGS: &[&str] = &[
+    "CouchDB",
+    "LevelDB",
+    "NodePort",
+    "LoadBalancer",
+    "Ingress",
+    "TLSRoute",
+    "None",
+    "DEBUG",
+    "INFO",
+    "WARNING",
+    "ERROR",
+];
+
 /// Generates the JSON Schema for editors: the settings of [`schema`], the keys of network.yaml that
 /// a values file can override, and the keys that hold anchors.
 pub fn values_file_schema() -> Result<Value, String> {
@@ -123,7 +138,15 @@ impl SchemaWriter {
             Shape::Text => json!({"type": ["string", "number", "boolean", "null"]}),
             Shape::Choice(names) => {
                 // Allow null, which is also how YAML reads a key without a value.
-                let values = names.iter().map(|name| json!(name)).chain([Value::Null]);
+                let other_spellings = UPSTREAM_SPELLINGS.iter().filter(|spelling| {
+                    !names.contains(spelling)
+                        && names.iter().any(|name| name.eq_ignore_ascii_case(spelling))
+                });
+                let values = names
+                    .iter()
+                    .chain(other_spellings)
+                    .map(|name| json!(name))
+                    .chain([Value::Null]);
                 json!({"enum": values.collect::<Vec<_>>()})
             }
             Shape::Bool => json!({"type": ["boolean", "null"]}),

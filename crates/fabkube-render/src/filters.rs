@@ -1,9 +1,13 @@
 //! How templates write values, and their own functions, filters and tests.
 
-use crate::Templates;
+use crate::engine::expressions::{Expressions, ParseError};
 use crate::overlay::overlay;
+use crate::{Template, Templates};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_network::EnvVar;
 use minijinja::value::Value;
 use minijinja::{Error, ErrorKind, Output, State};
+use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
 /// The template test `is none`. Unlike Jinja's own, it fails for an undefined value.
@@ -15,35 +19,71 @@ pub(crate) fn is_none(value: &Value) -> Result<bool, Error> {
     }
 }
 
-/// Writes a value as JSON. The output of macros and blocks is written unchanged.
-pub(crate) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Result<(), Error> {
-    if value.is_undefined() {
-        return Err(Error::from(ErrorKind::UndefinedError));
-    }
+/// Writes a token for a value. The output of macros and blocks is written unchanged.
+pub(crate) fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
     let is_already_yaml = value.is_safe();
     if is_already_yaml {
         return Ok(out.write_str(value.as_str().unwrap_or_default())?);
     }
+    let data = to_data(state, value)?;
+    Ok(out.write_str(&Expressions::add(state, data, None))?)
+}
 
-    let json = serde_json::to_string(value)
-        .map_err(|error| Error::new(ErrorKind::BadSerialization, error.to_string()))?;
-    // JSON escapes every ASCII control character except DEL.
-    let is_printable_ascii = json.is_ascii() && !json.contains('\x7f');
-    if is_printable_ascii {
-        return Ok(out.write_str(&json)?);
+fn to_data(state: &State, value: &Value) -> Result<fabkube_yaml::Value, Error> {
+    if value.is_undefined() {
+        return Err(Error::from(ErrorKind::UndefinedError));
     }
+    Expressions::of(state)
+        .to_data(value)
+        .map_err(invalid_operation)
+}
 
-    // Escape the characters that JSON allows, but that YAML rejects or reads as line breaks.
-    let mut written_up_to = 0;
-    for (offset, c) in json
-        .char_indices()
-        .filter(|(_, c)| !fabkube_yaml::is_printable(*c))
-    {
-        out.write_str(&json[written_up_to..offset])?;
-        write!(out, "\\u{:04x}", u32::from(c))?;
-        written_up_to = offset + c.len_utf8();
+/// `value | string`: a value as text. A captured block gets its values, so that any filter can
+/// follow.
+pub(crate) fn string(state: &State, value: &Value) -> Result<String, Error> {
+    match to_data(state, value)? {
+        fabkube_yaml::Value::String(text) => Ok(text),
+        other => Ok(serde_json::json!(other).to_string()),
     }
-    Ok(out.write_str(&json[written_up_to..])?)
+}
+
+/// `value | tojson`: JSON inside text, with line breaks if an `indent` is given. As a whole unquoted
+/// value, it is the value itself, as YAML would read that JSON.
+pub(crate) fn tojson(
+    state: &mut State,
+    value: &Value,
+    indent: Option<&Value>,
+) -> Result<Value, Error> {
+    let data = to_data(state, value)?;
+    let json = serde_json::json!(data);
+    let text = if indent.is_some() {
+        format!("{json:#}")
+    } else {
+        json.to_string()
+    };
+    Ok(Value::from_safe_string(Expressions::add(
+        state,
+        data,
+        Some(text),
+    )))
+}
+
+/// `text | sha256`: the hex digest of a text, or of a captured block with its values.
+pub(crate) fn sha256(state: &State, text: &str) -> Result<String, Error> {
+    let text = Expressions::of(state)
+        .to_hashable_text(text)
+        .map_err(invalid_operation)?;
+    Ok(hex::encode(Sha256::digest(text)))
+}
+
+/// `text | b64encode`: a text in standard base64.
+pub(crate) fn b64encode(state: &State, text: &Value) -> Result<String, Error> {
+    Ok(BASE64_STANDARD.encode(string(state, text)?))
+}
+
+/// `text | literal`: escapes `$` for a container's `env`, `command` or `args`.
+pub(crate) fn literal(state: &State, text: &Value) -> Result<String, Error> {
+    Ok(EnvVar::escape(&string(state, text)?))
 }
 
 /// Creates the template function and filter `script(name)`, which returns the text of a script
@@ -54,15 +94,17 @@ pub(crate) fn script_lookup(
     let scripts: BTreeMap<String, Value> = templates
         .iter()
         .filter(|file| file.is_script())
-        .map(|file| {
-            let text = with_sourced_scripts(&file.text, templates);
-            (file.name.clone(), without_comments(&text).into())
-        })
+        .map(|file| (file.name.clone(), script_text(file, templates).into()))
         .collect();
     move |name| match scripts.get(name) {
         Some(script) => Ok(script.clone()),
         None => Err(invalid_operation(format!("unknown script `{name}`"))),
     }
+}
+
+/// A script as pods get it: with the scripts that it sources, and without comment lines.
+pub(crate) fn script_text(script: &Template, templates: &Templates) -> String {
+    without_comments(&with_sourced_scripts(&script.text, templates))
 }
 
 /// Replaces each line `. ./NAME` that names another script by its text. A pod verifies only one
@@ -97,26 +139,27 @@ fn without_comments(script: &str) -> String {
 }
 
 /// `text | canonical`: formats YAML text in its canonical form, without comments.
-pub(crate) fn canonical(text: &str) -> Result<String, Error> {
-    parse_single_document(text, "canonical").map(|document| fabkube_yaml::to_text(&document))
+pub(crate) fn canonical(state: &State, text: &str) -> Result<String, Error> {
+    parse_single_document(state, text, "canonical").map(|document| fabkube_yaml::to_text(&document))
 }
 
 /// `text | overlaid(map)`: merges a map into YAML text, and formats the result in its canonical
 /// form.
-pub(crate) fn overlaid(text: &str, overrides: &Value) -> Result<String, Error> {
-    let overrides = fabkube_yaml::to_value(overrides)
+pub(crate) fn overlaid(state: &State, text: &str, overrides: &Value) -> Result<String, Error> {
+    let overrides = Expressions::of(state)
+        .to_data(overrides)
         .map_err(|reason| invalid_operation(format!("`overlaid` needs a map: {reason}")))?;
-    let mut document = parse_single_document(text, "overlaid")?;
+    let mut document = parse_single_document(state, text, "overlaid")?;
     overlay(&mut document, overrides);
     Ok(fabkube_yaml::to_text(&document))
 }
 
 /// `map | properties`: the content of a Java properties file (`java.util.Properties.load`).
-pub(crate) fn properties(map: &Value) -> Result<String, Error> {
+pub(crate) fn properties(state: &State, map: &Value) -> Result<String, Error> {
     let mut file = String::new();
     for key in map.try_iter()? {
-        let value = escape_property(&map.get_item(&key)?.to_string(), &[]);
-        let key = escape_property(&key.to_string(), &[' ', '=', ':', '#', '!']);
+        let value = escape_property(&string(state, &map.get_item(&key)?)?, &[]);
+        let key = escape_property(&string(state, &key)?, &[' ', '=', ':', '#', '!']);
         file.push_str(&format!("{key}={value}\n"));
     }
     Ok(file)
@@ -145,11 +188,16 @@ fn escape_property(text: &str, special_chars: &[char]) -> String {
 }
 
 /// Parses a text with exactly one YAML document.
-fn parse_single_document(text: &str, filter: &str) -> Result<fabkube_yaml::Value, Error> {
-    let reason = match fabkube_yaml::parse_documents(text) {
+fn parse_single_document(
+    state: &State,
+    text: &str,
+    filter: &str,
+) -> Result<fabkube_yaml::Value, Error> {
+    let reason = match Expressions::of(state).parse(text) {
         Ok(mut documents) if documents.len() == 1 => return Ok(documents.remove(0)),
         Ok(_) => "the text must contain exactly one document".to_owned(),
-        Err((line, reason)) => format!("line {line}: {reason}"),
+        Err(ParseError::Value(reason)) => reason,
+        Err(ParseError::Yaml { line, reason }) => format!("line {line}: {reason}"),
     };
     Err(invalid_operation(format!(
         "`{filter}` needs valid YAML: {reason}"

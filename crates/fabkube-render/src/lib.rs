@@ -180,7 +180,7 @@ fn duplicate_object_problem(object: &Manifest, earlier_object: &Manifest) -> Pro
     let message = format!("the template renders more than one {kind} `{name}`");
     Problem::new(Code::DuplicateObject, message).help(format!(
         "the template is rendered once for each {scope_variable}: give each object its own name, such \
-         as `name: {{{{ {scope_variable}.name ~ \"-note\" }}}}`"
+         as `name: {{{{ {scope_variable}.name }}}}-note`"
     ))
 }
 

@@ -1,13 +1,17 @@
 //! Manifests for reviewers. Values that Kubernetes expects in base64 become text, so it refuses
 //! these objects.
 
+use crate::filters::script_text;
 use crate::repeats::OMITTED_AS_DUPLICATE_NOTE;
 use crate::{Manifest, Object, REDACTED_PREFIX};
+use crate::{Template, Templates};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_fs::key_detection;
 use fabkube_project::memo::Memo;
 use fabkube_yaml::{Mapping, Value};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 /// Redacts the objects of one network. It caches the descriptions of public files, because most
 /// Secrets contain the same CA certificates.
@@ -17,7 +21,7 @@ pub(crate) struct Redactor(Memo<String, String>);
 impl Redactor {
     /// Returns an object's manifest for reviewers, without the private values of a Secret. Among
     /// the values that fabkube has supplied, certificates are shown in words and binary files as
-    /// digests, and whatever repeats other manifests is left out. All other output of templates
+    /// digests, as are built-in scripts. Whatever repeats other manifests is left out. All other output of templates
     /// stays.
     pub(crate) fn redact(&self, object: Object) -> Manifest {
         let Self(description_cache) = self;
@@ -28,10 +32,61 @@ impl Redactor {
         if !object.supplied_files.is_empty() {
             manifest.edit(|config_map| redact_supplied_files(config_map, &object.supplied_files));
         }
+        if manifest.kind == "ConfigMap" && manifest.name.contains("-scripts") {
+            manifest.edit(redact_built_in_scripts);
+        }
         if !object.omitted_when_redacted.is_empty() {
             manifest.edit(|fields| object.omitted_when_redacted.leave_out(fields));
         }
         manifest
+    }
+}
+
+/// The key and the text with which each built-in script appears in a ConfigMap.
+static BUILT_IN_SCRIPTS: LazyLock<BTreeSet<(String, String)>> = LazyLock::new(|| {
+    let templates = Templates::built_in();
+    let entry = |script: &Template| match script.name.split_once("/_")? {
+        ("job", file) => Some((format!("_{file}"), script.code().to_owned())),
+        (_, file) => Some((
+            file.to_owned(),
+            format!("{}\n", script_text(script, &templates).trim()),
+        )),
+    };
+    templates
+        .iter()
+        .filter(|file| file.is_script())
+        .filter_map(entry)
+        .collect()
+});
+
+/// Replaces each unchanged built-in script of a ConfigMap by its digest, which is invalid base64.
+fn redact_built_in_scripts(config_map: &mut Value) {
+    let Some(mut files) = config_map["data"].as_mapping().cloned() else {
+        return;
+    };
+    let mut digests = config_map["binaryData"]
+        .as_mapping()
+        .cloned()
+        .unwrap_or_default();
+    for (key, script) in BUILT_IN_SCRIPTS.iter() {
+        if files.get(key).is_some_and(|text| text == script) {
+            files.shift_remove(key);
+            let digest = hex::encode(Sha256::digest(script));
+            digests.insert(
+                key.as_str().into(),
+                format!("built-in script, sha256:{digest}").into(),
+            );
+        }
+    }
+
+    if let Value::Mapping(fields) = config_map
+        && !digests.is_empty()
+    {
+        fields.shift_remove("data");
+        if !files.is_empty() {
+            fields.insert("data".into(), files.into());
+        }
+        fields.insert("binaryData".into(), digests.into());
     }
 }
 

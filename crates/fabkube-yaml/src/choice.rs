@@ -14,7 +14,7 @@ pub trait Variants: Copy + PartialEq + 'static {
     const NAMES: &[&str];
 }
 
-/// The name of a variant of `T`, as the user wrote it. Reading accepts any text, so that a later
+/// The name of a variant of `T`, in any case. Reading accepts any text, so that a later
 /// stage can report an unknown name together with its other problems.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VariantName<T> {
@@ -72,9 +72,17 @@ impl<'de, T: Variants> Deserialize<'de> for VariantName<T> {
 
         // Deserialized as an enum, so that the JSON schema can list the names.
         let text = deserializer.deserialize_enum(VARIANT_NAME_MARKER, T::NAMES, NameVisitor)?;
-        let variant = std::iter::zip(T::NAMES, T::ALL)
-            .find(|(name, _)| **name == text)
-            .map(|(_, variant)| *variant);
-        Ok(Self { text, variant })
+        let known =
+            std::iter::zip(T::NAMES, T::ALL).find(|(name, _)| name.eq_ignore_ascii_case(&text));
+        Ok(match known {
+            Some((name, variant)) => Self {
+                text: (*name).to_owned(),
+                variant: Some(*variant),
+            },
+            None => Self {
+                text,
+                variant: None,
+            },
+        })
     }
 }

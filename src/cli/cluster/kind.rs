@@ -13,10 +13,10 @@ pub(crate) struct Kind {
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     workers: u8,
     /// How kube-proxy forwards connections to pods
-    #[arg(long, value_enum, value_name = "MODE", default_value_t = ProxyMode::Ipvs)]
+    #[arg(long, value_enum, ignore_case = true, value_name = "MODE", default_value_t = ProxyMode::Ipvs)]
     proxy_mode: ProxyMode,
     /// For `ipvs`: how to choose the pod for a connection (default: rr)
-    #[arg(long, value_enum)]
+    #[arg(long, value_enum, ignore_case = true)]
     scheduler: Option<Scheduler>,
 }
 

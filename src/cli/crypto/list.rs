@@ -20,7 +20,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "DURATION")]
     expiring: Option<Period>,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Table)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = Format::Table)]
     output: Format,
 }
 

@@ -44,7 +44,7 @@ pub(crate) struct Args {
     #[arg(short, long)]
     yes: bool,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
 }
 

@@ -18,7 +18,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "RUNS", default_value_t = 10)]
     max: usize,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
     #[command(flatten)]
     cluster_args: ClusterArgs,

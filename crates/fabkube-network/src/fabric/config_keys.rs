@@ -4,8 +4,9 @@
 //! of release lines follow it. For core.yaml, the list has the keys of the file that Fabric ships;
 //! for orderer.yaml also the other fields of its `localconfig`, because orderers refuse unknown
 //! keys. A key that came with a patch release counts for its whole release line. `*` matches any
-//! name that no line before has.
+//! name that no line before has. A last word gives the type, as Fabric 2.5 and 3.1 read the key.
 
+use super::config_values::ValueType;
 use super::versions::ReleaseRange;
 use crate::{FabricVersion, Role};
 
@@ -26,15 +27,22 @@ const RELEASE_LINES: &[(u32, u32)] = &[
 ];
 
 /// The known keys of core.yaml or orderer.yaml in one Fabric version, each as a path.
-pub(crate) struct ConfigKeys(Vec<Vec<&'static str>>);
+pub(crate) struct ConfigKeys(Vec<ConfigKey>);
 
-/// The path in a line of a list, if the version has this key.
-fn parse_key_line(line: &'static str, version: FabricVersion) -> Option<Vec<&'static str>> {
+struct ConfigKey {
+    path: Vec<&'static str>,
+    /// `None` for a key whose values are not checked.
+    value_type: Option<ValueType>,
+}
+
+/// The key in a line of a list, if the version has this key.
+fn parse_key_line(line: &'static str, version: FabricVersion) -> Option<ConfigKey> {
     let mut words = line.split_whitespace();
     let path = words.next()?.split('.').collect();
+    let value_type = words.clone().find_map(ValueType::parse);
     let spans: Vec<ReleaseRange> = words.filter_map(ReleaseRange::parse).collect();
     let is_included = spans.is_empty() || spans.iter().any(|span| span.contains(version));
-    is_included.then_some(path)
+    is_included.then_some(ConfigKey { path, value_type })
 }
 
 /// What a path names in core.yaml or orderer.yaml.
@@ -66,9 +74,8 @@ impl ConfigKeys {
 
     /// Whether a path names a key, a section or nothing known. As in Fabric, case is ignored.
     pub(crate) fn look_up(&self, path: &[&str]) -> KeyMatch {
-        let Self(key_paths) = self;
-        let keys_along_path: Vec<&Vec<&str>> = key_paths
-            .iter()
+        let keys_along_path: Vec<_> = self
+            .paths()
             .filter(|key| one_is_prefix_of_other(key, path))
             .collect();
         let is_at_or_below_key = keys_along_path.iter().any(|key| key.len() <= path.len());
@@ -81,11 +88,32 @@ impl ConfigKeys {
         }
     }
 
+    /// The paths of all keys.
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &[&'static str]> {
+        self.0.iter().map(|key| key.path.as_slice())
+    }
+
+    /// Whether a path names a key, or something within a key that is not known to be a scalar.
+    pub(crate) fn has_value_at(&self, path: &[&str]) -> bool {
+        self.0.iter().any(|key| {
+            let fits = key.path.len() == path.len()
+                || (key.path.len() < path.len() && key.value_type.is_none());
+            fits && one_is_prefix_of_other(&key.path, path)
+        })
+    }
+
+    /// The type of the key at a path; `None` if its values are not checked.
+    pub(crate) fn value_type(&self, path: &[&str]) -> Option<ValueType> {
+        self.0
+            .iter()
+            .find(|key| key.path.len() == path.len() && one_is_prefix_of_other(&key.path, path))?
+            .value_type
+    }
+
     /// The names directly below a section.
     pub(crate) fn names_in_section(&self, section: &[&str]) -> Vec<&'static str> {
         let mut names: Vec<&str> = self
-            .0
-            .iter()
+            .paths()
             .filter(|key| one_is_prefix_of_other(key, section))
             .filter_map(|key| key.get(section.len()).copied())
             .collect();
@@ -95,7 +123,7 @@ impl ConfigKeys {
 
     /// The first known path that ends with `name`, joined with dots; `None` if there is none.
     pub(crate) fn path_ending_with(&self, name: &str) -> Option<String> {
-        self.0.iter().find_map(|key| {
+        self.paths().find_map(|key| {
             let index = key
                 .iter()
                 .position(|word| word.eq_ignore_ascii_case(name))?;

@@ -137,6 +137,9 @@ impl Merger {
 
         // New and patched items move to the front of the list, except that a list with secondary
         // keys has its existing items patched in place.
+        // Unlike in Kustomize, so do the lists whose order has a meaning: init containers run in it,
+        // a variable can refer to earlier ones, and kubectl takes the first container by default.
+        let is_order_significant = matches!(field, "containers" | "env" | "initContainers");
         let mut leading_items = Vec::new();
         for patch_item in patch_items {
             if patch_item[merge_key].is_null() {
@@ -146,7 +149,7 @@ impl Merger {
                 has_same_keys(old_item, patch_item, merge_key, secondary_keys)
             });
             match old_index {
-                Some(index) if secondary_keys.is_empty() => {
+                Some(index) if secondary_keys.is_empty() && !is_order_significant => {
                     let old_item = old_items.remove(index);
                     leading_items.push(self.merge_value(old_item, patch_item, field)?);
                 }

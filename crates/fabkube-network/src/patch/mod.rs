@@ -7,6 +7,7 @@ mod result;
 mod target;
 mod variables;
 
+use crate::FabricVersion;
 use crate::PodSecurity;
 use crate::kubernetes::{pod_security, structures};
 use fabkube_diagnostics::{Code, Place, Problem, Problems};
@@ -26,13 +27,14 @@ pub struct Patch {
     body: Body,
     /// The variables that fabkube sets, and that neither `extraEnv` nor a patch may change.
     managed_variables: BTreeSet<String>,
+    fabric_version: FabricVersion,
     /// Whether the patch mentions `image`, so that the images in the manifests may differ from
     /// those in the model.
     pub may_set_images: bool,
     pub place: Place,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 enum Body {
     /// A strategic merge patch, without the fields that only name the object.
     StrategicMerge(Value),
@@ -45,6 +47,7 @@ impl Patch {
     pub(crate) fn new(
         settings: &Spanned<PatchSettings>,
         managed_variables: BTreeSet<String>,
+        fabric_version: FabricVersion,
     ) -> Result<Self, Problem> {
         let place = &settings.place;
         let invalid_patch = |reason: &str, help: &str| {
@@ -98,9 +101,15 @@ impl Patch {
             target,
             body,
             managed_variables,
+            fabric_version,
             may_set_images,
             place: place.clone(),
         })
+    }
+
+    /// Whether two patches have the same target and content, however they are written.
+    pub(crate) fn has_same_effect(&self, other: &Self) -> bool {
+        self.target == other.target && self.body == other.body
     }
 
     /// Whether the patch's target selects an object.
@@ -142,10 +151,21 @@ impl Patch {
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let object_description = format!("the {kind} `{name}`");
 
-        let patch_result = self
-            .patched_copy(object)
-            .and_then(result::normalize_and_check);
-        let patched = match patch_result {
+        let patch_result = self.patched_copy(object);
+        // This comes first, because a lost claim would otherwise be reported as an unknown volume.
+        if let Ok(patched) = &patch_result
+            && patched["spec"].is_mapping()
+            && patched["spec"]["volumeClaimTemplates"] != object["spec"]["volumeClaimTemplates"]
+        {
+            let message = format!(
+                "a patch cannot change `spec.volumeClaimTemplates` of {object_description}"
+            );
+            let help = "set `storage.size`, `storage.className` or `storage.labels` under a component \
+                        such as `peer`, or under `orgs.ORG.nodes.NODE`";
+            problems.report_at(Code::ForbiddenPatch, &self.place, message, help);
+            return None;
+        }
+        let patched = match patch_result.and_then(result::normalize_and_check) {
             Ok(patched) => patched,
             Err(reason) => {
                 let message = format!("the patch does not fit {object_description}: {reason}");
@@ -173,6 +193,10 @@ impl Patch {
             );
             problems.report_at(Code::ForbiddenPatch, &self.place, message, refusal.help);
             return None;
+        }
+
+        for problem in variables::fabric_problems(object, &patched, self.fabric_version) {
+            problems.push(problem.at(&self.place));
         }
 
         let unpatched = std::mem::replace(object, patched);

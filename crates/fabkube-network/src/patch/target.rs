@@ -15,7 +15,7 @@ pub(super) struct PatchTarget {
 }
 
 /// A part of a selector, such as `org in (org1, org2)`.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 struct Requirement {
     key: String,
     /// The values that the key may have; `None` accepts any value.
@@ -46,6 +46,25 @@ fn identifying_fields(object: &Value) -> IdentifyingFields<&str> {
         kind,
         name,
         namespace,
+    }
+}
+
+impl PartialEq for PatchTarget {
+    fn eq(&self, other: &Self) -> bool {
+        let patterns = |target: &Self| {
+            let IdentifyingFields {
+                group,
+                version,
+                kind,
+                name,
+                namespace,
+            } = &target.patterns;
+            [group, version, kind, name, namespace]
+                .map(|pattern| Some(pattern.as_ref()?.as_str().to_lowercase()))
+        };
+        patterns(self) == patterns(other)
+            && self.labels == other.labels
+            && self.annotations == other.annotations
     }
 }
 
@@ -125,9 +144,11 @@ fn anchored_regex(pattern: &str) -> Result<Option<Regex>, regex::Error> {
     if pattern.is_empty() {
         return Ok(None);
     }
-    // Names are ASCII, and the tables of Unicode would make the program larger.
+    // Names are ASCII, and the tables of Unicode would make the program larger. As in kubectl, the
+    // case of a kind does not matter, and the other fields have no capitals.
     RegexBuilder::new(&format!("^(?:{pattern})$"))
         .unicode(false)
+        .case_insensitive(true)
         .build()
         .map(Some)
 }

@@ -1,7 +1,10 @@
 //! Applies the rules of `extraEnv` to the variables that a patch changes.
 
 use super::limits::{list_items, pod_template};
+use crate::FabricVersion;
+use crate::fabric::config_values::variable_problem;
 use crate::{EnvVar, Role, managed, names};
+use fabkube_diagnostics::Problem;
 use fabkube_yaml::Value;
 use std::collections::BTreeSet;
 
@@ -43,6 +46,37 @@ pub(super) fn refused_change(
                     refused_container_change(old_container, new_container, managed_names)
                 })
         })
+}
+
+/// The problems of the Fabric settings among the variables that a patch gives a peer or an orderer.
+pub(super) fn fabric_problems(
+    old_object: &Value,
+    new_object: &Value,
+    version: FabricVersion,
+) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for role in [Role::Peer, Role::Orderer] {
+        let variables = |object| {
+            pod_template(object)
+                .into_iter()
+                .flat_map(pod_containers)
+                .filter(|container| container["name"] == role.as_str())
+                .flat_map(|container| list_items(&container["env"]))
+        };
+        for variable in variables(new_object) {
+            if variables(old_object).all(|old| old != variable)
+                && let Some(name) = variable["name"].as_str()
+            {
+                problems.extend(variable_problem(
+                    role,
+                    version,
+                    name,
+                    variable["value"].as_str(),
+                ));
+            }
+        }
+    }
+    problems
 }
 
 fn pod_containers(template: &Value) -> impl Iterator<Item = &Value> {

@@ -74,6 +74,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         common_labels: metadata::common_labels(cx),
         common_annotations: metadata::common_annotations(cx),
         patches: parse_patches(cx),
+        custom: cx.inputs.values.settings.custom.to_value(),
         external_secrets: external_secrets::resolve(cx),
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: layout.topology.placement.common_namespace(),
@@ -100,10 +101,14 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
 
 /// The user's patches. Call it after all containers have got their variables.
 fn parse_patches(cx: &Context<'_>) -> Vec<Patch> {
-    let mut patches = Vec::new();
+    let mut patches: Vec<Patch> = Vec::new();
     for settings in &cx.inputs.values.settings.patches {
-        match Patch::new(settings, cx.managed_variables.borrow().clone()) {
-            Ok(patch) => patches.push(patch),
+        match Patch::new(settings, cx.managed_variables.borrow().clone(), cx.version) {
+            Ok(patch) => {
+                // A file that repeats a shared patch decides its position.
+                patches.retain(|earlier| !earlier.has_same_effect(&patch));
+                patches.push(patch);
+            }
             Err(problem) => cx.report(problem),
         }
     }

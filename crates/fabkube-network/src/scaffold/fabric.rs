@@ -176,8 +176,27 @@ Organizations:
 {organizations}"
     );
     text += &defaults_yaml(choices.consensus, &orderer_orgs);
+    let orderer_section = format!(
+        "    Orderer:\n      <<: *OrdererDefaults\n      Organizations: [{}]\n",
+        yaml_aliases(&orderer_orgs)
+    );
+    // With Kafka, a channel is created through the system channel, and inherits its orderers.
+    let ordering_lines = if choices.consensus == ConsensusChoice::Kafka {
+        text += &format!(
+            "  OrdererGenesis:
+    <<: *ChannelDefaults
+{orderer_section}    Consortiums:
+      Members:
+        Organizations: [{}]
+",
+            yaml_aliases(&peer_orgs)
+        );
+        "    Consortium: Members\n"
+    } else {
+        &orderer_section
+    };
     for channel in &choices.channels {
-        text += &profile_yaml(channel, &orderer_orgs, &peer_orgs);
+        text += &profile_yaml(channel, ordering_lines, &peer_orgs);
     }
     text
 }
@@ -186,7 +205,7 @@ Organizations:
 fn defaults_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> String {
     let consensus_lines = consensus_yaml(consensus, orderer_orgs);
     let channel_capability = match consensus {
-        ConsensusChoice::Raft => "V2_0",
+        ConsensusChoice::Raft | ConsensusChoice::Kafka => "V2_0",
         ConsensusChoice::Bft => "V3_0",
     };
     format!(
@@ -200,7 +219,7 @@ Application: &ApplicationDefaults
   Capabilities: {{V2_5: true}}
 
 Orderer: &OrdererDefaults
-{consensus_lines}  # Raft creates a block after this time, or earlier if it is full. `fabkube explain monitoring` helps to choose it.
+{consensus_lines}  # Orderers create a block after this time, or earlier if it is full. `fabkube explain monitoring` helps to choose it.
   BatchTimeout: 300ms
   BatchSize:
     MaxMessageCount: 500
@@ -220,11 +239,7 @@ Profiles:
     )
 }
 
-fn profile_yaml(
-    channel: &NewChannel,
-    orderer_orgs: &[&ConfigTxOrg],
-    peer_orgs: &[&ConfigTxOrg],
-) -> String {
+fn profile_yaml(channel: &NewChannel, ordering_lines: &str, peer_orgs: &[&ConfigTxOrg]) -> String {
     let find_peer_org = |org_name: &String| {
         peer_orgs
             .iter()
@@ -242,14 +257,10 @@ fn profile_yaml(
     format!(
         "  {name}:
     <<: *ChannelDefaults
-    Orderer:
-      <<: *OrdererDefaults
-      Organizations: [{}]
-    Application:
+{ordering_lines}    Application:
       <<: *ApplicationDefaults
       Organizations: [{}]
 ",
-        yaml_aliases(orderer_orgs),
         yaml_aliases(&channel_orgs)
     )
 }
@@ -330,6 +341,7 @@ fn organization_entry(org: &ConfigTxOrg, hosts: &[String]) -> String {
 fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> String {
     let mut text = match consensus {
         ConsensusChoice::Raft => "  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters:\n",
+        ConsensusChoice::Kafka => "  OrdererType: kafka\n  Kafka: {Brokers: [\"kafka:9092\"]} # fabkube runs these brokers\n",
         ConsensusChoice::Bft => "  OrdererType: BFT\n  ConsenterMapping:\n",
     }
     .to_owned();
@@ -349,6 +361,7 @@ fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> 
         ServerTLSCert: {tls_cert}
 "
             ),
+            ConsensusChoice::Kafka => Ok(()),
             ConsensusChoice::Bft => write!(
                 text,
                 "    - ID: {consenter_id}

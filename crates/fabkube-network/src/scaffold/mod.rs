@@ -50,6 +50,7 @@ pub struct Choices {
 pub enum ConsensusChoice {
     Raft,
     Bft,
+    Kafka,
 }
 
 /// A channel of a new project.
@@ -322,7 +323,7 @@ fn check_chaincode_choice(chaincode: &ChaincodeChoice, problems: &mut Problems) 
 /// The release to pin. It must have the capabilities of the channels in the new configtx.yaml.
 fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
     let default_version = match choices.consensus {
-        ConsensusChoice::Raft => DEFAULT_VERSION,
+        ConsensusChoice::Raft | ConsensusChoice::Kafka => DEFAULT_VERSION,
         ConsensusChoice::Bft => DEFAULT_FABRIC_3_VERSION,
     };
     let Some(version_text) = &choices.fabric_version else {
@@ -333,9 +334,19 @@ fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
     let requested_version = Spanned::new(version_text.clone(), place);
     let (protocol, min_major, min_minor) = match choices.consensus {
         ConsensusChoice::Raft => ("Raft", 2, 5),
+        ConsensusChoice::Kafka => ("Kafka", 2, 5),
         ConsensusChoice::Bft => ("BFT", 3, 0),
     };
     let version = parse_fabric_version(&requested_version, problems).unwrap_or(default_version);
+    if choices.consensus == ConsensusChoice::Kafka && version.major >= 3 {
+        let help = "remove `--fabric-version`, or choose `--consensus raft`";
+        problems.report_at(
+            Code::UnsupportedCapability,
+            &requested_version.place,
+            "Fabric 3 has no Kafka",
+            help,
+        );
+    }
     let is_too_old = (version.major, version.minor) < (min_major, min_minor);
     if is_too_old && !choices.channels.is_empty() {
         let message = format!(
@@ -407,6 +418,10 @@ network:
             text,
             "    - name: {name} # its profile in configtx.yaml has the same name"
         );
+    }
+
+    if choices.consensus == ConsensusChoice::Kafka {
+        text += "  genesisProfile: OrdererGenesis # the system channel, which Kafka needs\n";
     }
 
     if let Some(ChaincodeChoice { name, origin }) = &choices.chaincode {

@@ -27,8 +27,8 @@ impl<'a> ChangedSetting<'a> {
         let (hostname, section, keys) = match path_in_org {
             ["nodes", hostname, "couchdb", keys @ ..] => (Some(*hostname), "couchdb", keys),
             ["nodes", hostname, keys @ ..] => (Some(*hostname), "nodes", keys),
+            ["custom", ..] | [] => return None,
             [section, keys @ ..] => (None, *section, keys),
-            [] => return None,
         };
         Some(Self {
             domain,
@@ -91,9 +91,11 @@ fn collect_changed_settings<'a>(
         return;
     };
 
-    let equals_default = node
-        .text()
-        .is_some_and(|text| setting.default_text(defaults) == Some(text));
+    let equals_default = node.text().is_some_and(|text| {
+        setting
+            .default_text(defaults)
+            .is_some_and(|default| default.eq_ignore_ascii_case(text))
+    });
     if !equals_default {
         settings.push(setting);
     }

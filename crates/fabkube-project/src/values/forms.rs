@@ -129,7 +129,7 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
     ),
     (
         "storageClass storageClassName",
-        "write `storage: {className: fast}` under `peer`, `orderer` or `couchdb`",
+        "set `defaults.storage.className` for all volumes, or `storage.className` of a component",
     ),
     (
         "fullnameOverride nameOverride",

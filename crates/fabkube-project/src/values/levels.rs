@@ -9,6 +9,7 @@ use super::{
 use crate::memo::Memo;
 use crate::{STRICT, STRICT_BUT_PARTIAL};
 use fabkube_diagnostics::{Place, Problems};
+use fabkube_yaml::PathStep;
 use fabkube_yaml::{Spanned, Style, YamlContent, YamlNode};
 use serde::de::DeserializeOwned;
 
@@ -125,8 +126,11 @@ impl Values {
         let node_level = self
             .node_section(domain, hostname)
             .and_then(|node_level| node_level.get("couchdb"));
+        let [storage, org_storage] = self.default_storage(domain, "couchdb");
         let levels = [
+            storage.as_ref(),
             self.tree.get("couchdb"),
+            org_storage.as_ref(),
             self.org_section(domain, "couchdb"),
             node_level,
         ];
@@ -152,7 +156,36 @@ impl Values {
 
     /// The settings of a component that each org has once.
     fn org_component<T: DeserializeOwned + Default>(&self, domain: &str, key: &str) -> T {
-        merge_levels([self.tree.get(key), self.org_section(domain, key)])
+        let [storage, org_storage] = self.default_storage(domain, key);
+        merge_levels([
+            storage.as_ref(),
+            self.tree.get(key),
+            org_storage.as_ref(),
+            self.org_section(domain, key),
+        ])
+    }
+
+    /// `defaults.storage` of the network and of an org, each as a level of a component's settings.
+    fn default_storage(&self, domain: &str, component: &str) -> [Option<YamlNode>; 2] {
+        let path = if component == "chaincode" {
+            "dind.storage"
+        } else {
+            "storage"
+        };
+        let path: Vec<_> = path
+            .split('.')
+            .map(|key| PathStep::Key(key.to_owned()))
+            .collect();
+        [
+            self.tree.get("defaults"),
+            self.org_section(domain, "defaults"),
+        ]
+        .map(|defaults| {
+            let storage = defaults?.get("storage")?;
+            let mut level = YamlNode::null(storage.place.clone());
+            level.set(&path, storage.clone());
+            Some(level)
+        })
     }
 
     /// The pod settings of an org's `component`, such as `ca`, `cli` or `chaincode`, merged with
@@ -346,7 +379,7 @@ fn merge_levels<T: DeserializeOwned + Default, const N: usize>(
     let Some(mut tree) = levels.next() else {
         return T::default();
     };
-    levels.for_each(|level| tree.overlay(level));
+    levels.for_each(|level| super::merge(&mut tree, level));
     fabkube_yaml::read_ignoring_problems(
         &without_nulls_outside_security_contexts(tree),
         STRICT_BUT_PARTIAL,

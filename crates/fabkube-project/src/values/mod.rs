@@ -11,6 +11,7 @@ pub(crate) mod forms;
 mod gateway;
 mod levels;
 mod network_policies;
+mod merge;
 mod nulls;
 mod operations;
 mod patches;
@@ -26,6 +27,7 @@ pub use cli::CliSettings;
 pub use exposure::{ExposureSettings, NodePortSettings, RouteParentSettings};
 pub use gateway::GatewaySettings;
 pub use levels::{Values, check};
+pub(crate) use merge::{assign, merge};
 pub use network_policies::NetworkPolicySettings;
 pub use nulls::reset_null_settings;
 pub use operations::{
@@ -118,6 +120,8 @@ pub struct Settings {
     pub operator: OperatorSettings,
     pub backup: BackupSettings,
     pub patches: Vec<Spanned<PatchSettings>>,
+    /// The user's own values, which only templates read.
+    pub custom: FreeMap,
     /// The settings for single orgs, by Domain. Loading replaces an org's other names with its
     /// Domain.
     pub orgs: OrderedMap<Spanned<OrgSettings>>,

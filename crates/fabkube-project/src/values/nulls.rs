@@ -1,4 +1,4 @@
-//! A null in the user's values removes resources, a security context or an entry of a map. It
+//! A null in the user's values removes resources, variables, a security context or an entry of a map. It
 //! resets any other setting.
 
 use super::Settings;
@@ -62,8 +62,8 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
                 return true;
             };
             // Keep `resources: null` and the like: it means "none" rather than "use the default".
-            let is_resources_field = matches!(*name, "resources" | "requests" | "limits");
-            if is_resources_field && is_explicit_null(value) {
+            let can_be_cleared = matches!(*name, "extraEnv" | "resources" | "requests" | "limits");
+            if can_be_cleared && is_explicit_null(value) {
                 return true;
             }
             expand_null_security_context(name, value);

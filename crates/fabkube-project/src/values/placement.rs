@@ -32,5 +32,13 @@ pod_section! {
         pod_anti_affinity: Spanned<VariantName<PodAntiAffinity>>,
         topology_spread_constraints: Vec<Spanned<FreeMap>>,
         host_aliases: Vec<Spanned<HostAliasSettings>>,
+        storage: DefaultStorageSettings,
     }
+}
+
+/// `defaults.storage`: what the volume claims of all components share.
+#[derive(Clone, Debug, Default, serde::Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct DefaultStorageSettings {
+    pub class_name: Spanned<String>,
 }

@@ -64,6 +64,7 @@ fn network_variable(network: &Network) -> Variable {
         common_labels,
         common_annotations,
         patches: _,
+        custom: _,
         openshift,
         external_secrets: _,
         common_namespace: _,
@@ -115,6 +116,7 @@ pub struct ScopeBuilder<'a> {
     /// The public values and secret placeholders given to the scope that is being built.
     supplied_values: Mutex<SuppliedValues>,
     network_variable: Variable,
+    custom_variable: Variable,
     /// The variable `org` of each org.
     org_variables: Arc<[Variable]>,
 }
@@ -134,6 +136,7 @@ impl<'a> ScopeBuilder<'a> {
             peers_share_config: templates.allows_shared_peer_config(),
             supplied_values: Mutex::default(),
             network_variable: network_variable(network),
+            custom_variable: variable(&network.custom),
             org_variables: network.orgs.par_iter().map(org_variable).collect(),
         }
     }
@@ -144,6 +147,7 @@ impl<'a> ScopeBuilder<'a> {
         Self {
             supplied_values: Mutex::default(),
             network_variable: self.network_variable.clone(),
+            custom_variable: self.custom_variable.clone(),
             org_variables: self.org_variables.clone(),
             ..*self
         }
@@ -225,7 +229,10 @@ impl<'a> ScopeBuilder<'a> {
         namespace: &str,
         scope_variables: Variables,
     ) -> Scope {
-        let mut variables = BTreeMap::from([("network", self.network_variable.clone())]);
+        let mut variables = BTreeMap::from([
+            ("network", self.network_variable.clone()),
+            ("custom", self.custom_variable.clone()),
+        ]);
         variables.extend(scope_variables);
         Scope {
             kind,

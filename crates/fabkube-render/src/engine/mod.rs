@@ -1,22 +1,21 @@
-//! Wraps minijinja. Every value is written as JSON, which is valid YAML. So a template can insert a
-//! whole value, and no value can change the structure around it.
+//! Wraps minijinja. An expression inserts a typed value or a part of a text, and can never change the
+//! structure around it: `expressions` says how.
 
+pub(crate) mod expressions;
+mod helm;
 #[cfg(test)]
 mod tests;
 
-use crate::filters::{canonical, is_none, overlaid, properties, script_lookup, write_value};
+use crate::filters::{self, canonical, is_none, overlaid, properties, script_lookup, write_value};
 use crate::patches::Patches;
 use crate::{Object, Scope, Template, Templates, gitops, metadata, openshift};
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
+use expressions::{Expressions, ParseError};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, Problems, SourceText, Stop, advice, command};
-use fabkube_network::EnvVar;
 use fabkube_project::memo::Memo;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
-use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
-use sha2::{Digest, Sha256};
+use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior};
 use std::ops::Range;
 
 /// Renders the templates of scopes.
@@ -52,10 +51,12 @@ impl<'a> Engine<'a> {
         environment.add_test("none", is_none);
         environment.add_filter("canonical", canonical);
         environment.add_filter("overlaid", cached_overlaid_filter());
-        environment.add_filter("literal", EnvVar::escape);
+        environment.add_filter("literal", filters::literal);
         environment.add_filter("properties", properties);
-        environment.add_filter("sha256", |text: &str| hex::encode(Sha256::digest(text)));
-        environment.add_filter("b64encode", |text: &str| BASE64_STANDARD.encode(text));
+        environment.add_filter("sha256", filters::sha256);
+        environment.add_filter("b64encode", filters::b64encode);
+        environment.add_filter("string", filters::string);
+        environment.add_filter("tojson", filters::tojson);
 
         let loader_templates = templates.clone();
         // A plain manifest may be a Secret that git ignores, so no template can include one.
@@ -76,12 +77,12 @@ impl<'a> Engine<'a> {
 
     /// Compiles the user's templates and reports those that fail.
     pub(crate) fn check(&self, problems: &mut Problems) {
-        let jinja_templates = self
-            .templates
-            .user_templates()
-            .filter(|template| !template.is_script() && !template.is_plain_manifest());
-        for template in jinja_templates {
-            if let Err(error) = self.environment.get_template(&template.name) {
+        for template in self.templates.user_templates() {
+            if template.is_plain_manifest() {
+                problems.extend(helm::problems_in_manifest(template));
+            } else if !template.is_script()
+                && let Err(error) = self.environment.get_template(&template.name)
+            {
                 problems.push(template_problem(&error, template, self.templates));
             }
         }
@@ -107,23 +108,10 @@ impl<'a> Engine<'a> {
         variables: &Value,
         problems: &mut Problems,
     ) -> Vec<Object> {
-        let text = match self.render_text(template, variables) {
-            Ok(text) => text,
-            Err(error) => {
-                problems.push(template_problem(&error, template, self.templates));
-                return Vec::new();
-            }
-        };
-
-        let parse_result = if template.is_plain_manifest() {
-            fabkube_yaml::parse_handwritten_documents(&text)
-        } else {
-            fabkube_yaml::parse_documents(&text)
-        };
-        let documents = match parse_result {
+        let documents = match self.render_documents(template, scope, variables) {
             Ok(documents) => documents,
-            Err((line, reason)) => {
-                problems.push(invalid_yaml_problem(template, scope, &text, line, &reason));
+            Err(problem) => {
+                problems.push(problem);
                 return Vec::new();
             }
         };
@@ -149,20 +137,43 @@ impl<'a> Engine<'a> {
         objects
     }
 
-    fn render_text(&self, template: &Template, variables: &Value) -> Result<String, Error> {
+    fn render_documents(
+        &self,
+        template: &Template,
+        scope: &Scope,
+        variables: &Value,
+    ) -> Result<Vec<fabkube_yaml::Value>, Problem> {
         if template.is_plain_manifest() {
-            return Ok(template.text.clone());
+            return fabkube_yaml::parse_handwritten_documents(&template.text).map_err(
+                |(line, reason)| invalid_yaml_problem(template, scope, "", line, &reason),
+            );
         }
-        self.environment
-            .get_template(&template.name)?
-            .render(variables)
+
+        let rendering = self
+            .environment
+            .get_template(&template.name)
+            .and_then(|compiled| compiled.render_captured(variables))
+            .map_err(|error| template_problem(&error, template, self.templates))?;
+        let expressions = Expressions::of(rendering.state());
+        expressions.parse(rendering.output()).map_err(|error| match error {
+            ParseError::Yaml { line, reason } => {
+                let line_text = expressions.with_json(line_at(rendering.output(), line));
+                invalid_yaml_problem(template, scope, &line_text, line, &reason)
+            }
+            ParseError::Value(reason) => {
+                let message = format!("the template `{}` cannot write {reason}", template.name);
+                let help = "a map, a list or none must be a whole value without quotes; inside a text, \
+                            convert it with `| tojson`, `| join(\",\")` or `or \"\"`";
+                Problem::new(Code::InvalidRenderedYaml, message).at(&template.place()).help(help)
+            }
+        })
     }
 }
 
 fn invalid_yaml_problem(
     template: &Template,
     scope: &Scope,
-    rendered_text: &str,
+    line_text: &str,
     line: u32,
     reason: &str,
 ) -> Problem {
@@ -178,19 +189,20 @@ fn invalid_yaml_problem(
             .help(help);
     }
 
-    let line_index = line.saturating_sub(1) as usize;
-    let line_text = rendered_text
-        .lines()
-        .nth(line_index)
-        .unwrap_or_default()
-        .trim();
     let help = format!(
-        "line {line} of the output is `{line_text}`; values already have quotes, so do not add \
-         any. To add text to a value, write `{{{{ org.name ~ \"-x\" }}}}`"
+        "line {line} of the output is `{line_text}`; check its indentation, quotes and brackets"
     );
     Problem::new(Code::InvalidRenderedYaml, message)
         .at(&template.place())
         .help(help)
+}
+
+/// The line with this number, counted from 1, without its indentation.
+fn line_at(text: &str, line: u32) -> &str {
+    text.lines()
+        .nth(line.saturating_sub(1) as usize)
+        .unwrap_or_default()
+        .trim()
 }
 
 fn not_an_object_problem(template: &Template, scope: &Scope, reason: &str) -> Problem {
@@ -231,7 +243,11 @@ fn template_problem(error: &Error, template: &Template, templates: &Templates) -
         .with_columns(columns);
     let problem = Problem::new(Code::TemplateFailed, message)
         .at(&place)
-        .help(template_error_help(error, &reason));
+        .help(template_error_help(
+            error,
+            &reason,
+            line_at(&failed_template.text, line),
+        ));
     // A link can lead to a file outside the project, whose lines must not be shown.
     match SourceText::new(&failed_template.text) {
         Some(source) if !failed_template.is_behind_symlink => problem.with_excerpt(&source),
@@ -239,7 +255,17 @@ fn template_problem(error: &Error, template: &Template, templates: &Templates) -
     }
 }
 
-fn template_error_help(error: &Error, reason: &str) -> Advice {
+fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
+    if let Some(equivalent) = helm::equivalent(line) {
+        return advice!("templates are Jinja, not Helm's: {equivalent}");
+    }
+    if error.kind() == ErrorKind::UnknownFilter
+        && ["quote", "nindent", "toYaml"]
+            .iter()
+            .any(|name| reason.contains(name))
+    {
+        return advice!("remove it: values need neither quotes nor indentation");
+    }
     let looks_like_helm = reason.starts_with("unexpected `.`");
     if looks_like_helm {
         return advice!(
@@ -268,11 +294,11 @@ fn template_error_help(error: &Error, reason: &str) -> Advice {
 }
 
 /// The `overlaid` filter. Most nodes have the same settings, so its results are cached.
-fn cached_overlaid_filter() -> impl Fn(&str, &Value) -> Result<Value, Error> {
+fn cached_overlaid_filter() -> impl Fn(&State, &str, &Value) -> Result<Value, Error> {
     let cache = Memo::new();
-    move |text, overrides| {
-        let compute = || overlaid(text, overrides).map(Value::from);
-        let cache_key = format!("{overrides}\n{text}");
+    move |state, text, overrides| {
+        let compute = || overlaid(state, text, overrides).map(Value::from);
+        let cache_key = Expressions::of(state).with_json(&format!("{overrides}\n{text}"));
         match cache.get_or_compute(&cache_key, || compute().ok()) {
             Some(value) => Ok(value),
             // Errors cannot be cloned, so a failed call is repeated to get its error.

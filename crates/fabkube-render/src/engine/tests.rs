@@ -58,30 +58,102 @@ fn assert_fails(text: &str, start: &str) {
 const OBJECT: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x}\n";
 
 #[test]
-fn values_cannot_inject_yaml() {
-    for value in [
-        "plain",
-        "a: b",
-        "x\nkind: Secret",
-        "\"'",
+fn hostile_text_is_read_back_from_each_position() {
+    const PIECES: [&str; 18] = [
+        "\"",
+        "'",
+        "\n",
+        ": ",
+        " #",
+        "\n---\n",
         "{{ peer }}",
         "- 1",
-        "#",
-        "~",
         "yes",
         "1e3",
-        "a\u{85} \u{2028}\u{7f}b",
-        "\u{2028}\t\\",
+        ", ]}",
+        "\\",
+        "|-",
+        "*a",
+        "~",
+        "\u{85}\u{2028}\u{7f}\t",
+        "zQ",
+        "zQ012345678901234567890V",
+    ];
+    let template = OBJECT.to_owned()
+        + r#"{% set block %}<@>{% endset %}
+whole: [@, "@", '@']
+inside:
+  - <@>
+  - "<@>"
+  - '<@>'
+  - |-
+    <@>
+  - >-
+    <@>
+  - {{ block }}
+  - {{ block | string }}
+  - {{ block ~ "" }}
+keys: { @: [<@>], <@>: 1 } # @
+sums: [{{ block | sha256 }}, {{ ("<" ~ peer.name ~ ">") | sha256 }}]
+"#;
+    let template = template.replace('@', "{{ peer.name }}");
+    for first in PIECES {
+        for second in PIECES {
+            let text = format!("{first}{second}");
+            let inside = format!("<{text}>");
+            let objects = rendered(&template, &text).unwrap();
+            assert_eq!(objects.len(), 1);
+            let object = json!(objects[0].to_value());
+            assert_eq!(object["whole"], json!(vec![&text; 3]));
+            assert_eq!(object["inside"], json!(vec![&inside; 8]));
+            assert_eq!(object["keys"], json!({&text: [&inside], &inside: 1}));
+            assert_eq!(object["sums"][0], object["sums"][1]);
+        }
+    }
+}
+
+#[test]
+fn only_a_whole_unquoted_expression_keeps_its_type() {
+    let template = OBJECT.to_owned()
+        + "list:\n- {{ 1 }}\n- '{{ 1 }}'\n- {{ 1 }}.{{ 10 }}\n- |- # note\n  {{ true }}\n\
+           - {{ [1] | tojson }}\n- \"{{ [1] | tojson }}\"\n";
+    let object = json!(rendered(&template, "").unwrap()[0].to_value());
+    assert_eq!(object["list"], json!([1, "1", "1.10", "true", [1], "[1]"]));
+}
+
+#[test]
+fn a_value_that_is_not_text_and_a_broken_token_are_errors_with_their_field() {
+    for expression in [
+        "x{{ peer }}",
+        "'{{ peer.list }}'",
+        "{{ peer.none }}x",
+        "{{ block | upper | safe }}",
     ] {
-        let objects = rendered(
-            &format!("{OBJECT}data: {{text: {{{{ peer.name }}}}}}\n"),
-            value,
-        )
-        .unwrap();
-        assert_eq!(objects.len(), 1, "{value:?}: {objects:?}");
-        let object = &objects[0];
-        assert_eq!(object.kind, "ConfigMap");
-        assert_eq!(object.to_value()["data"]["text"], value, "{value:?}");
+        let template = format!(
+            "{OBJECT}{{% set block %}}{{{{ 1 }}}}{{% endset %}}data: {{a: [{expression}]}}"
+        );
+        assert_fails(
+            &template,
+            "FK0502 0 the template `peer/own.yaml.j2` cannot write `data.a[0]`",
+        );
+    }
+}
+
+#[test]
+fn only_helms_expressions_are_translated() {
+    for line in [
+        "{{ .Values.a }}",
+        "{{- toYaml $.Values.a }}",
+        "a: {{.Release.Name}}",
+    ] {
+        assert!(helm::equivalent(line).is_some(), "{line}");
+    }
+    for line in [
+        "{{ .Value }} .Values",
+        "{{ .Labels.SortedPairs.Values }}",
+        "{{workflow.name}}",
+    ] {
+        assert!(helm::equivalent(line).is_none(), "{line}");
     }
 }
 
@@ -133,6 +205,8 @@ fn a_template_can_render_no_object_or_several() {
 
 #[test]
 fn properties_are_escaped_as_java_reads_them() {
+    let environment = Environment::new();
+    let properties = |map: &Value| properties(&environment.empty_state(), map);
     let text = |map: serde_json::Value| properties(&variable(map)).unwrap();
     assert_eq!(
         text(json!({"a.b": "x=y:z #", "b": "1"})),
@@ -147,6 +221,8 @@ fn properties_are_escaped_as_java_reads_them() {
 
 #[test]
 fn canonical_drops_comments_and_formatting() {
+    let environment = Environment::new();
+    let canonical = |text| canonical(&environment.empty_state(), text);
     assert_eq!(
         canonical("# note\na:   {b: 'x'}\n").unwrap(),
         "a:\n  b: x\n"

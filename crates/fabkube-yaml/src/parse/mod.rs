@@ -373,7 +373,21 @@ impl<'a> TreeBuilder<'a> {
                 .help(help);
         }
 
-        let help = if is_tab_error {
+        // Go's parser accepts both of these, so Fabric's tools have never objected to them.
+        let mut lines_from_error = self.file_text.lines().skip(line.saturating_sub(1));
+        let line_text = lines_from_error.next().unwrap_or_default().trim_start();
+        let next_line = lines_from_error.next().unwrap_or_default().trim_start();
+        let is_before_bracket = [line_text, next_line]
+            .iter()
+            .any(|text| text.starts_with([']', '}']));
+        let help = if line_text.contains(":\t") || line_text.starts_with("-\t") {
+            "replace the tab after `:` or `-` with a space"
+        } else if is_before_bracket && error.info().contains("indent") {
+            "indent the closing `]` or `}` further than its key"
+        } else if error.info().contains("indent") && error.info().contains("quoted") {
+            "close the quote; if the text or its list continues, indent those lines further than \
+             their key"
+        } else if is_tab_error {
             "indent with spaces: YAML does not allow tabs there"
         } else if is_truncated {
             "the file ends too early: it was cut off, or a quote or bracket is not closed"

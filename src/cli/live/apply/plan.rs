@@ -20,7 +20,7 @@ pub(crate) struct Args {
     #[arg(long)]
     check: bool,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = Format::Text, conflicts_with = "proposal")]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = Format::Text, conflicts_with = "proposal")]
     output: Format,
     #[command(flatten)]
     plan_args: PlanArgs,

@@ -76,7 +76,7 @@ pub(crate) enum Command {
 #[derive(Debug, clap::Args)]
 pub(crate) struct CommonArgs {
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
     #[command(flatten)]
     caller_args: CallerArgs,

@@ -44,7 +44,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = duration::parse_timeout, requires = "wait")]
     timeout: Duration,
     /// The output format
-    #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
     #[command(flatten)]
     templates: TemplateArgs,

@@ -46,7 +46,8 @@ fn report_needs_system_channel(cx: &Context<'_>, channel: &Channel, orderer_type
         channel.name
     );
     let help = "use `OrdererType: etcdraft`; or write `network: {genesisProfile: NAME}` \
-                in network.yaml, with the name of a profile that has `Consortiums`";
+                in network.yaml, with the name of a profile that has `Consortiums`, as \
+                `fabkube init DIR --consensus kafka` does";
     cx.report_at(Code::NeedsSystemChannel, &channel.place, message, help);
 }
 

@@ -1,8 +1,9 @@
 //! The user's own settings for core.yaml and orderer.yaml. Each key is checked against fabkube's
-//! own settings, and against the keys of the Fabric version (`config_keys`). Values are left to
-//! Fabric.
+//! own settings, and against the keys of the Fabric version (`config_keys`). `config_values` has
+//! the rule for values.
 
 use crate::fabric::config_keys::{ConfigKeys, KeyMatch};
+use crate::fabric::config_values::variable_name;
 use crate::resolve::context::Context;
 use crate::{EnvVar, FabricVersion, Role, managed};
 use fabkube_diagnostics::{Code, Place, Problem, closest_match};
@@ -63,17 +64,6 @@ impl Checker<'_> {
         }
     }
 
-    /// The variable for a key (the rule of viper and of Fabric itself).
-    fn env_var_name(&self, path: &[&str]) -> String {
-        let prefix = match self.role {
-            Role::Peer => "CORE",
-            Role::Orderer => "ORDERER",
-        };
-        path.iter().fold(prefix.to_owned(), |name, key| {
-            format!("{name}_{}", key.to_uppercase().replace('.', "_"))
-        })
-    }
-
     fn check_map<'v>(&mut self, path: &mut Vec<&'v str>, map: &'v FreeMap) {
         for (key, value) in map.iter() {
             path.push(&key.value);
@@ -83,8 +73,9 @@ impl Checker<'_> {
     }
 
     fn check_entry<'v>(&mut self, path: &mut Vec<&'v str>, place: &Place, value: &'v FreeForm) {
-        let env_var_name = self.env_var_name(path);
+        let env_var_name = variable_name(self.role, path);
         if managed::is_overridable(&env_var_name) {
+            self.check_value(path, place, value);
             // Drop fabkube's variable, which would override the user's value in the config file.
             self.managed_env
                 .retain(|env_var| env_var.name != env_var_name);
@@ -114,7 +105,8 @@ impl Checker<'_> {
         match (valid_keys.look_up(path), value) {
             (KeyMatch::Unknown, _) => self.report_unknown_key(path, place),
             (KeyMatch::Section, FreeForm::Map(section)) => self.check_map(path, section),
-            (KeyMatch::Key, _) | (KeyMatch::Section, FreeForm::Null) => {}
+            (KeyMatch::Key, _) => self.check_value(path, place, value),
+            (KeyMatch::Section, FreeForm::Null) => {}
             (KeyMatch::Section, _) => {
                 let message = format!(
                     "`{}` must be a map, because it is a section of {}",
@@ -130,8 +122,23 @@ impl Checker<'_> {
         }
     }
 
+    fn check_value(&self, path: &[&str], place: &Place, value: &FreeForm) {
+        if let Some(value_type) = self
+            .valid_keys
+            .as_ref()
+            .and_then(|keys| keys.value_type(path))
+            && *value != FreeForm::Null
+            && !value
+                .scalar_text()
+                .is_some_and(|text| value_type.accepts(&text))
+        {
+            self.cx
+                .report(value_type.problem(&path.join(".")).at(place));
+        }
+    }
+
     fn is_settable(&self, path: &[&str]) -> bool {
-        managed::remedy_for_variable(&self.env_var_name(path), &self.managed_env).is_none()
+        managed::remedy_for_variable(&variable_name(self.role, path), &self.managed_env).is_none()
     }
 
     /// The keys of a section that users may set.
@@ -168,7 +175,7 @@ impl Checker<'_> {
             format!("did you mean `{name}`?")
         } else if let Some(managed_key) = closest_match(unknown_key, &keys_including_managed) {
             let managed_path = [section, &[managed_key]].concat();
-            let variable = self.env_var_name(&managed_path);
+            let variable = variable_name(self.role, &managed_path);
             let remedy =
                 managed::remedy_for_variable(&variable, &self.managed_env).unwrap_or_default();
             format!("if you mean `{managed_key}`, {remedy}")

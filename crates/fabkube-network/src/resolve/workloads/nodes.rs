@@ -4,6 +4,8 @@
 use super::build_images::chaincode_build_images;
 use super::environment::{self, NodeInputs};
 use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
+use crate::Storage;
+use crate::fabric::config_values::variable_problem;
 use crate::resolve::chaincodes::runtime;
 use crate::resolve::context::Context;
 use crate::resolve::plan::NetworkLayout;
@@ -16,6 +18,7 @@ use crate::{
     addresses, names,
 };
 use fabkube_diagnostics::{Code, Place};
+use fabkube_project::choices::DatabaseKind;
 use fabkube_project::choices::{JoinBy, Rollout};
 use fabkube_project::values::NodeSettings;
 use fabkube_yaml::Value;
@@ -104,7 +107,7 @@ impl NodeBuilder<'_> {
             overrides: merged_settings.overrides,
             build_images: merged_settings.build_images,
             claims: volumes::claims(
-                settings::storage(self.cx, &node_settings.storage),
+                self.storage(draft, &node_settings),
                 state_database.as_ref(),
                 chaincode_runtime,
             ),
@@ -122,6 +125,33 @@ impl NodeBuilder<'_> {
             termination_grace_period_seconds: self.grace_period(draft.role, &node_settings),
             place: draft.place.clone(),
         }
+    }
+
+    /// The claim of a node's ledgers. Notes if its class does not reach the claim of its CouchDB.
+    fn storage(&self, draft: &NodeDraft, node_settings: &NodeSettings) -> Storage {
+        let storage = settings::storage(self.cx, &node_settings.storage);
+        let has_couchdb =
+            draft.role == Role::Peer && node_settings.state_database.is(DatabaseKind::CouchDb);
+        if has_couchdb && storage.class.is_some() {
+            let couchdb = self
+                .cx
+                .inputs
+                .values
+                .couchdb_settings(&self.org.domain, &draft.hostname);
+            let class_name = &couchdb.storage.class_name;
+            if fabkube_project::values::is_default(class_name) {
+                let message = "this storage class does not apply to the volumes of CouchDB";
+                let help = "before the first deployment, set `defaults.storage.className` for all volumes; to \
+                            keep the cluster's default, write `couchdb: {storage: {className: \"\"}}`";
+                self.cx.report_at(
+                    Code::CouchDbWithoutClass,
+                    &node_settings.storage.class_name.place,
+                    message,
+                    help,
+                );
+            }
+        }
+        storage
     }
 
     fn join_by(&self, role: Role, node_settings: &NodeSettings) -> JoinBy {
@@ -189,6 +219,21 @@ impl NodeBuilder<'_> {
             mut env,
         } = fabric_config::resolve(self.cx, &settings.config, role, managed_env);
         let user_env = pod::extra_env(self.cx, &settings.extra_env, &env);
+        for variable in &settings.extra_env {
+            let is_managed = env
+                .iter()
+                .any(|managed| managed.name == variable.name.value);
+            if !is_managed
+                && let Some(problem) = variable_problem(
+                    role,
+                    self.cx.version,
+                    &variable.name,
+                    variable.value.value.as_deref(),
+                )
+            {
+                self.cx.report(problem.at(&variable.name.place));
+            }
+        }
         let user_overrides = counterparts::user_overrides(settings, role);
         env.extend(environment::mutual_tls(self.cx, role, &user_overrides));
         let overrides = counterparts::add_implied_settings(

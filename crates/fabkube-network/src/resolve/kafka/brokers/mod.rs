@@ -235,7 +235,9 @@ fn parse_broker_if_local(
 ) -> Result<Option<LocalBroker>, InvalidBroker> {
     const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you \
                         run Kafka yourself, list its brokers, and write `kafka: {create: false}` \
-                        in values.yaml";
+                        in values.yaml\n\
+                        Kafka also needs a system channel: `fabkube init DIR --consensus kafka` \
+                        writes a complete example";
     let invalid_broker = |reason: String| InvalidBroker {
         reason,
         help: HELP.to_owned(),

@@ -1,0 +1,111 @@
+//! What is set more generally is not lost, and every spelling of a choice means the same.
+
+use crate::support::Project;
+
+const PEER: &str = "render -s statefulset/org1-peer0";
+
+#[test]
+fn variables_merge_by_name_and_keep_their_place() {
+    let project = Project::sample_with_stores().with_values(
+        "peer: {extraEnv: [{name: ONE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}, {name: TWO, value: b}]}
+orgs: {Org1: {peer: {extraEnv: []}, nodes: {peer0: {extraEnv: [{name: ONE, value: a}]}, peer1: {extraEnv: null}}}}",
+    );
+    project.write("more", "peer: {extraEnv: [{name: THREE, value: c}]}");
+    let words = project
+        .stdout(&format!("{PEER} -f more"))
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ");
+    assert_contains!(words, "ONE value: a - name: TWO value: b - name: THREE");
+    assert!(
+        !project
+            .stdout("render -s statefulset/org1-peer1")
+            .contains("name: TWO")
+    );
+}
+
+#[test]
+fn patches_add_up_and_equal_ones_count_once() {
+    let patch = |name: &str| {
+        format!(
+            "{{target: {{kind: statefulset}}, patch: [{{op: add, path: /spec/template/spec/volumes/-, \
+         value: {{name: {name}, emptyDir: {{}}}}}}]}}"
+        )
+    };
+    let project = Project::sample_with_stores().with_values(&format!(
+        "patches: [{}, {}]",
+        patch("own-a"),
+        patch("own-b")
+    ));
+    project.write(
+        "more",
+        &format!("patches: [{}, {}]", patch("'own-b'"), patch("own-c")),
+    );
+    let count = |options: &str| {
+        project
+            .stdout(&format!("{PEER} {options}"))
+            .matches("name: own-")
+            .count()
+    };
+    assert_eq!(count("-f more"), 3);
+    assert_eq!(count("--set patches=null"), 0);
+}
+
+#[test]
+fn a_patch_keeps_the_order_of_init_containers() {
+    let project = Project::sample_with_stores().with_values(
+        "peer: {extraInitContainers: [{name: prepare, image: 'busybox:1'}]}
+patches:
+- target: {kind: StatefulSet, name: org1-peer0}
+  patch: {spec: {template: {spec: {initContainers: [{name: couchdb, workingDir: /}]}}}}",
+    );
+    let peer = project.stdout(PEER);
+    assert!(peer.find("busybox:1").unwrap() < peer.find("couchdb:3").unwrap());
+}
+
+#[test]
+fn the_default_storage_class_reaches_every_claim() {
+    for sample in ["kafka", "docker", "production"] {
+        let manifests = Project::other_sample_with_stores(sample)
+            .stdout("render --set defaults.storage.className=fast");
+        assert_eq!(
+            manifests.matches("accessModes:").count(),
+            manifests.matches("storageClassName:").count(),
+            "{sample}"
+        );
+    }
+    let project = Project::sample_with_stores().with_values("peer: {storage: {className: fast}}");
+    assert_contains!(project.stderr(PEER), "FK1115");
+    let peer = project.stdout(&format!(
+        "{PEER} --set orgs.Org1.defaults.storage.className=own"
+    ));
+    assert_eq!(peer.matches("storageClassName: own").count(), 2);
+}
+
+#[test]
+fn choices_ignore_case() {
+    let project = Project::sample_with_stores();
+    let render = |settings: &str| project.stdout(&format!("render --set {settings}"));
+    assert!(
+        render("peer.stateDatabase=LevelDB,image.pullPolicy=always")
+            == render("peer.stateDatabase=leveldb,image.pullPolicy=Always")
+    );
+}
+
+#[test]
+fn reviewers_read_only_the_scripts_that_were_changed() {
+    let project = Project::sample_with_stores();
+    project.ok("templates eject job/_main.sh");
+    let review = || project.stdout("render --secrets redact -s ConfigMap/*-scripts*");
+    assert!(!review().contains(": |"));
+    project.append("templates/job/_main.sh", "echo changed\n");
+    assert_contains!(review(), "echo changed");
+    assert_eq!(review().matches(".sh: |").count(), 1);
+}
+
+#[test]
+fn a_new_kafka_project_renders_its_brokers() {
+    let project = Project::empty();
+    project.ok("init . --consensus Kafka");
+    assert_contains!(project.stdout("render"), "kafka/statefulset");
+}
