@@ -53,7 +53,7 @@ pub fn long_edit_and_pipe_from_raft_to_bft() {
 pub fn long_a_running_draft_is_taken_back() {
     let mut network = Network::piped("running", Files::default());
     network.transact("car");
-    network.sh("cp -r channel-artifacts ../first");
+    network.sh("cp -r channel-artifacts ../first; cp fabkube.lock ../first.lock");
     let pods = network.project.pods();
 
     let edits: [fn(&mut Files); 2] = [
@@ -73,8 +73,14 @@ pub fn long_a_running_draft_is_taken_back() {
             steps() { fabkube plan -o json "$@" | jq -ce '.steps[] | select(tostring | test("take back") | not)'; }
             steps >../own.steps; steps -C ../twin >../twin.steps; diff ../own.steps ../twin.steps"#);
         network.files = Files::default();
-        network.green();
+        if let Err(reason) = network.pipe() {
+            // The new draft fits the old files too, so the Job asks for the running block.
+            assert!(reason.contains("cp channel-artifacts/replaced-"));
+            network.sh("cp ../first/* channel-artifacts");
+            network.green();
+        }
     }
+    network.sh("cp ../first.lock fabkube.lock");
 
     // A backup and its restore use the running block, although the files have another.
     network.files.capability = "V2_5";

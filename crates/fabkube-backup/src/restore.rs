@@ -12,12 +12,14 @@ use fabkube_deploy::{
     discarding_warnings, prepare_despite_faults, read_retired_keys, run_until,
 };
 use fabkube_diagnostics::words::{list_all, list_at_most};
+use fabkube_diagnostics::{Code, Problem};
 use fabkube_diagnostics::{advice, command};
 use fabkube_kubernetes::Manifests;
 use fabkube_network::names;
 use fabkube_pipeline::desired::{CouchDbLocation, Desired, NamespacedName};
 use fabkube_reconcile::history::RunKind;
 use fabkube_reconcile::progress::Ending;
+use fabkube_reconcile::{Observed, PlanInput};
 use std::collections::BTreeSet;
 
 impl BackupSession {
@@ -90,15 +92,10 @@ impl BackupSession {
             announce_missing_workloads(&missing_workloads, user);
         }
 
-        let has_changed_image = input.scope().stateful_sets().any(|stateful_set| {
-            observed
-                .workloads
-                .get(&stateful_set.key)
-                .is_some_and(|workload| workload.image != stateful_set.image)
-        });
+        let has_other_version = needs_other_version(input, &observed, applied_by)?;
         // Manifests are updated only if necessary, because that needs the nodes' private keys and
         // more RBAC permissions.
-        let must_update_manifests = !adjustments.retired_keys.is_empty() || has_changed_image;
+        let must_update_manifests = !adjustments.retired_keys.is_empty() || has_other_version;
         let needs_full_build =
             deploys_missing_workloads || must_update_manifests || adjustments.accepts_old_keys;
         let full_build = if needs_full_build {
@@ -145,6 +142,12 @@ impl BackupSession {
             .await?;
         drop(progress);
         user.note(&format!("restored `{name}`"));
+        if adjustments.accepts_old_keys && matches!(applied_by, AppliedBy::OtherTool) {
+            user.note(
+                "note: to replace the old keys in this backup, fabkube applies its own manifests; \
+                 deploy your overlay again afterwards",
+            );
+        }
         warn_of_forgotten_revocations(index, &restored_subset.targets, user);
 
         if adjustments.accepts_old_keys
@@ -190,6 +193,57 @@ impl BackupSession {
         })
         .map_err(Error::Deploy)
     }
+}
+
+/// Whether a StatefulSet has another version than the files, so that its manifest must be applied.
+/// Fails if that is a version of Fabric, and another tool applies the manifests.
+fn needs_other_version(
+    input: &PlanInput,
+    observed: &Observed,
+    applied_by: AppliedBy,
+) -> Result<bool, Problem> {
+    let fabric_version = input.desired.version.to_string();
+    for desired in input.scope().stateful_sets() {
+        let Some(workload) = observed.workloads.get(&desired.key) else {
+            continue;
+        };
+        let desired_tag =
+            names::image_tag(&desired.image).or(workload.is_node.then_some(&fabric_version));
+        let Some((tag, desired_tag)) = names::image_tag(&workload.image).zip(desired_tag) else {
+            continue;
+        };
+        if !is_other_version(tag, desired_tag) {
+            continue;
+        }
+
+        match applied_by {
+            AppliedBy::Fabkube => return Ok(true),
+            AppliedBy::OtherTool if workload.is_node => {
+                let message = format!(
+                    "`{}` is deployed with Fabric {tag}, but your files have {desired_tag}",
+                    desired.key
+                );
+                let help =
+                    "nothing was changed; deploy the manifests of your files, and restore again";
+                return Err(Problem::new(Code::UnusableBackup, message).help(help));
+            }
+            AppliedBy::OtherTool => {}
+        }
+    }
+    Ok(false)
+}
+
+/// Whether two tags name different versions. `2.5`, `2.5.16-hardened` and `approved` all fit `2.5.16`.
+fn is_other_version(tag: &str, other_tag: &str) -> bool {
+    fn numbers(tag: &str) -> impl Iterator<Item = &str> {
+        tag.split(|c: char| !c.is_ascii_digit() && c != '.')
+            .find(|part| part.contains('.'))
+            .into_iter()
+            .flat_map(|version| version.split_terminator('.'))
+    }
+    numbers(tag)
+        .zip(numbers(other_tag))
+        .any(|(number, other)| number != other)
 }
 
 fn advise_apply(applied_by: AppliedBy, user: &impl UserInterface) {
@@ -328,6 +382,31 @@ fn describe_data_loss(
 mod tests {
     use super::*;
     use fabkube_simulation::World;
+
+    #[test]
+    fn only_another_version_needs_manifests() {
+        let mut world = World::default();
+        world.converge();
+        let mut input = world.input();
+        let mut observed = world.observe(&input);
+        let node = &mut input.desired.workloads[0];
+        node.image = "hyperledger/fabric-orderer:2.5.16".into();
+        let key = node.key.clone();
+
+        for (image, differs) in [
+            ("mirror:5000/orderer:2.5.16@sha256:1", false),
+            ("mirror:5000/orderer@sha256:1", false),
+            ("orderer:2.5-hardened", false),
+            ("orderer:3.1.5", true),
+        ] {
+            let workload = observed.workloads.get_mut(&key).unwrap();
+            workload.image = image.into();
+            workload.is_node = true;
+            let needs = |applied_by| needs_other_version(&input, &observed, applied_by);
+            assert_eq!(needs(AppliedBy::Fabkube), Ok(differs), "{image}");
+            assert_eq!(needs(AppliedBy::OtherTool).is_err(), differs, "{image}");
+        }
+    }
 
     #[test]
     fn the_question_names_emptied_peers_and_newer_channels() {

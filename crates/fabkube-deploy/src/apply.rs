@@ -37,6 +37,7 @@ pub async fn plan(
             continue;
         }
         target.announce_ca_stage(user);
+        show_warnings(&plan.warnings, user);
         return Ok(plan);
     }
 }
@@ -223,11 +224,10 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             return Err(Error::Refused(plan.refusals.clone()));
         }
 
+        show_warnings(&plan.warnings, self.user);
         // If a destructive step revokes another company's rights, these warnings explain why.
-        if plan.has_destructive_steps() && !plan.foreign_rights_problems.is_empty() {
-            let mut warnings = Problems::new();
-            warnings.extend(plan.foreign_rights_problems.iter().cloned());
-            self.user.show(Message::Warnings(&warnings));
+        if plan.has_destructive_steps() {
+            show_warnings(&plan.foreign_rights_problems, self.user);
         }
         Ok(())
     }
@@ -265,4 +265,10 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         }
         Ok(())
     }
+}
+
+fn show_warnings(problems: &[Problem], user: &impl UserInterface) {
+    let mut warnings = Problems::new();
+    warnings.extend(problems.iter().cloned());
+    user.show(Message::Warnings(&warnings));
 }

@@ -8,9 +8,7 @@ use fabkube_fs::FileMode;
 use fabkube_kubernetes::Manifests;
 use fabkube_network::{CreatedBy, Network, Org};
 use fabkube_pipeline::DraftPolicy;
-use fabkube_pipeline::desired::{
-    Desired, NamespacedName, ProjectFacts, SettingDigests, WorkloadSettings,
-};
+use fabkube_pipeline::desired::{Desired, ManifestChecksums, ProjectFacts};
 use fabkube_pipeline::{Build, Generated};
 use fabkube_project::lock::{Lock, Replacements};
 use fabkube_project::store::Store;
@@ -165,42 +163,17 @@ pub fn rendered_files(
         &options.templates,
         problems,
     )?;
-    let manifests = build.manifests_without_jobs(SecretsMode::Omit, problems)?;
-
-    let digests_by_workload = manifests
-        .iter()
-        .filter(|manifest| manifest.is_workload())
-        .map(|manifest| {
-            let namespace = manifest.namespace.as_deref().unwrap_or_default();
-            (
-                NamespacedName::new(namespace, &manifest.name),
-                checksum_only_digests(manifest),
-            )
-        })
-        .collect();
-
+    let checksums = build.checksums();
+    let objects = build.object_keys();
     let job_names = build.job_names().map(str::to_owned).collect();
     let input = prepare_from_build(build, options, problems)?.input;
     Ok(RenderedFiles {
         desired: input.desired,
-        settings: SettingDigests {
-            by_workload: digests_by_workload,
-        },
+        checksums,
+        objects,
         channel_digests: input.channels.digests,
         job_names,
     })
-}
-
-/// The setting digests of a workload, limited to its checksum: overlays can change all the rest.
-fn checksum_only_digests(manifest: &Manifest) -> BTreeSet<String> {
-    let workload = manifest.to_value();
-    let settings = WorkloadSettings {
-        image: "",
-        variables: Vec::new(),
-        annotations: Vec::new(),
-        checksum: WorkloadSettings::from_manifest(&workload).checksum,
-    };
-    settings.digests()
 }
 
 /// Derives the wallets, the [`PlanInput`] and the [`ApplyInputs`] from a build.
@@ -233,15 +206,23 @@ fn prepare_from_build(
     let secrets_mode = options.applied_by.secrets_mode();
     let rendered_manifests = build.manifests_without_jobs(secrets_mode, problems)?;
     let manifests = select_manifests(&rendered_manifests, selected_org);
-    let (mode, setting_digests) = match options.applied_by {
+    let (mode, checksums) = match options.applied_by {
         AppliedBy::Fabkube => (
             RunMode::WithManifests(manifests.keys()),
-            SettingDigests::default(),
+            ManifestChecksums::default(),
         ),
-        AppliedBy::OtherTool => (
-            RunMode::WithoutManifests,
-            SettingDigests::new(&rendered_manifests, desired),
-        ),
+        AppliedBy::OtherTool => {
+            let mut checksums = build.checksums();
+            // An operator is compared by the checksum of its bundle instead.
+            for operator in desired
+                .workloads
+                .iter()
+                .filter(|workload| workload.is_operator())
+            {
+                checksums.by_workload.remove(&operator.key);
+            }
+            (RunMode::WithoutManifests, checksums)
+        }
     };
 
     let mut signer_msp_ids = signer_msp_ids(network, &wallets, selected_org);
@@ -275,7 +256,7 @@ fn prepare_from_build(
     let cli_run = CliRun {
         limits,
         project: ProjectFacts::new(network, &wallets),
-        settings: setting_digests,
+        checksums,
         backup_key: backup_recipient,
     };
     let input = PlanInput::for_cli(&bundle, channel_facts, cli_run);

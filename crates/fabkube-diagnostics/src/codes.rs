@@ -402,6 +402,7 @@ codes! {
     FK1115 Note CouchDbWithoutClass
     FK1116 Error InvalidFabricValue
     FK1117 Warning UnknownFabricVariable
+    FK1118 Warning TrialPodRefused
 }
 
 impl fmt::Display for Code {

@@ -1,6 +1,5 @@
 //! Compares the objects in the cluster with their manifests.
 
-use crate::admission::{Existence, POD_SECURITY_VIOLATION};
 use crate::claims::label_changes;
 use crate::labels::{
     BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL,
@@ -139,6 +138,8 @@ impl Cluster {
             }
         }
 
+        self.add_pod_refusals(manifests, &mut object_states).await?;
+
         // Only the objects without a manifest are left.
         for (object_key, live_object) in live_objects {
             let component = label_value(&live_object, names::COMPONENT_LABEL).to_owned();
@@ -158,7 +159,7 @@ impl Cluster {
         Ok(object_states)
     }
 
-    /// The state of one object, with a dry run of its pods. `listed_object` is the object if a list
+    /// The state of one object. `listed_object` is the object if a list
     /// has returned it, and `namespace_state` is the state of its namespace.
     async fn object_state(
         &self,
@@ -171,27 +172,8 @@ impl Cluster {
         if namespace_state == Some(&ObjectState::Missing) {
             return Ok(ObjectState::Missing);
         }
-        let state = self
-            .compare_with_manifest(network_name, manifests, key, listed_object)
-            .await?;
-
-        // Only a new or changed workload starts pods that admission could refuse.
-        let existence = match state {
-            ObjectState::Missing if key.is_workload() => Existence::New,
-            ObjectState::Changed(_) if key.is_workload() => Existence::Existing,
-            _ => return Ok(state),
-        };
-
-        let is_namespace_changing = matches!(namespace_state, Some(ObjectState::Changed(_)));
-        let manifest = &manifests.by_key[key];
-        match self.pod_refusal_reason(key, manifest, existence).await? {
-            // The dry run saw the old Pod Security labels; the new ones may admit the pod.
-            Some(reason) if is_namespace_changing && reason.contains(POD_SECURITY_VIOLATION) => {
-                Ok(state)
-            }
-            Some(reason) => Ok(ObjectState::PodRefused(reason)),
-            None => Ok(state),
-        }
+        self.compare_with_manifest(network_name, manifests, key, listed_object)
+            .await
     }
 
     /// The objects with a network's labels, including those of flows, but without its bookkeeping

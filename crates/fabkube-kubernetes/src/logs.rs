@@ -345,6 +345,21 @@ impl Cluster {
         self.read_log(pod, container, None).await
     }
 
+    /// The last lines that a container has logged within five minutes, each beginning with its time
+    /// in RFC 3339. Empty if the log cannot be read.
+    pub async fn recent_log(&self, pod: &NamespacedName, container: &str) -> Vec<String> {
+        let log_params = LogParams {
+            container: Some(container.to_owned()),
+            since_seconds: Some(300),
+            tail_lines: Some(1000),
+            timestamps: true,
+            limit_bytes: Some(MAX_LOG_BYTES),
+            ..LogParams::default()
+        };
+        self.read_log_lines(&pod.namespace, &pod.name, &log_params)
+            .await
+    }
+
     /// Up to 1 MiB of a container's log: the last `tail_lines` lines, or with `None` from its
     /// start. Empty if the log cannot be read.
     pub(crate) async fn read_log(

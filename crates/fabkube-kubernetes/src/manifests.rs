@@ -131,6 +131,8 @@ impl Manifests {
                     }
                 }
             } else if object.kind == "StatefulSet" && object.key == orderer.key {
+                // With its own checksum, the altered manifest would count as the one in the files.
+                manifest["metadata"]["annotations"][names::MANIFEST_CHECKSUM] = "restored".into();
                 let template = &mut manifest["spec"]["template"];
                 // A changed annotation restarts the pod.
                 template["metadata"]["annotations"]["checksum/material"] = "restored".into();

@@ -2,7 +2,6 @@
 //! compile a deserializer for every field of a pod.
 
 use fabkube_network::{Labels, names};
-use fabkube_pipeline::desired::WorkloadSettings;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
@@ -105,32 +104,13 @@ impl Workload {
         self.status.update_revision.is_none()
     }
 
-    /// Digests of the workload's manifest checksum, its pod annotations, and the variables and
-    /// image tag of its first container. They show whether a manifest was applied, even if other
-    /// tools have added to it.
-    pub(crate) fn setting_digests(&self) -> BTreeSet<String> {
-        let template = &self.spec.template;
-        let main_container = template.spec.containers.first();
-        let main_env = main_container
-            .map(|container| container.env.as_slice())
-            .unwrap_or_default();
-        let variables = main_env
-            .iter()
-            .map(|variable| (variable.name.as_str(), variable.value.as_str()));
-        let annotations = template
-            .metadata
+    /// The annotation with the checksum of the manifest that was last applied; empty if there is none.
+    pub(crate) fn manifest_checksum(&self) -> String {
+        self.metadata
             .annotations
-            .iter()
-            .map(|(key, value)| (key.as_str(), value.as_str()));
-        let checksum = self.metadata.annotations.get(names::MANIFEST_CHECKSUM);
-
-        let settings = WorkloadSettings {
-            image: main_container.map_or("", |container| &container.image),
-            variables: variables.collect(),
-            annotations: annotations.collect(),
-            checksum: checksum.map(String::as_str),
-        };
-        settings.digests()
+            .get(names::MANIFEST_CHECKSUM)
+            .cloned()
+            .unwrap_or_default()
     }
 }
 
@@ -166,6 +146,7 @@ pub(crate) struct Condition {
     pub status: String,
     pub reason: String,
     pub message: String,
+    pub last_transition_time: Option<String>,
 }
 
 /// A pod, or the pod template of a workload.
@@ -192,10 +173,7 @@ impl Pod {
             .containers
             .iter()
             .find(|container| container.name == container_name)?;
-        let without_digest = container.image.split('@').next()?;
-        let name_and_tag = without_digest.rsplit('/').next()?;
-        let (_, tag) = name_and_tag.split_once(':')?;
-        Some(tag)
+        names::image_tag(&container.image)
     }
 
     /// Whether the pod has the condition `Ready`. It keeps it while it is being deleted, until its

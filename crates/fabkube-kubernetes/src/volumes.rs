@@ -1,6 +1,7 @@
 //! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user
 //! and the placement of the container that owns the volume, so it needs no other image.
 
+use crate::admission::QUOTA_EXCEEDED;
 use crate::labels::{NETWORK_LABEL, array_items, label_value, name_of, network_selector};
 use crate::manifests::resource_api;
 use crate::{Backoff, Cluster, Error, objects};
@@ -11,7 +12,7 @@ use kube::api::{DeleteParams, GetParams, ListParams, Patch, PatchParams, PostPar
 use kube::core::Request;
 use rand_core::{OsRng, RngCore};
 use serde::de::IgnoredAny;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -147,6 +148,47 @@ impl StatefulSet {
         );
     }
 
+    /// The labels of a helper pod. A cluster may require any label of the StatefulSet or its pods, so
+    /// it gets all of them, except those by which Services and meshes select pods.
+    fn helper_labels(&self) -> Map<String, Value> {
+        let template = &self.object["spec"]["template"];
+        let mut labels: Map<_, _> = [&self.object, template]
+            .into_iter()
+            .filter_map(|object| object["metadata"]["labels"].as_object().cloned())
+            .flatten()
+            .filter(|(key, _)| {
+                ![names::NODE_LABEL, "org"].contains(&key.as_str()) && !is_for_tool(key)
+            })
+            .collect();
+        let no_org = None;
+        let own_labels = names::labels(
+            label_value(template, NETWORK_LABEL),
+            "fabkube",
+            VOLUME_HELPER,
+            no_org,
+        );
+        labels.extend(
+            own_labels
+                .into_iter()
+                .map(|(key, value)| (key, value.into())),
+        );
+        labels.insert("sidecar.istio.io/inject".into(), "false".into());
+        labels
+    }
+
+    /// The annotations of a helper pod: those of the StatefulSet, such as `commonAnnotations`. Those
+    /// of its pods are left out, because they often ask for sidecars.
+    fn helper_annotations(&self) -> Map<String, Value> {
+        let mut annotations = self.object["metadata"]["annotations"]
+            .as_object()
+            .cloned()
+            .unwrap_or_default();
+        annotations.retain(|key, _| !is_for_tool(key));
+        annotations.insert("sidecar.istio.io/inject".into(), "false".into());
+        annotations.insert("linkerd.io/inject".into(), "disabled".into());
+        annotations
+    }
+
     /// The manifest of a helper pod that mounts `claim`, with the image and the settings of the
     /// container that owns `volume`.
     fn helper_pod_manifest(
@@ -159,8 +201,6 @@ impl StatefulSet {
         let metadata = &self.object["metadata"];
         let pod_spec = &self.object["spec"]["template"]["spec"];
         let container = owning_container(pod_spec, volume);
-        let network = label_value(&self.object["spec"]["template"], NETWORK_LABEL);
-        let no_org = None;
         // `EXIT_WHEN_IDLE_SCRIPT` receives the timeout as `$0`.
         let idle_seconds = idle_timeout.as_secs().to_string();
 
@@ -169,11 +209,8 @@ impl StatefulSet {
             "kind": "Pod",
             "metadata": {
                 "name": name,
-                "labels": names::labels(network, "fabkube", VOLUME_HELPER, no_org),
-                "annotations": {
-                    "sidecar.istio.io/inject": "false",
-                    "linkerd.io/inject": "disabled",
-                },
+                "labels": self.helper_labels(),
+                "annotations": self.helper_annotations(),
                 "ownerReferences": [{
                     "apiVersion": "apps/v1",
                     "kind": "StatefulSet",
@@ -186,6 +223,8 @@ impl StatefulSet {
                 "terminationGracePeriodSeconds": 1,
                 "automountServiceAccountToken": false,
                 "enableServiceLinks": false,
+                // A pod that is never ready gets no traffic from a Service that selects a user's label.
+                "readinessGates": [{"conditionType": "fabkube/never-ready"}],
                 "securityContext": pod_spec["securityContext"],
                 "imagePullSecrets": pod_spec["imagePullSecrets"],
                 "priorityClassName": pod_spec["priorityClassName"],
@@ -207,7 +246,40 @@ impl StatefulSet {
     }
 }
 
+/// Whether a label or an annotation tells a mesh or a deployment tool to act on its object.
+fn is_for_tool(key: &str) -> bool {
+    const DOMAINS: [&str; 7] = [
+        "argoproj.io/",
+        "fabkube/",
+        "fluxcd.io/",
+        "helm.sh/",
+        "istio.io/",
+        "kubectl.kubernetes.io/",
+        "linkerd.io/",
+    ];
+    DOMAINS.iter().any(|domain| key.contains(domain))
+}
+
 impl Cluster {
+    /// Why the cluster would refuse a helper pod for a volume of `stateful_set`, from a dry run. A
+    /// full quota does not count, because the helper takes the place of a stopped pod.
+    pub async fn helper_pod_refusal(
+        &self,
+        stateful_set: &StatefulSet,
+    ) -> Result<Option<String>, Error> {
+        for volume in stateful_set.data_volumes() {
+            let claim = stateful_set.claim(volume, 0);
+            let name = format!("{:.MAX_HELPER_NAME_PREFIX_LENGTH$}-trial", claim.name);
+            let pod = stateful_set.helper_pod_manifest(&name, volume, &claim.name, Duration::ZERO);
+            if let Some(reason) = self.try_pod(&claim.namespace, &pod).await?
+                && !reason.contains(QUOTA_EXCEEDED)
+            {
+                return Ok(Some(reason));
+            }
+        }
+        Ok(None)
+    }
+
     /// Reads a StatefulSet. Fails with [`Error::NotFound`] if it is not deployed.
     pub async fn stateful_set(&self, key: &NamespacedName) -> Result<StatefulSet, Error> {
         let request = stateful_set_api(&key.namespace).get(&key.name, &GetParams::default());
@@ -396,5 +468,30 @@ mod tests {
         });
         assert_eq!(owning_container(&pod, "couchdb")["name"], "couchdb");
         assert_eq!(owning_container(&pod, "data")["name"], "peer");
+    }
+
+    #[test]
+    fn a_helper_has_the_users_labels_but_no_selector_and_no_sidecar() {
+        let object = json!({
+            "metadata": {
+                "labels": {"team": "ledger"},
+                "annotations": {"owner": "me", "linkerd.io/inject": "enabled"},
+            },
+            "spec": {"template": {"metadata": {"labels": {
+                "tier": "gold", "app": "a0", "org": "a", "sidecar.istio.io/inject": "true",
+            }}}},
+        });
+        let stateful_set = StatefulSet {
+            key: NamespacedName::new("fabric", "a0"),
+            object,
+        };
+        let labels = stateful_set.helper_labels();
+        assert!(labels.contains_key("team") && labels.contains_key("tier"));
+        assert!(!labels.contains_key("app") && !labels.contains_key("org"));
+        assert_eq!(labels["sidecar.istio.io/inject"], "false");
+
+        let annotations = stateful_set.helper_annotations();
+        assert_eq!(annotations["owner"], "me");
+        assert_eq!(annotations["linkerd.io/inject"], "disabled");
     }
 }

@@ -10,6 +10,8 @@ use fabkube_reconcile::observed::{ObservedPod, ObservedWorkload, PodState, Revis
 use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::{BTreeMap, BTreeSet};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 /// The label selector for workloads and pods that may be fabkube's, except those of flows. It
 /// includes Helm's, because Helm replaces `managed-by` on the objects of a chart, though not in
@@ -350,7 +352,7 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
 
     ObservedWorkload {
-        setting_digests: workload.setting_digests(),
+        manifest_checksum: workload.manifest_checksum(),
         mounts: objects::required_secrets_and_config_maps(&spec.template.spec.volumes),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
         package_id: package_id_variable.map(|variable| variable.value.clone()),
@@ -412,6 +414,10 @@ fn to_observed_pod(
         uid: pod.metadata.uid.clone(),
         state,
         is_running,
+        ready_since: status
+            .condition("Ready", "True")
+            .and_then(|condition| condition.last_transition_time.as_deref())
+            .and_then(|time| OffsetDateTime::parse(time, &Rfc3339).ok()),
         restarts: status
             .containers()
             .map(|container| container.restart_count)

@@ -2,8 +2,8 @@
 
 use crate::{RunLimits, RunMode, RunScope};
 use fabkube_pipeline::desired::{
-    AgentBundle, Bundle, ChannelFacts, Desired, NamespacedName, PlanFacts, ProjectFacts,
-    SettingDigests,
+    AgentBundle, Bundle, ChannelFacts, Desired, ManifestChecksums, NamespacedName, PlanFacts,
+    ProjectFacts,
 };
 use std::collections::BTreeSet;
 
@@ -17,9 +17,9 @@ pub struct PlanInput {
     pub facts: PlanFacts,
     /// The genesis block and the digests of each channel.
     pub channels: ChannelFacts,
-    /// The digests that show whether another tool has applied each workload's manifest. Empty if
+    /// The checksums that show whether another tool has applied each workload's manifest. Empty if
     /// this run applies the manifests itself.
-    pub settings: SettingDigests,
+    pub checksums: ManifestChecksums,
     /// What only the user's machine knows, such as volumes and certificates. Empty for agents.
     pub project: ProjectFacts,
     /// What this run may change, and for whom it signs.
@@ -30,7 +30,7 @@ pub struct PlanInput {
 pub struct CliRun {
     pub limits: RunLimits,
     pub project: ProjectFacts,
-    pub settings: SettingDigests,
+    pub checksums: ManifestChecksums,
     /// The project's public key for backups, which a bundle has only if backups are scheduled.
     pub backup_key: Option<String>,
 }
@@ -68,7 +68,7 @@ impl PlanInput {
                 ..bundle.facts.clone()
             },
             channels,
-            settings: run.settings,
+            checksums: run.checksums,
             project: run.project,
             limits: run.limits,
         }
@@ -111,7 +111,7 @@ impl PlanInput {
             desired: desired.clone(),
             facts: facts.clone(),
             channels,
-            settings: agent_bundle.settings.clone(),
+            checksums: agent_bundle.checksums.clone(),
             project: ProjectFacts::default(),
             limits,
         }

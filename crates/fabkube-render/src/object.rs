@@ -31,14 +31,6 @@ pub struct Object {
 pub(crate) const DATA_FIELDS: [&str; 2] = ["data", "binaryData"];
 
 impl Object {
-    /// The object's manifest with its checksum annotation, as a cluster gets it. Not meant for
-    /// Secrets, whose data it lacks.
-    pub fn with_checksum(&self) -> Manifest {
-        let mut manifest = self.manifest.clone();
-        manifest.add_checksum(&self.checksum);
-        manifest
-    }
-
     /// Creates an object from a rendered document, or returns why it is not an object. `salt` goes
     /// into the digests that replace the private values of a Secret.
     pub(crate) fn new(

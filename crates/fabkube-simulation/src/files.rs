@@ -9,8 +9,8 @@ use fabkube_network::{
     CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule, Storage,
 };
 use fabkube_pipeline::desired::{
-    self, ChannelFacts, Desired, GenesisFacts, NamespacedName, ObjectKey, PlanFacts, ProjectFacts,
-    SettingDigests, digest,
+    self, ChannelFacts, Desired, GenesisFacts, ManifestChecksums, NamespacedName, ObjectKey,
+    PlanFacts, ProjectFacts, digest,
 };
 use fabkube_reconcile::{PlanInput, RunLimits, RunMode};
 use fabric_proto::msp::MspPrincipal;
@@ -357,7 +357,7 @@ impl Files {
             desired: self.desired(),
             facts: self.facts(),
             channels,
-            settings: SettingDigests::default(),
+            checksums: ManifestChecksums::default(),
             project: ProjectFacts {
                 volumes: self.volumes(),
                 ..ProjectFacts::default()

@@ -21,7 +21,7 @@ pub fn project_with(files: &Files) -> Project {
 pub fn edit_at_random(files: &mut Files, random: &mut fastrand::Rng) {
     match random.u8(..8) {
         0 | 1 if files.consensus != "BFT" => {
-            files.orderers = (random.u32(..2)..random.u32(2..5)).collect()
+            files.orderers = (random.u32(..2)..random.u32(2..5)).collect();
         }
         2 => files.orgs = [(1, 1), (random.u32(2..5), random.u32(1..3))].into(),
         3 => files.capability = random.choice(["V2_0", "V2_5"]).unwrap(),
@@ -60,9 +60,11 @@ fn a_draft_stays_while_it_fits_and_comes_back_after_an_undo() {
     project.ok("render");
     assert!(project.bytes(BLOCK) == first_block);
 
+    project.replace("configtx.yaml", "1s", "1h");
+    assert_contains!(project.refusal("render --frozen"), "no longer fits");
+
     Files::bft().write(project.path(), "p");
     assert_contains!(project.stdout("check"), "FK1110");
-    assert_contains!(project.refusal("render --frozen"), "no longer fits");
     assert!(project.bytes(BLOCK) == first_block);
     assert_contains!(project.stderr("render -s Job/*"), "FK1110");
     assert!(project.bytes(BLOCK) != first_block);
@@ -79,7 +81,7 @@ fn commands_that_rely_on_a_block_pin_it() {
     let original = draft();
     for command in [
         "channel genesis",
-        "export",
+        "export --same-cluster",
         "render --secrets omit",
         "render --set jobs.enabled=false",
         "crypto renew --new-key --node peer0.org1.example.com",
@@ -96,7 +98,10 @@ fn commands_that_rely_on_a_block_pin_it() {
 #[test]
 fn a_draft_that_has_had_several_namespaces_gets_a_warning_each_time() {
     let mut files = Files::default();
-    files.values["namespaces"]["of"]["Org2"] = "second".into();
+    files.values["namespaces"]["mode"] = "per-org".into();
+    for org in ["Orderer", "Org1"] {
+        files.values["namespaces"]["of"][org] = "p".into();
+    }
     let project = project_with(&files);
     project.ok("render");
     let block = project.bytes(BLOCK);

@@ -5,7 +5,7 @@ use fabkube_channel::DesiredConfig;
 use fabkube_crypto::Wallet;
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::JoinBy;
-use fabkube_pipeline::desired::{AgentBundle, SettingDigests};
+use fabkube_pipeline::desired::{AgentBundle, ManifestChecksums};
 use fabkube_pipeline::{Build, BuildMode, BuildOptions};
 use fabkube_project::test_sampling;
 use fabkube_render::{Manifest, SecretsMode, Templates};
@@ -152,7 +152,7 @@ fn input_of_plan(build: &Build) -> Result<String, Stop> {
     let objects: String = objects.iter().map(Manifest::text).collect();
     let bundle = AgentBundle {
         bundle,
-        settings: SettingDigests::default(),
+        checksums: ManifestChecksums::default(),
         certificates: std::collections::BTreeMap::new(),
     };
     let text = bundle.into_text();

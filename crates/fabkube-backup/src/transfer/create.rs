@@ -170,6 +170,8 @@ impl<'a> VolumeRun<'a> {
     }
 
     async fn new_draft(&self, input: &PlanInput, name: &str) -> Result<Draft<'a>, Error> {
+        self.check_helper_pods(self.live.scope().stateful_sets())
+            .await?;
         // `Refused` means that an index exists but is damaged. Other errors prove nothing: S3
         // returns 403 for a missing file if the user may not list the bucket.
         let is_name_taken = matches!(

@@ -405,6 +405,33 @@ impl<'a> VolumeRun<'a> {
         self.start_stopped_workloads().await
     }
 
+    /// Fails if the cluster would refuse the helper pods of these StatefulSets. Call it before any
+    /// node stops. StatefulSets that do not exist yet are skipped.
+    async fn check_helper_pods(
+        &self,
+        workloads: impl Iterator<Item = &DesiredWorkload>,
+    ) -> Result<(), Error> {
+        let cluster = &self.live.cluster;
+        for DesiredWorkload { key, .. } in workloads {
+            let stateful_set = match cluster.stateful_set(key).await {
+                Err(fabkube_kubernetes::Error::NotFound(_)) => continue,
+                answer => answer?,
+            };
+            if let Some(reason) = cluster.helper_pod_refusal(&stateful_set).await? {
+                let message = format!(
+                    "the cluster would refuse the helper pod for the volumes of `{key}`: {reason}"
+                );
+                let help = "helper pods get the labels, the image and the security context of their nodes: \
+                            deploy what is missing, such as with `commonLabels`, or ask the cluster's \
+                            administrator";
+                return Err(Problem::new(Code::ObjectRejected, message)
+                    .help(help)
+                    .into());
+            }
+        }
+        Ok(())
+    }
+
     /// Runs `work` with a helper pod that has a volume of a stopped pod at `/volume`.
     async fn with_helper_pod<T>(
         &self,

@@ -103,6 +103,8 @@ impl<'a> VolumeRun<'a> {
         let Restoration { index, targets, .. } = *restoration;
         let observed = self.observe_objects().await?;
         plan::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
+        self.check_helper_pods(targets.iter().map(|target| target.workload))
+            .await?;
 
         let unaccepted_risks = match restoration.unusable_copies {
             UnusableCopies::Refuse => self.risks_in_cluster(index, targets).await?,

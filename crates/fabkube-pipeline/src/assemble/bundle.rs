@@ -3,8 +3,8 @@
 
 use crate::Generated;
 use crate::desired::{
-    AgentBundle, Bundle, Desired, NamespacedName, OrgCertificates, Payload, PlanFacts,
-    SettingDigests, digest,
+    AgentBundle, Bundle, Desired, ManifestChecksums, NamespacedName, OrgCertificates, Payload,
+    PlanFacts, digest,
 };
 use fabkube_chaincode::Package;
 use fabkube_channel::{
@@ -102,13 +102,6 @@ impl BundleContent {
         let public_material = generated.material.public();
         let wallets = public_wallets(generated);
         let bundle = self.bundle(generated, &wallets, problems)?;
-        let workloads: Vec<_> = objects
-            .iter()
-            .filter(|object| object.manifest.is_workload())
-            .map(Object::with_checksum)
-            .collect();
-        let settings = SettingDigests::new(&workloads, &bundle.desired);
-
         let mut certificates = BTreeMap::new();
         for org in &network.orgs {
             let org_name = &bundle.desired.orgs[org.id.index()].name;
@@ -125,7 +118,7 @@ impl BundleContent {
         }
         let agent_bundle = AgentBundle {
             bundle,
-            settings,
+            checksums: ManifestChecksums::new(objects),
             certificates,
         };
 

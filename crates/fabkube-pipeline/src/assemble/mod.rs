@@ -15,6 +15,7 @@ pub(crate) mod jobs;
 mod removals;
 
 use crate::desired::{Bundle, digest};
+use crate::desired::{ManifestChecksums, ObjectKey};
 use crate::save::{ignored, input_files, lock_file};
 use crate::{BuildOptions, Generated, generate};
 use bundle::BundleContent;
@@ -233,6 +234,26 @@ impl Build {
             .retain(|object| network.agents.has_jobs || !object.is_for_jobs);
         let manifests = fabkube_render::into_manifests(self.objects, secrets, network, problems)?;
         Ok((self.generated, manifests))
+    }
+
+    /// The checksums of all workloads, which show whether their manifests were applied.
+    pub fn checksums(&self) -> ManifestChecksums {
+        ManifestChecksums::new(&self.objects)
+    }
+
+    /// The kind, namespace and name of each object that `apply` creates.
+    pub fn object_keys(&self) -> BTreeSet<ObjectKey> {
+        self.objects
+            .iter()
+            .filter(|object| !object.is_for_jobs)
+            .map(|Object { manifest, .. }| {
+                ObjectKey::new(
+                    &manifest.kind,
+                    manifest.namespace.as_deref().unwrap_or_default(),
+                    &manifest.name,
+                )
+            })
+            .collect()
     }
 
     /// The names of the Jobs, which end with a digest of the manifests.

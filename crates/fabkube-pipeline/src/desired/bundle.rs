@@ -1,7 +1,7 @@
 //! The bundle: everything that a pod that runs fabkube knows about the user's files. It is kept in
 //! ConfigMaps, and contains no secrets.
 
-use super::{Desired, PlanFacts, SettingDigests};
+use super::{Desired, ManifestChecksums, PlanFacts};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_channel::DesiredConfig;
 use fabkube_diagnostics::Place;
@@ -35,7 +35,7 @@ pub struct Bundle {
 /// project.
 pub struct AgentBundle {
     pub bundle: Bundle,
-    pub settings: SettingDigests,
+    pub checksums: ManifestChecksums,
     /// The certificates of each org, by [`super::DesiredOrg::name`].
     pub certificates: BTreeMap<String, OrgCertificates>,
 }
@@ -57,7 +57,7 @@ struct BundleJson {
     format: u64,
     network: Desired,
     facts: PlanFacts,
-    settings: SettingDigests,
+    checksums: ManifestChecksums,
     certificates: BTreeMap<String, OrgCertificates>,
     configs: BTreeMap<String, String>,
     genesis_artifacts: BTreeMap<String, String>,
@@ -68,7 +68,7 @@ impl AgentBundle {
     /// The JSON of everything except the payload, on one line.
     pub(crate) fn network_json(&self) -> Vec<u8> {
         let Bundle { desired, facts, .. } = &self.bundle;
-        serde_json::to_vec(&(desired, facts, &self.settings, &self.certificates))
+        serde_json::to_vec(&(desired, facts, &self.checksums, &self.certificates))
             .unwrap_or_default()
     }
 
@@ -80,7 +80,7 @@ impl AgentBundle {
             format: FORMAT_VERSION,
             network: self.bundle.desired,
             facts: self.bundle.facts,
-            settings: self.settings,
+            checksums: self.checksums,
             certificates: self.certificates,
             configs: encode_base64_values(
                 payload
@@ -119,7 +119,7 @@ impl AgentBundle {
                 facts: json.facts,
                 payload,
             },
-            settings: json.settings,
+            checksums: json.checksums,
             certificates: json.certificates,
         })
     }

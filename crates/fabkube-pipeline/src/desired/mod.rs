@@ -16,15 +16,15 @@ mod facts;
 mod namespaced_name;
 mod mark;
 mod project;
-mod settings;
+mod checksums;
 
 pub use bundle::{AgentBundle, Bundle, OrgCertificates, Payload};
 pub use channel_facts::{ChannelFacts, GenesisFacts};
+pub use checksums::ManifestChecksums;
 pub use digests::{DIGEST_FORMAT, Digests, NO_PACKAGE};
 pub(crate) use digests::{sanitize_subject, version_subject};
 pub use facts::{OrgPackages, PlanFacts};
 pub use project::{CertificateValidity, DesiredVolume, ProjectFacts};
-pub use settings::{SettingDigests, WorkloadSettings};
 
 pub use build::org_joins_channel;
 pub use mark::VolumeMark;

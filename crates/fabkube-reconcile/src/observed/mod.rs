@@ -128,7 +128,8 @@ pub enum ObjectState {
         /// The tool that has applied the object, such as `Helm`; `None` if there is no such tool.
         applying_tool: Option<&'static str>,
     },
-    /// A workload that has to be applied, but a dry run of its pod failed with this message.
+    /// A workload that has to be applied, but a dry run of its pod failed with this message. If that may
+    /// concern only the trial, it is instead the state of a `Pod` with the name of the workload.
     PodRefused(String),
     /// The object belongs to another network, which has this name.
     InOtherNetwork(String),
@@ -307,9 +308,8 @@ pub struct ObservedWorkload {
     pub is_node: bool,
     /// The image of the main container in the pod template.
     pub image: String,
-    /// Digests of the annotations and the variables in its pod template, and of the tag of its
-    /// image. These show whether a manifest was applied, even if other tools have added to it.
-    pub setting_digests: BTreeSet<String>,
+    /// The checksum of the manifest that was last applied, from its annotation; otherwise empty.
+    pub manifest_checksum: String,
     /// The kinds and names of the Secrets and ConfigMaps that its pods must mount.
     pub mounts: BTreeSet<(&'static str, String)>,
     /// The name of a Secret and a key in its data, for each file that its pods mount by name.
@@ -345,6 +345,8 @@ pub struct ObservedPod {
     pub crashing_container_user_id: Option<u32>,
     /// Whether the pod's main container runs.
     pub is_running: bool,
+    /// When the pod became ready, by the cluster's clock; `None` if it is not ready.
+    pub ready_since: Option<time::OffsetDateTime>,
     /// The total number of restarts of the pod's containers.
     pub restarts: u32,
     /// Whether the pod's StatefulSet has changed since the pod was created.

@@ -20,6 +20,8 @@ pub struct Plan {
     /// The rights that others have over our organizations. They delay nothing, so even an empty
     /// plan can have them.
     pub foreign_rights_problems: Vec<Problem>,
+    /// The reasons why steps may not work. They stop nothing, and fail nothing.
+    pub warnings: Vec<Problem>,
     /// The forks and other damage that were found. Each is also listed in `obstacles`.
     pub damage: Vec<Damage>,
     /// The channels whose configuration or chaincodes could not be read, so that steps are missing.

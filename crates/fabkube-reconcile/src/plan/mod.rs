@@ -115,6 +115,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
             plan.unread_channels.insert(view.name().to_owned());
         }
     }
+    plan.warnings = objects::trial_pod_warnings(observed);
     plan.has_silent_nodes = planner
         .managed_nodes()
         .any(|node| observed.ledgers(node).is_none());

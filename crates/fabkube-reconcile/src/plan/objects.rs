@@ -483,3 +483,19 @@ fn check_not_consenter(orderer: &NamespacedName, views: &[ChannelView<'_>], plan
         }
     }
 }
+
+/// A warning for each refusal of a trial pod that may not apply to the real pods.
+pub(super) fn trial_pod_warnings(observed: &crate::Observed) -> Vec<Problem> {
+    let mut warnings = Vec::new();
+    for (ObjectKey { kind, key }, state) in &observed.inventory.objects {
+        if let ObjectState::PodRefused(reason) = state
+            && kind == "Pod"
+        {
+            let message = format!("the cluster refuses a trial pod of `{key}`: {reason}");
+            let help =
+                "if this also applies to the real pods, correct values.yaml before you apply";
+            warnings.push(Problem::new(Code::TrialPodRefused, message).help(help));
+        }
+    }
+    warnings
+}

@@ -266,7 +266,7 @@ fn unapplied_workloads<'a>(
         observed
             .workloads
             .get(key)
-            .is_some_and(|deployed| !input.settings.are_applied(key, &deployed.setting_digests))
+            .is_some_and(|deployed| !input.checksums.is_applied(key, &deployed.manifest_checksum))
     };
     input
         .desired

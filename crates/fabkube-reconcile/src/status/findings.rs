@@ -107,6 +107,10 @@ pub enum Cause {
     Outdated,
     /// A pod or a node exists, or a node is in a channel, although the files do not say so.
     NotInFiles,
+    /// Kubernetes objects that the files no longer have are still in the cluster.
+    Leftovers,
+    /// A peer cannot reach orderers or chaincode servers that are ready.
+    CutOff,
     /// One of our organizations has approved a committed chaincode that the files lack.
     UnlistedChaincode,
     /// Another run holds the Lease.
@@ -124,6 +128,8 @@ impl Cause {
             | Self::OldKeys
             | Self::Outdated
             | Self::NotInFiles
+            | Self::Leftovers
+            | Self::CutOff
             | Self::Changing => FindingSeverity::Warning,
             Self::UnlistedChaincode => FindingSeverity::Note,
             _ => FindingSeverity::Error,

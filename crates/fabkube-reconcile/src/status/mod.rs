@@ -7,6 +7,7 @@ mod backups;
 mod certificates;
 mod chaincodes;
 mod channels;
+mod connections;
 mod damage;
 mod findings;
 mod nodes;
@@ -22,7 +23,9 @@ pub use nodes::NodeStatus;
 pub use rendered::RenderedFiles;
 
 use crate::{Observed, RunScope};
+use fabkube_diagnostics::advice;
 use fabkube_diagnostics::command;
+use fabkube_pipeline::desired::ObjectKey;
 use fabkube_pipeline::desired::{Desired, DesiredNode, ProjectFacts};
 use findings::Findings;
 use serde::Serialize;
@@ -136,6 +139,39 @@ impl Status {
             Some(FindingSeverity::Warning | FindingSeverity::Note) | None => Health::Healthy,
         };
         status
+    }
+
+    /// Adds one warning for the objects that `apply` would delete, if there are any.
+    pub fn warn_of_leftovers(&mut self, objects: &[ObjectKey]) {
+        // With the files of another network or an earlier time, `apply` is the wrong advice.
+        let has_wrong_files = self
+            .problems
+            .iter()
+            .any(|finding| matches!(finding.cause, Cause::OlderFiles | Cause::OtherNetwork));
+        if objects.is_empty() || has_wrong_files {
+            return;
+        }
+        let names: Vec<_> = objects
+            .iter()
+            .map(|object| format!("{}/{}", object.kind, object.key.name))
+            .collect();
+        let message = "the cluster has objects that your files no longer have";
+        let help = advice!(
+            "kubectl does not delete them, but {} does",
+            command::apply()
+        );
+        let finding = Cause::Leftovers
+            .finding(message, help)
+            .with_details(&[names.join(", ")]);
+        self.add_warning(vec![self.network.clone()], finding);
+    }
+
+    fn add_warning(&mut self, subjects: Vec<String>, finding: Finding) {
+        self.problems.push(Finding {
+            subjects,
+            ..finding
+        });
+        self.problems.sort_by_key(|finding| finding.severity);
     }
 
     /// The newest line in the log of a Job that is still running.

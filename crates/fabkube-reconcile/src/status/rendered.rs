@@ -8,16 +8,21 @@ use crate::observed::JobState;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, DesiredChannel, Digests, NamespacedName, SettingDigests};
+use fabkube_pipeline::desired::ObjectKey;
+use fabkube_pipeline::desired::{
+    Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The files as `render` prints them, for a status that waits until the network has them.
 pub struct RenderedFiles {
     pub desired: Desired,
-    /// The digests that show whether each workload's manifest has been applied.
-    pub settings: SettingDigests,
+    /// The checksums that show whether each workload's manifest has been applied.
+    pub checksums: ManifestChecksums,
     /// The digests of each channel, by channel name.
     pub channel_digests: BTreeMap<String, Digests>,
+    /// The objects that `apply` creates.
+    pub objects: BTreeSet<ObjectKey>,
     /// The names of the Jobs that carry out these files.
     pub job_names: BTreeSet<String>,
 }
@@ -77,8 +82,8 @@ fn check_workloads(rendered: &RenderedFiles, observed: &Observed, findings: &mut
             continue;
         };
         let is_applied = rendered
-            .settings
-            .are_applied(&workload.key, &observed_workload.setting_digests);
+            .checksums
+            .is_applied(&workload.key, &observed_workload.manifest_checksum);
         let awaits_restart =
             observed_workload.is_node && observed_workload.pods.iter().any(|pod| pod.is_outdated);
         let message = if !is_applied {
@@ -168,8 +173,8 @@ fn is_from_replaced_manifests(
     let has_other_settings = |key: &NamespacedName| {
         observed.workloads.get(key).is_some_and(|workload| {
             !rendered
-                .settings
-                .are_applied(key, &workload.setting_digests)
+                .checksums
+                .is_applied(key, &workload.manifest_checksum)
         })
     };
 

@@ -15,6 +15,7 @@ use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
 use fabkube_deploy::controller::NetworkClient;
+use fabkube_diagnostics::Problems;
 use fabkube_diagnostics::Stop;
 use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::clock;
@@ -55,20 +56,23 @@ pub(crate) struct Args {
 /// Computes the status of one network, as often as needed.
 struct Monitor {
     live: NetworkClient,
-    /// The rendered project, which the cluster must match before `--wait` ends. `None` without
-    /// `--wait`.
+    /// The rendered project; `None` if it has errors, which only `--wait` reports.
     rendered_files: Option<RenderedFiles>,
+    /// Whether the cluster must match the rendered project (`--wait`).
+    awaits_files: bool,
     reporter: Reporter,
     format: TextOrJson,
 }
 
 impl Args {
-    fn render(&self, project_args: &ProjectArgs) -> anyhow::Result<RenderedFiles> {
-        project_args.run_without_warnings(|problems| {
-            let mut options = fabkube_deploy::DeployOptions::new(project_args.project());
-            options.templates = self.templates.load(&options.project, problems)?.into();
-            fabkube_deploy::rendered_files(options, problems)
-        })
+    fn render(
+        &self,
+        project_args: &ProjectArgs,
+        problems: &mut Problems,
+    ) -> Result<RenderedFiles, Stop> {
+        let mut options = fabkube_deploy::DeployOptions::new(project_args.project());
+        options.templates = self.templates.load(&options.project, problems)?.into();
+        fabkube_deploy::rendered_files(options, problems)
     }
 
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
@@ -79,9 +83,12 @@ impl Args {
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
         let rendered_files = if self.wait {
-            Some(self.render(project_args)?)
+            Some(
+                project_args
+                    .run_without_warnings(|problems| self.render(project_args, problems))?,
+            )
         } else {
-            None
+            self.render(project_args, &mut Problems::new()).ok()
         };
 
         self.cluster_args
@@ -95,6 +102,7 @@ impl Args {
                         cluster,
                     ),
                     rendered_files,
+                    awaits_files: self.wait,
                     format: self.output,
                     reporter: project_args.reporter.clone(),
                 };
@@ -102,7 +110,9 @@ impl Args {
                 let deadline = Instant::now() + self.timeout;
                 let mut status = monitor.status().await?;
                 if self.watch {
-                    return monitor.watch(status, input_watcher, project_args).await;
+                    return monitor
+                        .watch(status, input_watcher, self, project_args)
+                        .await;
                 }
                 if self.wait {
                     let timed_out = timeout_at(deadline, monitor.wait_until_healthy(&mut status))
@@ -154,8 +164,19 @@ impl Monitor {
         let observed = self.live.observe_for_status().await?;
         let now = clock::now();
         let mut status = Status::new(self.live.scope(), &self.live.project, &observed, now);
-        if let Some(rendered) = &self.rendered_files {
+        if self.awaits_files
+            && let Some(rendered) = &self.rendered_files
+        {
             status.check_files_are_deployed(rendered, &observed);
+        }
+
+        // These warnings cost requests and end no wait, so `--wait` looks for them only at its end.
+        if !self.awaits_files || status.problem_worth_waiting_for().is_none() {
+            let logs = self.live.recent_peer_logs(&observed).await;
+            status.check_connections(&self.live.desired, &observed, &logs);
+            if let Some(rendered) = &self.rendered_files {
+                status.warn_of_leftovers(&self.live.leftover_objects(&rendered.objects).await);
+            }
         }
         Ok(with_user_options(status, &self.reporter))
     }
@@ -195,6 +216,7 @@ impl Monitor {
         mut self,
         mut status: Status,
         mut input_watcher: InputWatcher,
+        args: &Args,
         project_args: &ProjectArgs,
     ) -> anyhow::Result<()> {
         let mut displayed_text = Text::default();
@@ -215,6 +237,7 @@ impl Monitor {
                     && let Ok(desired) =
                         live_args::desired_network(project_args, &network, &wallets)
                 {
+                    self.rendered_files = args.render(project_args, &mut Problems::new()).ok();
                     self.live = NetworkClient::new(
                         desired,
                         ProjectFacts::new(&network, &wallets),

@@ -59,6 +59,7 @@ impl Job {
     /// Its files are in the record.
     fn deployed() -> Self {
         let job = Self::new();
+        job.0.ok("channel genesis");
         job.run(CARRY_OUT).ok();
         job
     }

@@ -70,6 +70,31 @@ impl NetworkClient {
         })
     }
 
+    /// The network's objects that are not among the `rendered` ones, and that `apply` would delete.
+    /// What cannot be listed is left out.
+    pub async fn leftover_objects(&self, rendered: &BTreeSet<ObjectKey>) -> Vec<ObjectKey> {
+        let Self {
+            desired, project, ..
+        } = self;
+        let namespaces = fabkube_kubernetes::SearchedNamespaces {
+            searched: self.scope().project_namespaces(),
+            required: BTreeSet::new(),
+        };
+        // Without manifests, every object is extra, and none is compared.
+        let no_manifests = fabkube_kubernetes::Manifests::default();
+        let mut objects = self
+            .cluster
+            .object_states(&desired.name, &namespaces, &no_manifests)
+            .await
+            .unwrap_or_default();
+        objects.retain(|object, state| {
+            matches!(state, ObjectState::Extra { component, .. } if project.can_own(desired, &object.key.namespace, component))
+                && !rendered.contains(object)
+                && !is_extra_object_for_jobs(desired, project, object, state)
+        });
+        objects.into_keys().collect()
+    }
+
     /// Compares the cluster's objects with the manifests, for [`Inventory::objects`].
     async fn compare_objects(
         &self,

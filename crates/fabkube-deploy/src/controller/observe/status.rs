@@ -3,9 +3,11 @@
 use crate::controller::{NetworkClient, is_unanswered};
 use fabkube_crypto::Certificate;
 use fabkube_kubernetes::run_concurrently;
+use fabkube_network::Role;
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunKind;
+use fabkube_reconcile::observed::ObservedWorkload;
 use fabric_client::Error;
 use std::collections::BTreeMap;
 
@@ -34,6 +36,33 @@ impl NetworkClient {
             observed.activity.backups = Some(self.cluster.scheduled_backups(cron_job).await?);
         }
         Ok(observed)
+    }
+
+    /// The recent log of each ready peer; empty where the user may not read it.
+    pub async fn recent_peer_logs(
+        &self,
+        observed: &Observed,
+    ) -> BTreeMap<NamespacedName, Vec<String>> {
+        let requests = self
+            .desired
+            .nodes
+            .iter()
+            .filter(|node| {
+                node.role == Role::Peer
+                    && observed
+                        .workloads
+                        .get(&node.key)
+                        .is_some_and(ObservedWorkload::is_ready)
+            })
+            .map(async |peer| {
+                (
+                    peer.key.clone(),
+                    self.cluster
+                        .recent_log(&peer.pod(), peer.role.as_str())
+                        .await,
+                )
+            });
+        run_concurrently(requests).await.into_iter().collect()
     }
 
     /// Replaces the connection errors of each silent node with an error of the route to it, unless

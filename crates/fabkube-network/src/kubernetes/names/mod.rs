@@ -457,6 +457,14 @@ pub(crate) fn has_reserved_prefix(key: &str) -> bool {
     key.starts_with("fabkube/") || key.starts_with("checksum/")
 }
 
+/// The tag in the reference of an image; `None` if it has only a name or a digest.
+pub fn image_tag(image: &str) -> Option<&str> {
+    let without_digest = image.split('@').next()?;
+    let name_and_tag = without_digest.rsplit('/').next()?;
+    let (_, tag) = name_and_tag.split_once(':')?;
+    Some(tag)
+}
+
 /// Whether a container does the work of one of fabkube's pods. Patches and admission webhooks can
 /// put others before it.
 pub fn is_main_container(name: &str) -> bool {

@@ -176,9 +176,9 @@ fn an_operator_neither_restarts_nor_touches_a_node_whose_manifest_is_missing() {
     });
     let workload = case.input.desired.workloads[4].key.clone();
     case.input
-        .settings
+        .checksums
         .by_workload
-        .insert(workload, ["new".into()].into());
+        .insert(workload, "new".into());
     assert_eq!(case.plan().changes().count(), 0);
 
     let without = |name: &str| obstacles(&mut operated(|world| _ = world.workloads.remove(name)));
@@ -189,16 +189,16 @@ fn an_operator_neither_restarts_nor_touches_a_node_whose_manifest_is_missing() {
 }
 
 #[test]
-fn an_operator_only_repairs_until_all_manifests_are_applied() {
+fn an_operator_only_repairs_until_all_manifests_is_applied() {
     let mut case = operated(|world| {
         world.files.batch_size = 1;
         world.volumes.get_mut("b1").unwrap().heights.clear();
     });
     let workload = case.input.desired.workloads[4].key.clone();
     case.input
-        .settings
+        .checksums
         .by_workload
-        .insert(workload, ["new".into()].into());
+        .insert(workload, "new".into());
     assert_eq!(case.ready(), ["join `one`: b1"]);
     assert_eq!(obstacles(&mut case), [Code::OperatorDiffers]);
 }

@@ -80,3 +80,17 @@ fn steps_for_objects_with_one_name_have_different_ids() {
     };
     assert!(one.label() == other.label() && one.id() != other.id());
 }
+
+#[test]
+fn a_refusal_that_may_concern_only_the_trial_pod_stops_nothing() {
+    let mut case = Case::running();
+    for (kind, refusals) in [("Pod", 0), ("StatefulSet", 1)] {
+        let state = ObjectState::PodRefused("denied".into());
+        case.observed
+            .inventory
+            .objects
+            .insert(ObjectKey::new(kind, "fabric", "a0"), state);
+        assert_eq!(case.plan().warnings.len(), 1);
+        assert_eq!(case.refusals().len(), refusals);
+    }
+}

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod backups;
+mod connections;
 mod pods;
 mod waiting;
 
@@ -10,7 +11,7 @@ use fabkube_crypto::EntryRole;
 use fabkube_diagnostics::Place;
 use fabkube_network::{CreatedBy, FabricVersion, Lifecycle};
 use fabkube_pipeline::desired::{
-    self, ChannelFacts, Desired, PlanFacts, ProjectFacts, SettingDigests,
+    self, ChannelFacts, Desired, ManifestChecksums, PlanFacts, ProjectFacts,
 };
 use fabkube_reconcile::observed::{
     self, JobState, ObservedDefinition, ObservedLedger, ObservedPod, PodState, Runnable,
@@ -154,7 +155,7 @@ fn healthy() -> Case {
         desired,
         facts: PlanFacts::default(),
         channels: ChannelFacts::default(),
-        settings: SettingDigests::default(),
+        checksums: ManifestChecksums::default(),
         project: ProjectFacts::default(),
         limits: RunLimits::default(),
     };
@@ -199,7 +200,8 @@ impl Case {
     fn rendered(&self) -> RenderedFiles {
         RenderedFiles {
             desired: self.input.desired.clone(),
-            settings: self.input.settings.clone(),
+            checksums: self.input.checksums.clone(),
+            objects: BTreeSet::new(),
             channel_digests: self.input.channels.digests.clone(),
             job_names: self.jobs.clone(),
         }

@@ -32,9 +32,9 @@ fn waiting_lasts_until_the_network_has_the_files() {
     assert_eq!(awaited(&case).as_deref(), Some("trade"));
     let workload = case.input.desired.workloads[0].key.clone();
     case.input
-        .settings
+        .checksums
         .by_workload
-        .insert(workload, ["new".into()].into());
+        .insert(workload, "new".into());
     assert_eq!(awaited(&case).as_deref(), Some("o0"));
 }
 

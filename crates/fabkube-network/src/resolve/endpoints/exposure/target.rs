@@ -205,13 +205,22 @@ impl ExposureTarget {
             name: self.exposure_name(cx),
             namespace: self.namespace.clone(),
             labels: self.labels.clone(),
-            selector: self.selector.clone(),
+            selector: self.external_selector(),
             ports: self.exposed_ports(cx, &exposed_by, &settings.port),
             exposed_by,
             annotations,
             place,
             host: host.map(|host| host.value),
         })
+    }
+
+    /// Selects the same pods as the internal Service, with one more label. AKS refuses two Services
+    /// with an equal selector and a common port.
+    fn external_selector(&self) -> Labels {
+        let mut selector = self.labels.clone();
+        selector.retain(|key, _| key == "app.kubernetes.io/name");
+        selector.extend(self.selector.clone());
+        selector
     }
 
     /// Reports a target without TLS, which cannot be routed by its host name.
