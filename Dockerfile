@@ -1,4 +1,4 @@
-# fabkube's own image, for the operator, flows and scheduled backups (docs/operator.md).
+# fabkube's own image, for the operator, flows and scheduled backups (docs/guides/operator.md).
 FROM rust:1.95.0-slim-trixie@sha256:e14e87345b4d5964ddcc3491d27ee046a0f23820f340c3c1e24da6880141f7c0 AS build
 WORKDIR /src
 COPY . .

@@ -1,5 +1,5 @@
 # A network that uses nearly all features of fabkube. Copy the settings that you need. `fabkube explain production` describes their effects,
-# and docs/values.md lists all settings.
+# and docs/reference/values.md lists all settings.
 #
 # Before you apply the manifests, create in the cluster: the Secrets `registry` (pull credentials) and `prometheus-client` in each
 # namespace, the PriorityClass `fabric`, the StorageClass `fast`, the Gateway `infra/edge`, an Ingress controller `haproxy`, and the

@@ -150,7 +150,7 @@ enum Command {
                       fabkube connect\n  \
                       fabkube connect --org Org2 -- npm start")]
     Connect(live::Connect),
-    /// Explain a problem code, such as FK0101, or print a guide
+    /// Explain a problem code, such as FK0101, or search the docs
     Explain(explain::Args),
     /// Show the network: organizations, nodes, addresses and channels
     #[command(after_help = "Examples:\n  fabkube show\n  fabkube show -o yaml")]
@@ -450,7 +450,7 @@ fn print(text: impl Into<terminal::Text>) -> anyhow::Result<()> {
     Ok(terminal::print(text)?)
 }
 
-/// The text of `docs/values.md`: all settings with their defaults.
+/// The text of `docs/reference/values.md`: all settings with their defaults.
 pub fn values_reference() -> String {
     format!(
         "# Settings\n\n\
@@ -459,7 +459,7 @@ pub fn values_reference() -> String {
     )
 }
 
-/// The text of `docs/cli.md`: the help of every command. A test checks that the file is up to date.
+/// The text of `docs/reference/cli.md`: the help of every command. A test checks that the file is up to date.
 pub fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\n\

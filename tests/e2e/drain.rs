@@ -1,4 +1,4 @@
-//! A machine of a Raft network is drained, as in docs/production.md.
+//! A machine of a Raft network is drained, as in docs/guides/production.md.
 
 use crate::client::{self, Client};
 use crate::needs;

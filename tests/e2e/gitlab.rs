@@ -1,4 +1,4 @@
-//! Runs the commands of the GitLab pipeline in docs/ci.md, and promotes a chaincode's image.
+//! Runs the commands of the GitLab pipeline in docs/getting-started/ci.md, and promotes a chaincode's image.
 
 use crate::page::{self, Action, Step};
 use crate::process::{REPOSITORY, within};
@@ -53,7 +53,7 @@ pub fn pipeline_promotes_an_image() {
 
 /// The steps of the page, with this test's namespaces and images.
 fn page_steps() -> Vec<Step> {
-    let mut steps = page::steps(&Path::new(REPOSITORY).join("docs/ci.md"));
+    let mut steps = page::steps(&Path::new(REPOSITORY).join("docs/getting-started/ci.md"));
     for step in &mut steps {
         if let Action::Run { script, .. } = &mut step.action {
             *script = script

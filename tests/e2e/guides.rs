@@ -28,13 +28,13 @@ pub fn first_network_changes_and_ci() {
     let mut project = Project::new("guides", "trade trade-prod");
     let (one, two) = (["Org1MSP"], ["Org1MSP", "Org2MSP"]);
     assert_eq!(
-        project.follow_page("docs/tutorial.md"),
+        project.follow_page("docs/getting-started/tutorial.md"),
         [json!(["300ms", one, "1.0"])]
     );
     assert!(project.has_car(""));
 
     assert_eq!(
-        project.follow_page("docs/changes.md"),
+        project.follow_page("docs/getting-started/changes.md"),
         [
             json!(["1s", one, "1.0"]),
             json!(["1s", one, "1.1"]),
@@ -50,7 +50,7 @@ pub fn first_network_changes_and_ci() {
 
 /// Adds what the page asks for in its sentences: an edit, and three pushes.
 fn ci(project: &mut Project) {
-    let steps = page::steps(&Path::new(REPOSITORY).join("docs/ci.md"));
+    let steps = page::steps(&Path::new(REPOSITORY).join("docs/getting-started/ci.md"));
     // The test for GitLab follows the two steps that promote an image.
     let [setup @ .., change, _, _, destroy, start_again] = steps.as_slice() else {
         panic!("the page has too few steps");

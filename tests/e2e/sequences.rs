@@ -6,7 +6,7 @@ use fabkube_project::test_sampling;
 use fastrand::Rng;
 use serde_json::{Value, json};
 
-/// The edits that docs/changes.md promises the pipe to make.
+/// The edits that docs/getting-started/changes.md promises the pipe to make.
 const EVERYDAY: [&str; 11] = [
     "timeout",
     "size",

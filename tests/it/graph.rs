@@ -22,7 +22,7 @@ fn picture_in_the_readme_is_current() {
     let project = Project::empty();
     project.ok("init trade");
     let picture = project.run_in("trade", &["graph"]).ok().stdout;
-    compare_with_file(&root().join("docs/network.svg"), &picture);
+    compare_with_file(&root().join("docs/images/network.svg"), &picture);
 }
 
 #[test]

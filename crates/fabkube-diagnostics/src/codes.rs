@@ -1,5 +1,5 @@
 //! The number, the usual severity and the name of each kind of problem. Users see only the number,
-//! which is stable and never reused. `docs/problems.md` explains each.
+//! which is stable and never reused. `docs/reference/problems.md` explains each.
 
 use crate::Severity;
 use std::fmt;

@@ -2,7 +2,7 @@
 //! are plain data, and nothing here does I/O.
 //!
 //! Start reading at [`plan()`], which makes the decisions of `apply`, or at [`status`].
-//! docs/reconciler.md has the rules that they keep.
+//! docs/internals/reconciler.md has the rules that they keep.
 
 pub mod action;
 mod consent;

@@ -5,7 +5,7 @@ mod controller;
 pub mod argo;
 pub mod helm;
 
-const GUIDE: &str = include_str!("../../../docs/gitops.md");
+const GUIDE: &str = include_str!("../../../docs/guides/gitops.md");
 
 /// The first code block of the guide that contains `text`.
 fn recipe(text: &str) -> &'static str {

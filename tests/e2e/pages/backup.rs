@@ -1,4 +1,4 @@
-//! docs/backup.md.
+//! docs/guides/backup.md.
 
 use super::procedures::script;
 use super::{Page, Project};

@@ -1,4 +1,4 @@
-//! docs/backup-format.md: backups that share their parts.
+//! docs/internals/backup-format.md: backups that share their parts.
 
 use super::Project;
 use super::backup::{S3_SECRET, S3Server};
@@ -123,7 +123,7 @@ fn damage_and_repair_the_store(project: &mut Project) {
 
 /// Runs the page's script, and compares the blocks with those of the peer.
 fn recover_without_fabkube(project: &mut Project) {
-    let page = include_str!("../../../docs/backup-format.md");
+    let page = include_str!("../../../docs/internals/backup-format.md");
     let (_, script) = page.split_once("```bash\n").unwrap();
     let (script, _) = script.split_once("```").unwrap();
     std::fs::write(project.dir().with_file_name("recover"), script).unwrap();

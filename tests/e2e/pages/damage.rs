@@ -1,4 +1,4 @@
-//! docs/damage.md.
+//! docs/guides/damage.md.
 
 use super::procedures::script;
 use super::sections::skip;

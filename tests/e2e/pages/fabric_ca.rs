@@ -1,4 +1,4 @@
-//! docs/fabric-ca.md, with a thief who enrolls again with a leaked key.
+//! docs/guides/fabric-ca.md, with a thief who enrolls again with a leaked key.
 
 use super::procedures::script;
 use super::{Page, Project};

@@ -1,4 +1,4 @@
-//! docs/gitops.md with Kustomize and a pipeline, and docs/environments.md.
+//! docs/guides/gitops.md with Kustomize and a pipeline, and docs/guides/environments.md.
 
 use super::sections::skip;
 use super::{Page, Project};

@@ -1,4 +1,4 @@
-//! docs/keys.md, with three orderers and two peers, so that the network can stay available.
+//! docs/guides/keys.md, with three orderers and two peers, so that the network can stay available.
 
 use super::{Page, Project};
 

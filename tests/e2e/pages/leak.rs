@@ -1,4 +1,4 @@
-//! docs/leak.md. With fewer than three orderers, none could get a new key.
+//! docs/guides/leak.md. With fewer than three orderers, none could get a new key.
 
 use super::sections::skip;
 use super::{Page, Project};

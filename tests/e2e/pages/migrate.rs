@@ -1,4 +1,4 @@
-//! docs/migrate.md, from a network that Fabric's own programs have made and aged. The shell
+//! docs/guides/migrate.md, from a network that Fabric's own programs have made and aged. The shell
 //! functions that these tests call are in `old-network/reader.sh`.
 
 use super::procedures::script;

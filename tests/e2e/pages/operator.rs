@@ -1,4 +1,4 @@
-//! docs/operator.md.
+//! docs/guides/operator.md.
 
 use super::sections::skip;
 use super::{Page, Project};

@@ -1,4 +1,4 @@
-//! docs/own-ca.md, with a Fabric CA for each organization on this machine. Their keys are never in
+//! docs/guides/own-ca.md, with a Fabric CA for each organization on this machine. Their keys are never in
 //! the project.
 
 use super::{Page, Project};

@@ -1,4 +1,4 @@
-//! docs/parties.md, with the samples that it names. All companies share the one cluster, so each
+//! docs/guides/parties.md, with the samples that it names. All companies share the one cluster, so each
 //! has its own namespace, and node ports take the place of load balancers.
 
 use super::{Page, Project};

@@ -1,4 +1,4 @@
-//! docs/parties.md, with a company that uses only Fabric's own programs: `standin/harbor`.
+//! docs/guides/parties.md, with a company that uses only Fabric's own programs: `standin/harbor`.
 
 use super::procedures::PIPE;
 use super::{Page, Project};

@@ -13,9 +13,9 @@ pub struct Page {
 }
 
 impl Page {
-    /// Opens `docs/NAME.md`. Steps in comments are only for the tests without a cluster.
+    /// Opens `docs/guides/NAME.md`. Steps in comments are only for the tests without a cluster.
     pub fn open(name: &'static str) -> Self {
-        let path = Path::new(REPOSITORY).join(format!("docs/{name}.md"));
+        let path = Path::new(REPOSITORY).join(format!("docs/guides/{name}.md"));
         let text = std::fs::read_to_string(&path).unwrap();
         let mut steps = Vec::new();
         for step in page::steps(&path) {

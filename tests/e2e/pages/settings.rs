@@ -1,4 +1,4 @@
-//! docs/settings.md and docs/troubleshoot.md.
+//! docs/guides/settings.md and docs/guides/troubleshoot.md.
 
 use super::procedures::PIPE;
 use super::{Page, Project};

@@ -1,4 +1,4 @@
-//! The sections of docs/security.md and docs/leak.md about a secret store, with External Secrets
+//! The sections of docs/guides/security.md and docs/guides/leak.md about a secret store, with External Secrets
 //! and Vault.
 
 use super::procedures::script;

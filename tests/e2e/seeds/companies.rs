@@ -1,5 +1,5 @@
 //! Two companies share a channel through node ports. Then one of them replaces its keys and CAs, as
-//! in docs/leak.md.
+//! in docs/guides/leak.md.
 
 use crate::files::Files;
 use crate::network::Network;

@@ -1,4 +1,4 @@
-//! Projects of PIVT's Helm charts follow docs/migrate.md. They run Fabric 1.4, whose peers build
+//! Projects of PIVT's Helm charts follow docs/guides/migrate.md. They run Fabric 1.4, whose peers build
 //! their chaincodes in Docker.
 
 use crate::needs;

@@ -2,7 +2,6 @@
 //! covers invalid input.
 
 use crate::support::{Project, Ran, read, root};
-use fabkube_diagnostics::Code;
 use indoc::indoc;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -395,30 +394,6 @@ fn genesis_keeps_replaces_or_exports_a_block() {
         "{written:?}"
     );
     project.ok("render --frozen");
-}
-
-#[test]
-fn a_guide_is_printed_without_comments() {
-    let said = Project::empty().stdout("explain channels");
-    assert_lacks!(said, "<!--");
-    assert_lacks!(said, "-->");
-    assert_contains!(said, "current.block");
-}
-
-#[test]
-fn every_code_is_explained() {
-    let project = Project::empty();
-    let listing = project.stdout("explain");
-    assert_eq!(listing.matches(" FK").count(), Code::ALL.len());
-    for code in Code::ALL.iter().step_by(9) {
-        let one = project
-            .run(&["explain", &code.to_string().to_lowercase()])
-            .ok()
-            .stdout;
-        let (heading, text) = one.split_once("\n\n").unwrap();
-        assert!(heading.starts_with(&code.to_string()), "{one}");
-        assert!(text.ends_with(".\n") && !text.contains("## FK"), "{one}");
-    }
 }
 
 #[test]

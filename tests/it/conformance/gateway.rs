@@ -1,4 +1,4 @@
-//! Connects as docs/clients.md describes: with a user identity, the org's root certificate from its
+//! Connects as docs/guides/clients.md describes: with a user identity, the org's root certificate from its
 //! Secret, and the address of the gateway Service. `net` forwards each connection to the first
 //! selected pod that accepts it.
 

@@ -3,7 +3,7 @@
 use crate::support::{Project, read, root};
 
 fn page(name: &str) -> String {
-    read(&root().join(format!("docs/{name}.md")))
+    read(&root().join(format!("docs/guides/{name}.md")))
 }
 
 #[test]

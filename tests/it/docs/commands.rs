@@ -6,7 +6,7 @@
 //! `tests/e2e/pages` most other pages with live commands.
 
 use super::page::{self, Action, Terminal};
-use crate::support::{Project, copy_tree, has_extension, program, read, root};
+use crate::support::{Project, copy_tree, program, read, root};
 
 /// Defines one test for each page. It starts in a rendered project with a copy of `samples`.
 macro_rules! pages {
@@ -25,46 +25,49 @@ macro_rules! pages {
 
 pages! {
     offline_commands_work {
-        backup "docs/backup.md"
-        chaincode "docs/chaincode.md"
-        channels "docs/channels.md"
-        clients "docs/clients.md"
-        environments "docs/environments.md"
-        exposure "docs/exposure.md"
-        fabric_ca "docs/fabric-ca.md"
-        gitops "docs/gitops.md"
-        keys "docs/keys.md"
-        leak "docs/leak.md"
-        migrate "docs/migrate.md"
-        monitoring "docs/monitoring.md"
-        operator "docs/operator.md"
-        own_ca "docs/own-ca.md"
-        parties "docs/parties.md"
-        production "docs/production.md"
-        sealing "docs/sealing.md"
-        security "docs/security.md"
-        settings "docs/settings.md"
-        teardown "docs/teardown.md"
-        templates "docs/templates.md"
-        troubleshoot "docs/troubleshoot.md"
+        backup "docs/guides/backup.md"
+        chaincode "docs/guides/chaincode.md"
+        channels "docs/guides/channels.md"
+        clients "docs/guides/clients.md"
+        environments "docs/guides/environments.md"
+        exposure "docs/guides/exposure.md"
+        fabric_ca "docs/guides/fabric-ca.md"
+        gitops "docs/guides/gitops.md"
+        keys "docs/guides/keys.md"
+        leak "docs/guides/leak.md"
+        migrate "docs/guides/migrate.md"
+        monitoring "docs/guides/monitoring.md"
+        operator "docs/guides/operator.md"
+        own_ca "docs/guides/own-ca.md"
+        parties "docs/guides/parties.md"
+        production "docs/guides/production.md"
+        sealing "docs/guides/sealing.md"
+        security "docs/guides/security.md"
+        settings "docs/guides/settings.md"
+        teardown "docs/guides/teardown.md"
+        templates "docs/guides/templates.md"
+        troubleshoot "docs/guides/troubleshoot.md"
     }
     live_commands_have_valid_arguments {
-        apply "docs/apply.md"
-        damage "docs/damage.md"
-        ledger "docs/ledger.md"
-        upgrade "docs/upgrade.md"
+        apply "docs/guides/apply.md"
+        damage "docs/guides/damage.md"
+        ledger "docs/guides/ledger.md"
+        upgrade "docs/guides/upgrade.md"
     }
 }
 
 /// These pages continue in one project.
-const GUIDES: &[&str] = &["docs/tutorial.md", "docs/changes.md", "docs/ci.md"];
+const GUIDES: &[&str] = &[
+    "docs/getting-started/tutorial.md",
+    "docs/getting-started/changes.md",
+    "docs/getting-started/ci.md",
+];
 
 /// Generated pages. Their commands are not run.
 const GENERATED: &[&str] = &[
-    "docs/SUMMARY.md",
-    "docs/cli.md",
-    "docs/problems.md",
-    "docs/values.md",
+    "docs/reference/cli.md",
+    "docs/reference/problems.md",
+    "docs/reference/values.md",
 ];
 
 /// External programs that the pages use.
@@ -159,10 +162,9 @@ fn a_live_command_fails_with_invalid_arguments() {
 
 #[test]
 fn each_page_is_listed_by_what_its_test_shows() {
-    for entry in std::fs::read_dir(root().join("docs")).unwrap() {
-        let name = format!("docs/{}", entry.unwrap().file_name().to_str().unwrap());
+    for name in super::links::pages() {
         let name = name.as_str();
-        if !has_extension(name, "md") || GENERATED.contains(&name) || GUIDES.contains(&name) {
+        if GENERATED.contains(&name) || GUIDES.contains(&name) {
             continue;
         }
         let listed = PAGES.iter().find(|(file, _)| *file == name);

@@ -2,6 +2,8 @@
 
 mod clusters;
 mod commands;
+mod explain;
+mod links;
 mod page;
 mod reference;
 mod restarts;

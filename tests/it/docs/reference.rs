@@ -5,20 +5,23 @@ use fabkube_diagnostics::Code;
 
 #[test]
 fn cli_reference_matches_help() {
-    compare_with_file(&root().join("docs/cli.md"), &fabkube::cli::reference());
+    compare_with_file(
+        &root().join("docs/reference/cli.md"),
+        &fabkube::cli::reference(),
+    );
 }
 
 #[test]
 fn values_reference_matches_embedded_defaults() {
     compare_with_file(
-        &root().join("docs/values.md"),
+        &root().join("docs/reference/values.md"),
         &fabkube::cli::values_reference(),
     );
 }
 
 #[test]
 fn problems_reference_explains_every_code() {
-    let page = std::fs::read_to_string(root().join("docs/problems.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/reference/problems.md")).unwrap();
     let headings: Vec<&str> = page
         .lines()
         .filter_map(|line| line.strip_prefix("## ")?.split(':').next())

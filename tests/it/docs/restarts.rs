@@ -1,4 +1,4 @@
-//! docs/production.md lists the nodes that each setting restarts. This checks that column against
+//! docs/guides/production.md lists the nodes that each setting restarts. This checks that column against
 //! the manifests.
 
 use crate::render::values::{Objects, render, sample};
@@ -90,7 +90,7 @@ const OF_NODES: &str = "nodes with this setting";
 
 #[test]
 fn settings_restart_the_documented_nodes() {
-    let page = read(&root().join("docs/production.md"));
+    let page = read(&root().join("docs/guides/production.md"));
     let rows: BTreeMap<&str, &str> = page.lines().filter_map(row).collect();
     let settings: BTreeSet<&str> = SETTINGS.iter().map(|(setting, _)| *setting).collect();
     assert_eq!(

@@ -1,4 +1,4 @@
-//! Committed manifests and the workflow of docs/ci.md, with real git.
+//! Committed manifests and the workflow of docs/getting-started/ci.md, with real git.
 
 use crate::support::{Project, Ran, program, read, root, write_program};
 use std::process::Command;
@@ -126,9 +126,9 @@ fn age_key(name: &str) -> String {
     read(&root().join("tests/fixtures/age").join(name))
 }
 
-/// Runs the `run` steps of a job in docs/ci.md, until one fails. Returns the last that ran.
+/// Runs the `run` steps of a job in docs/getting-started/ci.md, until one fails. Returns the last that ran.
 fn run_job(clone: &Project, job: &str) -> Ran {
-    let page = read(&root().join("docs/ci.md"));
+    let page = read(&root().join("docs/getting-started/ci.md"));
     let (_, rest) = page.split_once("workflows/fabric.yml\n").unwrap();
     let workflow: fabkube_yaml::Value =
         serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap();

@@ -1,4 +1,4 @@
-//! The list of the files in a saved volume, as docs/backup-format.md defines it. It is text that a
+//! The list of the files in a saved volume, as docs/internals/backup-format.md defines it. It is text that a
 //! shell can read, so that a volume can be recovered without fabkube.
 
 use super::KeyedHash;

@@ -1,6 +1,6 @@
 //! Works on the volumes of nodes: copies them to a store and back, and repairs them.
 //! [`crate::plan`] and `fabkube_reconcile::damage` decide which, and
-//! docs/backup-format.md describes the files in a store.
+//! docs/internals/backup-format.md describes the files in a store.
 //!
 //! `create` orders the steps of a backup, and `outage` continues them after a lost Lease. The data
 //! goes from `copies` through `volume`, which reads with a `shell`, into the `pool` of

@@ -1,4 +1,4 @@
-//! Turns a part into the file that a store keeps, and back, as docs/backup-format.md describes.
+//! Turns a part into the file that a store keeps, and back, as docs/internals/backup-format.md describes.
 //! Only a few parts are in memory at a time.
 
 use super::Error;

@@ -1,4 +1,4 @@
-//! Lets genesis blocks follow the files, until the project pins them (docs/drafts.md).
+//! Lets genesis blocks follow the files, until the project pins them (docs/concepts/drafts.md).
 //!
 //! `render` cannot know whether its output was ever deployed. Keys must therefore never follow the
 //! files, because kubectl overwrites Secrets before a Job can object. But a block reaches the nodes

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the reader of docs/migrate.md does between its commands. Source it in the project's folder.
+# What the reader of docs/guides/migrate.md does between its commands. Source it in the project's folder.
 # The old network runs in the namespace $NS-old, with the state database $DATABASE.
 
 FIXTURE=$(dirname "${BASH_SOURCE[0]}")

@@ -1,0 +1,181 @@
+//! Splits the pages of the docs into sections and settings, and searches them.
+
+/// A heading with its text, or a setting with its comment and its default.
+pub(super) struct Section {
+    /// The argument of `explain` that prints it: `keys`, `keys#renew-certificates`, `peer.storage`,
+    /// or `values#peer` for a top-level setting, whose name alone is a word to search for.
+    pub address: String,
+    /// The heading, or the last key of the setting.
+    title: String,
+    /// The text without subsections or nested settings.
+    own_text: String,
+    /// The whole section, as Markdown.
+    pub text: String,
+}
+
+/// The sections of the page with this name, in order.
+pub(super) fn split(page: &str, markdown: &str) -> Vec<Section> {
+    let lines: Vec<&str> = markdown.lines().collect();
+    if page == "values" {
+        settings(&lines)
+    } else {
+        headings(page, &lines)
+    }
+}
+
+/// The sections whose titles have all words of `query`, or else those whose text has them. Hundreds
+/// of problem codes would hide the guides, so they are only searched last.
+pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Section> {
+    let has_query = |text: &str| query.split_whitespace().all(|word| has_word(text, word));
+    let mut matches = Vec::new();
+    for section in sections {
+        let is_problem = section.address.starts_with("problems#");
+        if has_query(&section.title) {
+            matches.push(((is_problem, Match::Title), section));
+        } else if has_query(&section.own_text) || has_inline_setting(section, query) {
+            matches.push(((is_problem, Match::Text), section));
+        }
+    }
+    let best_rank = matches.iter().map(|(rank, _)| *rank).min();
+    matches
+        .into_iter()
+        .filter(|(rank, _)| Some(*rank) == best_rank)
+        .map(|(_, section)| section)
+        .collect()
+}
+
+/// Where a query was found, the better place first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Match {
+    Title,
+    Text,
+}
+
+/// Whether `path` names a key without a line of its own, as in `requests: {cpu: 100m}`.
+fn has_inline_setting(section: &Section, path: &str) -> bool {
+    path.rsplit_once('.')
+        .is_some_and(|(parent, key)| section.address == parent && has_word(&section.own_text, key))
+}
+
+/// Whether a word of `text`, or a part of a name like `nodeSelector`, begins with `word`. Ignores
+/// case, and the `s` of a plural.
+fn has_word(text: &str, word: &str) -> bool {
+    let word = word.to_ascii_lowercase();
+    // Shorter words with an `s` are abbreviations, such as `ipvs` and `tls`.
+    let stem = word
+        .strip_suffix('s')
+        .filter(|stem| stem.len() > 3)
+        .unwrap_or(&word);
+    text.to_ascii_lowercase()
+        .match_indices(stem)
+        .any(|(start, _)| {
+            let (before, found) = text.split_at(start);
+            !before.ends_with(char::is_alphanumeric)
+                || (before.ends_with(char::is_lowercase) && found.starts_with(char::is_uppercase))
+        })
+}
+
+/// Where a section begins.
+struct Start<'a> {
+    line: usize,
+    /// The level of a heading, or the indentation of a key.
+    depth: usize,
+    title: &'a str,
+}
+
+/// The section that begins with the first of `starts`.
+fn section(address: String, starts: &[Start<'_>], lines: &[&str]) -> Section {
+    let start = &starts[0];
+    let text_until = |next: Option<&Start<'_>>| {
+        let end = next.map_or(lines.len(), |next| next.line);
+        format!("{}\n", lines[start.line..end].join("\n").trim_end())
+    };
+    Section {
+        address,
+        title: start.title.to_owned(),
+        own_text: text_until(starts.get(1)),
+        text: text_until(starts[1..].iter().find(|next| next.depth <= start.depth)),
+    }
+}
+
+fn headings(page: &str, lines: &[&str]) -> Vec<Section> {
+    let mut starts = Vec::new();
+    let mut is_in_code_block = false;
+    for (line, text) in lines.iter().enumerate() {
+        if text.starts_with("```") {
+            is_in_code_block = !is_in_code_block;
+        } else if !is_in_code_block
+            && text.starts_with('#')
+            && let Some((marks, title)) = text.split_once(' ')
+        {
+            starts.push(Start {
+                line,
+                depth: marks.len(),
+                title,
+            });
+        }
+    }
+
+    let mut sections = Vec::new();
+    for (index, start) in starts.iter().enumerate() {
+        let mut anchor = start.title.to_lowercase().replace(' ', "-");
+        anchor.retain(|c| c.is_alphanumeric() || "-_".contains(c));
+        let address = if index == 0 {
+            page.to_owned()
+        } else {
+            format!("{page}#{anchor}")
+        };
+        sections.push(section(address, &starts[index..], lines));
+    }
+    sections
+}
+
+/// The settings in the code block of the reference page. A YAML parser would drop their comments.
+fn settings(page_lines: &[&str]) -> Vec<Section> {
+    let lines = page_lines
+        .split(|line| line.starts_with("```"))
+        .nth(1)
+        .unwrap_or_default();
+    let mut starts = Vec::new();
+    let mut comment_start = 0;
+    for (line, text) in lines.iter().enumerate() {
+        let content = text.trim_start();
+        let key = setting_key(content);
+        if let Some(title) = key {
+            starts.push(Start {
+                line: comment_start,
+                depth: text.len() - content.len(),
+                title,
+            });
+        }
+        if key.is_some() || !content.starts_with('#') {
+            comment_start = line + 1;
+        }
+    }
+
+    let mut sections = Vec::new();
+    let mut keys = Vec::new();
+    for (index, start) in starts.iter().enumerate() {
+        keys.truncate(start.depth / 2);
+        keys.push(start.title);
+        let path = keys.join(".");
+        let address = if start.depth == 0 {
+            format!("values#{path}")
+        } else {
+            path.clone()
+        };
+        let mut setting = section(address, &starts[index..], lines);
+        setting.text = format!("`{path}` in values.yaml:\n\n```yaml\n{}```\n", setting.text);
+        sections.push(setting);
+    }
+    sections
+}
+
+/// The key in a line such as `size: 10Gi`. A setting without a default is a comment with one word
+/// as its value: `# tolerations: []`.
+fn setting_key(line: &str) -> Option<&str> {
+    let (key, value) = line.trim_start_matches("# ").split_once(':')?;
+    let is_key = key.starts_with(char::is_lowercase) && key.chars().all(char::is_alphanumeric);
+    let is_prose = line.starts_with('#') && value.split_whitespace().count() != 1;
+    (is_key && !is_prose).then_some(key)
+}

@@ -1,0 +1,66 @@
+//! `fabkube explain` prints and searches the docs.
+
+use crate::support::Project;
+use fabkube_diagnostics::Code;
+
+#[test]
+fn a_guide_is_printed_without_comments() {
+    let said = Project::empty().stdout("explain channels");
+    assert_lacks!(said, "<!--");
+    assert_lacks!(said, "-->");
+    assert_contains!(said, "current.block");
+}
+
+#[test]
+fn every_code_is_explained() {
+    let project = Project::empty();
+    let listing = project.stdout("explain");
+    assert_eq!(listing.matches(" FK").count(), Code::ALL.len());
+    for code in Code::ALL.iter().step_by(9) {
+        let one = project
+            .run(&["explain", &code.to_string().to_lowercase()])
+            .ok()
+            .stdout;
+        let (heading, text) = one.split_once("\n\n").unwrap();
+        assert!(heading.starts_with(&code.to_string()), "{one}");
+        assert!(text.ends_with(".\n") && !text.contains("## FK"), "{one}");
+    }
+}
+
+#[test]
+fn one_match_is_printed_with_nothing_of_its_neighbors() {
+    let project = Project::empty();
+    for (topic, inside, outside) in [
+        ("drain machines", "kubectl drain", "CLI pod"),
+        (
+            "../guides/production.md#drain-a-machine",
+            "kubectl drain",
+            "CLI pod",
+        ),
+        ("clusterdomain", "# The DNS domain", "TLS"),
+        ("kafka.tolerations", "# tolerations: []", "nodeSelector"),
+        ("kafka.resources.requests.cpu", "cpu: 100m", "storage"),
+    ] {
+        let said = project.stdout(&format!("explain {topic}"));
+        assert_contains!(said, inside);
+        assert_lacks!(said, outside);
+    }
+    assert_contains!(
+        project.refusal("explain tutoriall"),
+        "did you mean `tutorial`"
+    );
+}
+
+#[test]
+fn several_matches_are_listed_with_commands_that_print_one_each() {
+    let project = Project::empty();
+    let list = project.stdout("explain namespace");
+    assert_contains!(list, "production#one-namespace-per-organization");
+    assert_contains!(list, "values#namespaces");
+    for command in list.lines().skip(1) {
+        assert_lacks!(
+            project.stdout(command.trim_start_matches("  fabkube ")),
+            "Several sections"
+        );
+    }
+}
