@@ -3,7 +3,7 @@
 # other setting to its default. `key:` without a value changes nothing.
 #
 # The most specific value wins: `defaults`, then `peer` or `orderer`, then `orgs.<Domain>`, then `orgs.<Domain>.nodes.<Hostname>`.
-# Maps are merged key by key; a list replaces the more general list (`fabkube explain settings`).
+# Maps are merged key by key; a list replaces the more general list, but `patches` and `extraEnv` add up (`fabkube explain settings`).
 #
 # A setting without a comment works as explained under `peer` or `defaults`. "Empty" means `""`.
 
@@ -162,7 +162,7 @@ peer:
       # Its `host:port` (UDP). Metric names start with the node's name.
       address: ""
   # The database for the world state: `couchdb` (in the peer's pod), `leveldb` (embedded in the peer, no rich queries) or `external`
-  # (your own CouchDB, see `couchdb.external`). To change it for a running peer, see `fabkube explain settings`.
+  # (your own CouchDB, see `couchdb.external`). To change it for a running peer, see `fabkube explain peers`.
   stateDatabase: couchdb
   # How `fabkube apply` joins a new or empty peer to a channel. `genesis`: it fetches all blocks. `snapshot`: it copies the state of another
   # peer of its organization, if there is one, and has no older blocks (Fabric 2.3 or later).
@@ -315,7 +315,7 @@ couchdb:
     # The name of your Secret with the keys `username` and `password` (type kubernetes.io/basic-auth), in the peer's namespace.
     existingSecret: ""
 
-# Kafka, for channels that are ordered by Kafka (Fabric up to 2.5). The brokers' names come from configtx.yaml (`fabkube explain versions`).
+# Kafka, for channels that are ordered by Kafka (Fabric up to 2.5). The brokers' names come from configtx.yaml (`fabkube explain kafka`).
 kafka:
   # `true`: deploy Kafka and ZooKeeper. `false`: someone else runs the brokers in configtx.yaml.
   create: true

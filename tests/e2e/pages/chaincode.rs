@@ -93,7 +93,7 @@ fn clients(project: &mut Project) {
         save key .shop/keystore/priv_sk"#);
     assert!(project.accepts(".shop"));
 
-    project.follow(&page.section("Older SDKs"));
+    project.follow(&page.section("Connection profiles for older SDKs"));
     assert!(project.json("cat connection.json")["peers"].is_object());
 }
 

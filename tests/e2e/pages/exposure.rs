@@ -41,6 +41,8 @@ fn security(project: &mut Project) {
     project.follow(&page.section("Pod Security"));
     project.follow(&page.section("Mutual TLS"));
     project.follow([&policies]);
+    project.follow(&page.section("Allow egress in a namespace that denies it"));
+    project.follow(&page.section("Allow the tunnels of Linkerd and Istio ambient"));
     project.sh(PIPE);
     project.check();
     let query = "peer channel getinfo -c mychannel";

@@ -13,7 +13,7 @@ pub fn long_settings_and_troubleshoot() {
 
 fn settings(project: &mut Project) {
     let mut page = Page::open("settings");
-    project.procedure(&page.section("Configure nodes"));
+    project.procedure(&page.section("Set CPU and memory: resource requests and limits"));
     let limit = "kubectl -n $NS get pod org1-peer0-0 -o jsonpath={..limits.memory} | grep 4Gi";
     project.sh(limit);
 

@@ -357,7 +357,7 @@ fn growth_is_reported_and_keeps_existing_files() {
     for line in [
         "warning[FK0105]: `Users` of an ordering org has no effect",
         indoc! {"
-            note[FK0343]: found 1 folder of unknown orgs, nodes or users
+            note[FK0343]: your files no longer have `org12.example.com`, but the keys are still valid
               --> crypto-config/peerOrganizations/org12.example.com
         "},
         "generated crypto-config/peerOrganizations/org1.example.com/peers/peer8.org1.example.com\n",

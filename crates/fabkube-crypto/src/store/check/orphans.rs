@@ -3,7 +3,7 @@
 
 use crate::store::layout;
 use crate::x509::profile::Member;
-use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_network::{Network, Org, OrgKind};
 use fabkube_project::store::Store;
@@ -31,17 +31,18 @@ pub fn note_orphaned_folders(
         return Ok(());
     }
 
+    let names = orphans
+        .iter()
+        .map(|dir| format!("`{}`", dir.file_name().unwrap_or_default().display()));
     let message = format!(
-        "found {} of unknown orgs, nodes or users",
-        count(orphans.len(), "folder")
+        "your files no longer have {}, but the keys are still valid",
+        list_at_most(3, names)
     );
     let places = orphans.iter().map(|dir| store.place(dir));
     let problem = Problem::new(Code::OrphanedKeys, message).at_places(places);
     problems.push(problem.help(advice!(
-        "their keys stay valid until you run {}, or {} if the network has never run; if you \
-         have forgotten a `-f` or `--set`, add it instead",
-        command::fabkube("crypto revoke NAME"),
-        command::fabkube("render --new-network")
+        "if the network has run with them, run {}",
+        command::fabkube("crypto revoke NAME")
     )));
     Ok(())
 }

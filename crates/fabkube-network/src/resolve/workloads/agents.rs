@@ -159,8 +159,8 @@ fn check_scheduling_constraints(cx: &Context<'_>, orgs: &[Org], component: &str)
             .find_ignored_scheduling_constraint(&org_domains, component)
         {
             let message = format!(
-                "one pod has the administrators' keys of all orgs in `{namespace}`, and can run on \
-                 other machines than these"
+                "this choice of machines does not apply to the pod that mounts the administrators' keys \
+                 of all orgs in `{namespace}`"
             );
             let help = format!(
                 "choose its machines with `{component}.nodeSelector`; a new network can instead give \
