@@ -178,7 +178,6 @@ pub fn is_non_empty(value: &Spanned<String>) -> bool {
 }
 
 /// The text of an optional key; `None` if the key is absent or empty.
-#[expect(clippy::ref_option, reason = "callers pass fields")]
 pub fn non_empty_text(value: &Option<Spanned<String>>) -> Option<&Spanned<String>> {
     value.as_ref().filter(|value| is_non_empty(value))
 }
