@@ -25,8 +25,8 @@ check_owner() {
     if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
     stop_for_other_network "the volume $foreign has the ledgers"
   fi
-  [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if \`fabkube render\` has \
-replaced that block, copy it back with \`cp $copy channel-artifacts/\` in the folder of fabkube.lock, and \
+  [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if replacedBlocks in \
+fabkube.lock lists it, commit your files, run \`cp $copy channel-artifacts/\` in the folder of fabkube.lock, and \
 deploy again; to change the running network, run \`fabkube apply\` with the newest files; $start_again"
   [[ -z $doubtful ]] || stop "the volume $doubtful has other genesis blocks than your files, maybe of another \
 network (FK0920): run \`fabkube apply\`, which compares the ledgers; $start_again"

@@ -80,12 +80,14 @@ pub fn long_a_running_draft_is_taken_back() {
             network.green();
         }
     }
-    network.sh("cp ../first.lock fabkube.lock");
+    network
+        .sh("cp ../first.lock fabkube.lock; kubectl -n $NS delete sts,pvc -l app=orderer-orderer1");
 
     // A backup and its restore use the running block, although the files have another.
     network.files.capability = "V2_5";
     network.write();
-    network.sh("fabkube render; cp fabkube.lock ../draft.lock; fabkube backup create one; fabkube backup restore one --yes");
+    network.sh("fabkube render >/dev/null; cp fabkube.lock ../draft.lock
+        fabkube backup create one; fabkube backup restore one --yes");
     assert!(network.red().contains("FK0920"));
 
     // Neither a reverted pin nor lost marks let another block in.

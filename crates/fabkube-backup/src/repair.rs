@@ -2,8 +2,10 @@
 //! cure was enough.
 
 use crate::transfer::{BackupStore, Error, RepairOutcome, VolumeRun};
+use fabkube_deploy::Message;
 use fabkube_deploy::{CommandState, DeployTarget, Question, UserInterface, run_until};
 use fabkube_diagnostics::Code;
+use fabkube_diagnostics::{advice, command};
 use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::Step;
@@ -115,6 +117,12 @@ async fn repair_until_healthy(
         "the network `{}` shows no damage, and equals your files",
         input.desired.name
     ));
+    if !target.options.running_blocks.is_empty() {
+        user.show(Message::Advice(&advice!(
+            "next: {} takes back the genesis blocks that the network runs with",
+            command::apply()
+        )));
+    }
     Ok(RepairEnding::Healthy)
 }
 

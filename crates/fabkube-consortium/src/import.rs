@@ -476,6 +476,7 @@ fn genesis_lock_entry(
         has_unchecked_rights: !is_trusted && !were_rights_checked,
         block_hash,
         is_draft: false,
+        pending_hash: None,
     }
 }
 

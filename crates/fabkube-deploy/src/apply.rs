@@ -22,8 +22,7 @@ pub async fn plan(
     user: &impl UserInterface,
 ) -> Result<Plan, Error> {
     target.adopt_cluster_ca_stages().await?;
-    target.adopt_running_blocks().await?;
-    target.check_running_blocks_can_be_saved()?;
+    target.take_back_running_blocks().await?;
     for proposal in received_proposals {
         let observed = target.observe_own_network().await?;
         let handler = ProposalHandler::new(&target.live, &target.apply_inputs, &observed);
@@ -73,8 +72,7 @@ struct ApplyRun<'a, U> {
 impl<U: UserInterface> ApplyRun<'_, U> {
     async fn run(&mut self, received_proposals: Vec<SignableUpdate>) -> Result<(), Error> {
         self.target.adopt_cluster_ca_stages().await?;
-        self.target.adopt_running_blocks().await?;
-        self.target.check_running_blocks_can_be_saved()?;
+        self.target.take_back_running_blocks().await?;
         self.target.suggest_pinning_kube_context(self.user).await;
         for proposal in received_proposals {
             self.review_and_sign(proposal).await?;

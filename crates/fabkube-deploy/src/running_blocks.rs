@@ -1,7 +1,9 @@
 //! Builds with the genesis blocks that the running network has, if `render` has replaced them.
 
 use crate::controller::NetworkClient;
-use crate::{DeployTarget, Error, discarding_warnings, prepare_despite_faults};
+use crate::{
+    DeployOptions, DeployTarget, Error, discarding_warnings, prepare, prepare_despite_faults,
+};
 use fabkube_channel::KeptBlock;
 use fabkube_diagnostics::{Code, Problem, command};
 use fabkube_reconcile::PlanInput;
@@ -28,13 +30,7 @@ impl NetworkClient {
 impl DeployTarget {
     /// Rebuilds the target in memory with the kept blocks that the cluster has, if there are any.
     pub async fn adopt_running_blocks(&mut self) -> Result<(), Error> {
-        let running_blocks = self
-            .live
-            .running_kept_blocks(&self.input, &self.kept_blocks)
-            .await?;
-        if !running_blocks.is_empty() {
-            let mut options = self.options.clone();
-            options.running_blocks = running_blocks;
+        if let Some(options) = self.options_with_running_blocks().await? {
             let prepared = discarding_warnings(|problems| {
                 prepare_despite_faults(self.network.clone(), options, problems)
             })?;
@@ -43,23 +39,45 @@ impl DeployTarget {
         Ok(())
     }
 
-    /// Fails if the project has to take a running block back, but must not change (`--frozen`).
-    pub(crate) fn check_running_blocks_can_be_saved(&self) -> Result<(), Problem> {
-        let options = &self.options;
-        if options.is_frozen
-            && let Some(block) = options.running_blocks.first()
-        {
-            let message = format!(
-                "`{}` runs with a genesis block that your project has replaced",
-                block.content.channel
-            );
-            let help = format!(
-                "copy it back with `cp {} {}`, and commit that; or leave out `--frozen`",
-                command::shell_quoted_path(block.path.display()),
-                command::shell_quoted_path(options.project.blocks_dir().display())
-            );
-            return Err(Problem::new(Code::OtherNetwork, message).help(help));
+    /// Like [`Self::adopt_running_blocks`], for a run that saves and deploys the result. Fails if the
+    /// files have errors with these blocks, or if the project must not change.
+    pub(crate) async fn take_back_running_blocks(&mut self) -> Result<(), Error> {
+        if let Some(options) = self.options_with_running_blocks().await? {
+            check_blocks_can_be_saved(&options)?;
+            let prepared = discarding_warnings(|problems| prepare(options, problems))?;
+            *self = Self::new(prepared, self.live.cluster.clone());
         }
         Ok(())
     }
+
+    /// The options for a build with the running blocks; `None` if the target has these already.
+    async fn options_with_running_blocks(&self) -> Result<Option<DeployOptions>, Error> {
+        let running_blocks = self
+            .live
+            .running_kept_blocks(&self.input, &self.kept_blocks)
+            .await?;
+        Ok((!running_blocks.is_empty()).then(|| DeployOptions {
+            running_blocks,
+            ..self.options.clone()
+        }))
+    }
+}
+
+/// Fails if the project has to take a running block back, but must not change (`--frozen`).
+fn check_blocks_can_be_saved(options: &DeployOptions) -> Result<(), Problem> {
+    if options.is_frozen
+        && let Some(block) = options.running_blocks.first()
+    {
+        let message = format!(
+            "`{}` runs with a genesis block that your project has replaced",
+            block.content.channel
+        );
+        let help = format!(
+            "copy it back with `cp {} {}`, and commit that; or leave out `--frozen`",
+            command::shell_quoted_path(block.path.display()),
+            command::shell_quoted_path(options.project.blocks_dir().display())
+        );
+        return Err(Problem::new(Code::OtherNetwork, message).help(help));
+    }
+    Ok(())
 }

@@ -62,6 +62,10 @@ fn a_draft_stays_while_it_fits_and_comes_back_after_an_undo() {
 
     project.replace("configtx.yaml", "1s", "1h");
     assert_contains!(project.refusal("render --frozen"), "no longer fits");
+    assert_contains!(
+        project.stderr("render --frozen --secrets omit"),
+        "warning[FK1079]"
+    );
 
     Files::bft().write(project.path(), "p");
     assert_contains!(project.stdout("check"), "FK1110");
@@ -80,7 +84,6 @@ fn a_draft_stays_while_it_fits_and_comes_back_after_an_undo() {
 fn commands_that_rely_on_a_block_pin_it() {
     let original = draft();
     for command in [
-        "channel genesis",
         "export --same-cluster",
         "render --secrets omit",
         "render --set jobs.enabled=false",
@@ -88,10 +91,11 @@ fn commands_that_rely_on_a_block_pin_it() {
     ] {
         let project = Project::copy_of(original.path());
         project.ok(command);
+        let block = project.bytes(BLOCK);
         rename_orderer(&project);
         assert_contains!(project.stdout("check"), "note[FK1079]");
         project.ok("render");
-        assert!(project.bytes(BLOCK) == original.bytes(BLOCK), "{command}");
+        assert!(project.bytes(BLOCK) == block, "{command}");
     }
 }
 
@@ -219,6 +223,8 @@ fn a_render_that_is_killed_at_any_write_loses_no_block_with_strace() {
                 .unwrap();
             kills += usize::from(!output.status.success());
             project.ok("render");
+            assert_contains!(project.read("fabkube.lock"), "draft: true");
+            assert!(project.bytes(BLOCK) != block, "{call} {number}");
             let blocks = project.tree("channel-artifacts");
             assert!(
                 blocks.values().any(|bytes| *bytes == block),

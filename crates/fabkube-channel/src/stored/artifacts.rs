@@ -53,6 +53,7 @@ impl Artifacts {
             let new_entry = ChannelLock {
                 block_hash: block.sha256.clone(),
                 is_draft: true,
+                pending_hash: None,
                 has_unchecked_rights: false,
             };
             lock.channels

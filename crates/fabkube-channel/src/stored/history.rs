@@ -89,12 +89,11 @@ impl StoredChannels {
         for (channel, genesis) in network.channels_with_block().zip(&self.genesis_per_channel) {
             let Some(genesis) = genesis else { continue };
             let hash = sha256(&genesis.bytes);
-            if lock
-                .channels
-                .get(&channel.name)
-                .is_none_or(|entry| entry.block_hash != hash)
-            {
-                lock.switch_block(&channel.name, &hash);
+            let is_expected = lock.channels.get_mut(&channel.name).is_some_and(|entry| {
+                entry.pending_hash.take().as_ref() == Some(&hash) || entry.block_hash == hash
+            });
+            lock.switch_block(&channel.name, &hash);
+            if !is_expected {
                 lock.pin_blocks();
             }
         }

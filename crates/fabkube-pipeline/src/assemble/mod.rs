@@ -205,9 +205,14 @@ impl Build {
             }
         }
 
+        let reason = if generated.stores.new_lock.has_drafts() {
+            "to follow your files"
+        } else {
+            "by the pinned one"
+        };
         for (channel, kept_path) in &generated.stores.additions.replaced_blocks {
             let message = format!(
-                "`render` replaces the genesis block of `{channel}` to follow your files, and keeps \
+                "`render` replaces the genesis block of `{channel}` {reason}, and keeps \
                  the old one as `{}`",
                 kept_path.display()
             );

@@ -28,7 +28,9 @@ pub fn generate_blocks(options: BuildOptions<'_>, problems: &mut Problems) -> Re
     for faults in faults_by_channel.into_values() {
         problems.extend(faults.problems);
     }
-    stores.new_lock.pin_blocks();
+    if stores.new_lock.channels != stores.old_lock.channels {
+        stores.new_lock.pin_blocks();
+    }
     stores.save(problems)
 }
 

@@ -56,8 +56,10 @@ impl Drafts<'_> {
             .channels
             .iter()
             .any(|channel| fabkube_channel::first_external_participant(channel).is_some());
-        if self.options.drafts == DraftPolicy::Pin || lock.is_pinned() || is_shared || !runs_scripts
-        {
+        // A frozen run saves no pin, so it still has to warn of a draft that does not fit.
+        let command_pins =
+            self.options.drafts == DraftPolicy::Pin && self.options.mode != BuildMode::Frozen;
+        if command_pins || lock.is_pinned() || is_shared || !runs_scripts {
             lock.pin_blocks();
         } else if !lock.channels.is_empty() {
             let namespaces: BTreeSet<_> =
@@ -77,18 +79,18 @@ impl Drafts<'_> {
     }
 
     /// Replaces each draft with which the Job could not deploy the files: by the newest kept block
-    /// with which it could, or else by a new one. Updates `stored`. Fails for edits that would harm
+    /// with which it could, or else by a new one. Updates `stored_channels`. Fails for edits that would harm
     /// a network that runs with the outgoing block, and if the run must not write.
     pub(super) fn replace_outdated(
         &self,
         material: &Material,
-        stored: &mut StoredChannels,
+        stored_channels: &mut StoredChannels,
         stores: &mut Stores,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
         let network = self.network;
         let encoding = EncodingInput::new(network, material.public(), AddressForm::Deployed);
-        let outdated = self.find_outdated(material, stored, problems)?;
+        let outdated = self.find_outdated(material, stored_channels, problems)?;
 
         // An undo comes first, because the checks of the outgoing block do not apply to it.
         for (channel, kept_block) in &outdated {
@@ -97,11 +99,11 @@ impl Drafts<'_> {
             }
         }
         if outdated.iter().any(|(_, kept_block)| kept_block.is_some()) {
-            *stored = stores.read_channels(network, problems)?;
+            *stored_channels = stores.read_channels(network, problems)?;
         }
         fabkube_channel::check_migration(
             network,
-            stored,
+            stored_channels,
             &stores.blocks,
             &stores.new_lock,
             problems,
@@ -112,7 +114,7 @@ impl Drafts<'_> {
 
         for (channel, kept_block) in &outdated {
             if kept_block.is_none() {
-                stored.check_block(channel, encoding, problems);
+                stored_channels.check_block(channel, encoding, problems);
                 let new_block = fabkube_channel::genesis_block(channel, encoding, problems)?;
                 replace(channel, &new_block, stores)?;
             }
@@ -126,7 +128,7 @@ impl Drafts<'_> {
             );
             return Err(Stop::Reported);
         }
-        *stored = stores.read_channels(network, problems)?;
+        *stored_channels = stores.read_channels(network, problems)?;
         Ok(())
     }
 

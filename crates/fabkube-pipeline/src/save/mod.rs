@@ -294,12 +294,17 @@ impl Stores {
         lock.node_ports.clone_from(&self.new_lock.node_ports);
         lock.replaced_blocks
             .clone_from(&self.new_lock.replaced_blocks);
-        lock.channels.retain(|name, old_entry| {
-            self.new_lock
-                .channels
-                .get(name)
-                .is_some_and(|new_entry| new_entry.block_hash == old_entry.block_hash)
-        });
+        lock.channels
+            .retain(|name, entry| match self.new_lock.channels.get(name) {
+                Some(new_entry) if new_entry.block_hash == entry.block_hash => true,
+                // Without an entry, the next run would take the draft for a supplied block, and pin it.
+                Some(new_entry) if new_entry.is_draft => {
+                    entry.pending_hash = Some(new_entry.block_hash.clone());
+                    lock.replaced_blocks.push(new_entry.block_hash.clone());
+                    true
+                }
+                _ => false,
+            });
         lock
     }
 }

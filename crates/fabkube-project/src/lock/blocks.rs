@@ -15,6 +15,9 @@ pub struct ChannelLock {
     /// Whether `render` has generated the block, and no command has pinned it since.
     #[serde(rename = "draft", skip_serializing_if = "std::ops::Not::not")]
     pub is_draft: bool,
+    /// The hash of the draft that a run is about to write. Only a killed run leaves it in the file.
+    #[serde(rename = "pending", skip_serializing_if = "Option::is_none")]
+    pub pending_hash: Option<String>,
     /// Whether the block was imported, and still has to be compared with configtx.yaml.
     #[serde(rename = "unchecked", skip_serializing_if = "std::ops::Not::not")]
     pub has_unchecked_rights: bool,

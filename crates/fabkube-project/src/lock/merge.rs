@@ -277,10 +277,19 @@ impl Merge {
             .iter()
             .map(|value| self.describe_value(path, value))
             .collect();
-        let message = format!(
+        let mut message = format!(
             "merge conflict: {disagreement}: {}",
             value_descriptions.join(" and ")
         );
+        if let ["channels", channel, "block"] = path {
+            match self.pinned_blocks(channel)[..] {
+                [] => message += "; if neither draft is deployed, keep either",
+                [block] => {
+                    message += &format!("; only {} is pinned", self.describe_value(path, block))
+                }
+                _ => {}
+            }
+        }
         Problem::new(Code::MergeSidesDisagree, message)
             .at(&self.place)
             .help(advice!(

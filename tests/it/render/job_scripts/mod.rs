@@ -59,7 +59,7 @@ impl Job {
     /// Its files are in the record.
     fn deployed() -> Self {
         let job = Self::new();
-        job.0.ok("channel genesis");
+        job.0.replace("fabkube.lock", "draft: true", "");
         job.run(CARRY_OUT).ok();
         job
     }
