@@ -1,11 +1,11 @@
 //! How templates write values, and their own functions, filters and tests.
 
-use crate::engine::expressions::{Expressions, ParseError};
+use crate::engine::expressions::{Expressions, ParseError, scalar_text};
 use crate::overlay::overlay;
 use crate::{Template, Templates};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_network::EnvVar;
-use minijinja::value::Value;
+use minijinja::value::{Kwargs, Rest, Value};
 use minijinja::{Error, ErrorKind, Output, State};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -38,6 +38,25 @@ fn to_data(state: &State, value: &Value) -> Result<fabkube_yaml::Value, Error> {
         .map_err(invalid_operation)
 }
 
+fn to_text(state: &State, value: &Value) -> Result<String, Error> {
+    scalar_text(&to_data(state, value)?).map_err(invalid_operation)
+}
+
+/// Gives a filter of Jinja the values of a captured block, where its tokens would lead to a wrong
+/// result without an error.
+pub(crate) fn with_values(
+    filter: Value,
+) -> impl Fn(&mut State, Rest<Value>) -> Result<Value, Error> {
+    move |state, Rest(mut arguments)| {
+        for argument in &mut arguments {
+            if argument.as_str().is_some() {
+                *argument = to_text(state, argument)?.into();
+            }
+        }
+        filter.call(state, &arguments)
+    }
+}
+
 /// `value | string`: a value as text. A captured block gets its values, so that any filter can
 /// follow.
 pub(crate) fn string(state: &State, value: &Value) -> Result<String, Error> {
@@ -49,14 +68,18 @@ pub(crate) fn string(state: &State, value: &Value) -> Result<String, Error> {
 
 /// `value | tojson`: JSON inside text, with line breaks if an `indent` is given. As a whole unquoted
 /// value, it is the value itself, as YAML would read that JSON.
+#[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
 pub(crate) fn tojson(
     state: &mut State,
     value: &Value,
-    indent: Option<&Value>,
+    indent: Option<Value>,
+    options: Kwargs,
 ) -> Result<Value, Error> {
+    let indent = indent.or(options.get("indent")?);
+    options.assert_all_used()?;
     let data = to_data(state, value)?;
     let json = serde_json::json!(data);
-    let text = if indent.is_some() {
+    let text = if indent.is_some_and(|indent| indent.is_true()) {
         format!("{json:#}")
     } else {
         json.to_string()
@@ -78,12 +101,12 @@ pub(crate) fn sha256(state: &State, text: &str) -> Result<String, Error> {
 
 /// `text | b64encode`: a text in standard base64.
 pub(crate) fn b64encode(state: &State, text: &Value) -> Result<String, Error> {
-    Ok(BASE64_STANDARD.encode(string(state, text)?))
+    Ok(BASE64_STANDARD.encode(to_text(state, text)?))
 }
 
 /// `text | literal`: escapes `$` for a container's `env`, `command` or `args`.
 pub(crate) fn literal(state: &State, text: &Value) -> Result<String, Error> {
-    Ok(EnvVar::escape(&string(state, text)?))
+    Ok(EnvVar::escape(&to_text(state, text)?))
 }
 
 /// Creates the template function and filter `script(name)`, which returns the text of a script

@@ -57,10 +57,11 @@ fn a_patch_keeps_the_order_of_init_containers() {
         "peer: {extraInitContainers: [{name: prepare, image: 'busybox:1'}]}
 patches:
 - target: {kind: StatefulSet, name: org1-peer0}
-  patch: {spec: {template: {spec: {initContainers: [{name: couchdb, workingDir: /}]}}}}",
+  patch: {spec: {template: {spec: {initContainers: [{name: couchdb, workingDir: /}, {name: b, image: 'b:2'}]}}}}",
     );
     let peer = project.stdout(PEER);
     assert!(peer.find("busybox:1").unwrap() < peer.find("couchdb:3").unwrap());
+    assert!(peer.find("couchdb:3").unwrap() < peer.find("b:2").unwrap());
 }
 
 #[test]
@@ -108,4 +109,21 @@ fn a_new_kafka_project_renders_its_brokers() {
     let project = Project::empty();
     project.ok("init . --consensus Kafka");
     assert_contains!(project.stdout("render"), "kafka/statefulset");
+}
+
+#[test]
+fn filters_see_the_values_of_a_captured_block() {
+    let project = Project::sample_with_stores();
+    project.write(
+        "templates/org/own.yaml.j2",
+        "{% set name %}{{ org.name }}{% endset %}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ name | replace('org', 'own') }}-{{ name | length }}
+data:
+  list: '{{ [7] | tojson(indent=2) }}'
+",
+    );
+    assert_contains!(project.stdout("render -s ConfigMap/own1-4"), "  7");
 }

@@ -39,19 +39,19 @@ impl ValueType {
     }
 
     /// Whether Fabric reads a text as it is meant (Go's `time.ParseDuration`, `strconv.ParseInt` and
-    /// `strconv.ParseBool`). An empty text leaves the default.
+    /// `strconv.ParseBool`).
     pub(crate) fn accepts(self, text: &str) -> bool {
-        text.is_empty()
-            || match self {
-                Self::Duration => parse_go_duration(text).is_ok(),
-                Self::Integer => match text.strip_prefix("0x") {
-                    Some(digits) => i64::from_str_radix(digits, 16).is_ok(),
-                    None => text.replace('_', "").parse::<i64>().is_ok(),
-                },
-                Self::Boolean => "1 t T true True TRUE 0 f F false False FALSE"
-                    .split(' ')
-                    .any(|word| word == text),
-            }
+        match self {
+            Self::Duration => parse_go_duration(text)
+                .is_ok_and(|nanoseconds| nanoseconds == 0 || text.ends_with(['s', 'm', 'h'])),
+            Self::Integer => match text.strip_prefix("0x") {
+                Some(digits) => i64::from_str_radix(digits, 16).is_ok(),
+                None => text.replace('_', "").parse::<i64>().is_ok(),
+            },
+            Self::Boolean => "1 t T true True TRUE 0 f F false False FALSE"
+                .split(' ')
+                .any(|word| word == text),
+        }
     }
 
     /// The problem of a setting or a variable with a value of another type. It omits that value.
@@ -119,8 +119,9 @@ pub(crate) fn variable_problem(
         return Some(Problem::new(Code::UnknownFabricVariable, message).help(help));
     }
 
-    // Kubernetes replaces `$(NAME)`, so such a value is not known yet.
-    let literal = value.filter(|text| !text.contains("$("))?;
+    // Kubernetes replaces `$(NAME)`, so such a value is not known yet. An empty variable leaves
+    // the default.
+    let literal = value.filter(|text| !text.is_empty() && !text.contains("$("))?;
     let value_type = keys.value_type(&path)?;
     (!value_type.accepts(literal)).then(|| value_type.problem(name))
 }

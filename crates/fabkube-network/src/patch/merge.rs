@@ -141,6 +141,8 @@ impl Merger {
         // a variable can refer to earlier ones, and kubectl takes the first container by default.
         let is_order_significant = matches!(field, "containers" | "env" | "initContainers");
         let mut leading_items = Vec::new();
+        // In such a list, a new item follows the previous item of the patch.
+        let mut next_index = 0;
         for patch_item in patch_items {
             if patch_item[merge_key].is_null() {
                 return Err(format!("each item of `{field}` needs a `{merge_key}`"));
@@ -156,6 +158,14 @@ impl Merger {
                 Some(index) => {
                     let old_item = std::mem::take(&mut old_items[index]);
                     old_items[index] = self.merge_value(old_item, patch_item, field)?;
+                    next_index = next_index.max(index + 1);
+                }
+                None if is_order_significant => {
+                    old_items.insert(
+                        next_index,
+                        self.merge_value(Value::Null, patch_item, field)?,
+                    );
+                    next_index += 1;
                 }
                 None => leading_items.push(self.merge_value(Value::Null, patch_item, field)?),
             }

@@ -33,7 +33,7 @@ fn add_inherited_items(base: &YamlNode, overrides: &mut YamlNode) {
             // The keys in these maps are not fabkube's, whatever they are called.
             ("custom" | "config", _) => {}
             ("patches", YamlContent::Sequence(patches)) => {
-                *patches = [inherited.items(), patches].concat()
+                *patches = [inherited.items(), patches].concat();
             }
             ("extraEnv", YamlContent::Sequence(variables)) => {
                 *variables = merge_by_name(inherited.items(), std::mem::take(variables));

@@ -154,7 +154,7 @@ impl Expressions {
         let here = |reason| (String::new(), reason);
         match value {
             Value::String(text) if text.contains(&*NONCE) => {
-                *value = convert(text).map_err(here)?
+                *value = convert(text).map_err(here)?;
             }
             Value::Sequence(items) => {
                 for (index, item) in items.iter_mut().enumerate() {
@@ -201,7 +201,8 @@ impl Expression {
     }
 }
 
-fn scalar_text(value: &Value) -> Result<String, String> {
+/// A string, a number or a boolean as text. Fails for any other value.
+pub(crate) fn scalar_text(value: &Value) -> Result<String, String> {
     let kind = match value {
         Value::String(text) => return Ok(text.clone()),
         Value::Number(number) => return Ok(number.to_string()),

@@ -57,6 +57,22 @@ impl<'a> Engine<'a> {
         environment.add_filter("b64encode", filters::b64encode);
         environment.add_filter("string", filters::string);
         environment.add_filter("tojson", filters::tojson);
+        for (name, filter) in [
+            (
+                "length",
+                minijinja::Value::from_function(minijinja::filters::length),
+            ),
+            (
+                "replace",
+                minijinja::Value::from_function(minijinja::filters::replace),
+            ),
+            (
+                "split",
+                minijinja::Value::from_function(minijinja::filters::split),
+            ),
+        ] {
+            environment.add_filter(name, filters::with_values(filter));
+        }
 
         let loader_templates = templates.clone();
         // A plain manifest may be a Secret that git ignores, so no template can include one.
