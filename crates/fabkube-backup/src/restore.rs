@@ -74,18 +74,7 @@ impl BackupSession {
                 .into());
         }
 
-        let missing_workloads: BTreeSet<_> = input
-            .scope()
-            .stateful_sets()
-            .map(|stateful_set| &stateful_set.key)
-            .filter(|key| !observed.workloads.contains_key(*key))
-            .collect();
-        let forbidden_reason = missing_workloads
-            .iter()
-            .find_map(|key| observed.forbidden_namespaces.get(&key.namespace));
-        if let Some(reason) = forbidden_reason {
-            return Err(fabkube_kubernetes::Error::Forbidden(reason.clone()).into());
-        }
+        let missing_workloads = missing_stateful_sets(input, &observed)?;
         let deploys_missing_workloads =
             !missing_workloads.is_empty() && matches!(applied_by, AppliedBy::Fabkube);
         if deploys_missing_workloads {
@@ -212,13 +201,13 @@ fn needs_other_version(
         let Some((tag, desired_tag)) = names::image_tag(&workload.image).zip(desired_tag) else {
             continue;
         };
-        if !is_other_version(tag, desired_tag) {
+        if tag == desired_tag {
             continue;
         }
 
         match applied_by {
             AppliedBy::Fabkube => return Ok(true),
-            AppliedBy::OtherTool if workload.is_node => {
+            AppliedBy::OtherTool if workload.is_node && is_other_version(tag, desired_tag) => {
                 let message = format!(
                     "`{}` is deployed with Fabric {tag}, but your files have {desired_tag}",
                     desired.key
@@ -244,6 +233,26 @@ fn is_other_version(tag: &str, other_tag: &str) -> bool {
     numbers(tag)
         .zip(numbers(other_tag))
         .any(|(number, other)| number != other)
+}
+
+/// The StatefulSets that are not deployed. Fails if the user may not list those of a namespace.
+fn missing_stateful_sets<'a>(
+    input: &'a PlanInput,
+    observed: &Observed,
+) -> Result<BTreeSet<&'a NamespacedName>, Error> {
+    let missing_workloads: BTreeSet<_> = input
+        .scope()
+        .stateful_sets()
+        .map(|stateful_set| &stateful_set.key)
+        .filter(|key| !observed.workloads.contains_key(*key))
+        .collect();
+    let forbidden_reason = missing_workloads
+        .iter()
+        .find_map(|key| observed.forbidden_namespaces.get(&key.namespace));
+    if let Some(reason) = forbidden_reason {
+        return Err(fabkube_kubernetes::Error::Forbidden(reason.clone()).into());
+    }
+    Ok(missing_workloads)
 }
 
 fn advise_apply(applied_by: AppliedBy, user: &impl UserInterface) {

@@ -27,6 +27,7 @@ mod scheduled_backups;
 mod secrets;
 mod tools;
 mod tunnel;
+mod quota;
 mod volumes;
 mod workloads;
 mod write;

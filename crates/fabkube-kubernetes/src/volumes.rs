@@ -1,7 +1,7 @@
 //! Stops StatefulSets, and mounts their volumes in helper pods. A helper has the image, the user
 //! and the placement of the container that owns the volume, so it needs no other image.
 
-use crate::admission::QUOTA_EXCEEDED;
+use crate::admission::Trial;
 use crate::labels::{NETWORK_LABEL, array_items, label_value, name_of, network_selector};
 use crate::manifests::resource_api;
 use crate::{Backoff, Cluster, Error, objects};
@@ -261,8 +261,8 @@ fn is_for_tool(key: &str) -> bool {
 }
 
 impl Cluster {
-    /// Why the cluster would refuse a helper pod for a volume of `stateful_set`, from a dry run. A
-    /// full quota does not count, because the helper takes the place of a stopped pod.
+    /// Why the cluster would refuse a helper pod for a volume of `stateful_set`, from a dry run. In
+    /// a quota, the helper takes the place of a stopped pod.
     pub async fn helper_pod_refusal(
         &self,
         stateful_set: &StatefulSet,
@@ -271,9 +271,8 @@ impl Cluster {
             let claim = stateful_set.claim(volume, 0);
             let name = format!("{:.MAX_HELPER_NAME_PREFIX_LENGTH$}-trial", claim.name);
             let pod = stateful_set.helper_pod_manifest(&name, volume, &claim.name, Duration::ZERO);
-            if let Some(reason) = self.try_pod(&claim.namespace, &pod).await?
-                && !reason.contains(QUOTA_EXCEEDED)
-            {
+            let spec = &stateful_set.object["spec"];
+            if let Trial::Refused(reason) = self.try_pod(&claim.namespace, &pod, spec).await? {
                 return Ok(Some(reason));
             }
         }

@@ -62,7 +62,7 @@ enum LeaseState {
 
 /// Why [`Run::run_rounds`] has returned.
 enum Transition {
-    End(Ending),
+    End(Box<Ending>),
     TakeLease,
     ReleaseLease,
 }
@@ -90,7 +90,7 @@ impl<D: Driver> Run<'_, D> {
         };
         loop {
             transition = match transition {
-                Transition::End(ending) => return Ok(ending),
+                Transition::End(ending) => return Ok(*ending),
                 Transition::TakeLease => {
                     let wait_limit = if self.is_agent() {
                         AGENT_LEASE_TIMEOUT
@@ -137,7 +137,7 @@ impl<D: Driver> Run<'_, D> {
             match timeout(self.time_left(state), self.run_rounds(state, lease)).await {
                 Ok(result) => return result,
                 Err(_) if self.time_left(state).is_zero() => {
-                    return Ok(Transition::End(state.timeout_ending()));
+                    return Ok(Transition::End(state.timeout_ending().into()));
                 }
                 // The deadline was extended because a lagging node made progress, so keep going.
                 Err(_) => {}
@@ -167,11 +167,11 @@ impl<D: Driver> Run<'_, D> {
             (self.on_event)(RunEvent::Planned(&observed, &plan));
 
             if let Some(ending) = state.record_plan_or_end(plan, self.consent) {
-                return Ok(Transition::End(ending));
+                return Ok(Transition::End(ending.into()));
             }
             if state.plan.is_empty() {
                 if is_full_observation {
-                    return Ok(Transition::End(Ending::Done));
+                    return Ok(Transition::End(Ending::Done.into()));
                 }
                 // Confirm the empty plan with a full observation, once all steps have ended.
                 let ended_steps = running_steps.collect_ended_steps().await;
@@ -227,7 +227,7 @@ impl<D: Driver> Run<'_, D> {
             return None;
         }
         if let Some(ending) = state.ending_if_stuck(self.elapsed()) {
-            return Some(Transition::End(ending));
+            return Some(Transition::End(ending.into()));
         }
         is_agent_with_lease.then_some(Transition::ReleaseLease)
     }

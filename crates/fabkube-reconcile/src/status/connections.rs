@@ -12,7 +12,11 @@ use time::{Duration, OffsetDateTime};
 
 /// The texts of fabric `blocksprovider/deliverer.go` and `core/chaincode/extcc/extcc_handler.go`.
 const ORDERER_FAILURE: &str = "Could not connect to ordering service";
-const ORDERER_SUCCESS: &str = "Pulling next blocks from ordering service";
+/// Fabric 2 logs the first when it has connected, and Fabric 3 the second.
+const ORDERER_SUCCESSES: [&str; 2] = [
+    "Pulling next blocks from ordering service",
+    "BlockReceiver starting",
+];
 const CHAINCODE_FAILURE: &str = "error cannot create connection for ";
 
 /// How long after a pod has become ready calls can still fail, because they had begun before.
@@ -30,7 +34,7 @@ impl Status {
         for (peer, lines) in logs {
             let mut unreachable = BTreeSet::new();
             let after_last_success = lines
-                .rsplit(|line| line.contains(ORDERER_SUCCESS))
+                .rsplit(|line| ORDERER_SUCCESSES.iter().any(|text| line.contains(text)))
                 .next()
                 .unwrap_or_default();
             for orderer in desired.orderers() {
