@@ -4,8 +4,8 @@
 //! Start reading at [`cli::main`] in `src/cli/mod.rs`, which lists all commands and runs one. Then
 //! follow `fabkube render` in `src/cli/render.rs` into `fabkube_pipeline`, which turns a
 //! project into manifests. For commands that talk to a running network, follow `fabkube apply` in
-//! `src/cli/live/apply/mod.rs` into `fabkube_deploy`. `docs/internals/architecture.md` describes the
-//! crates, says which files to change for a feature, and has a glossary.
+//! `src/cli/live/apply/mod.rs` into `fabkube_deploy`. `docs/internals/architecture.md` describes
+//! the crates, says which files to change for a feature, and has a glossary.
 
 #![cfg_attr(
     not(feature = "live"),

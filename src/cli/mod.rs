@@ -459,7 +459,8 @@ pub fn values_reference() -> String {
     )
 }
 
-/// The text of `docs/reference/cli.md`: the help of every command. A test checks that the file is up to date.
+/// The text of `docs/reference/cli.md`: the help of every command. A test checks that the file is
+/// up to date.
 pub fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\n\

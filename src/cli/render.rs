@@ -14,8 +14,9 @@ use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, comma
 use fabkube_fs::Dir;
 use fabkube_fs::key_detection::contains_private_key;
 use fabkube_network::{Network, Workload};
-use fabkube_pipeline::{Build, DraftPolicy};
-use fabkube_pipeline::{BuildMode, BuildOptions, Generated, KeyLifetime, Saved, Stores};
+use fabkube_pipeline::{
+    Build, BuildMode, BuildOptions, DraftPolicy, Generated, KeyLifetime, Saved, Stores,
+};
 use fabkube_project::Project;
 use fabkube_project::lock::LockPolicy;
 use fabkube_render::{Manifest, SecretsMode, output};
@@ -309,6 +310,7 @@ impl Args {
         if let Some(advice) = network.shared_namespace_advice(&stores.old_lock) {
             next_steps.push(Advice::from(advice));
         }
+        let kept_blocks = stores.kept_blocks(&network)?;
         let is_first_render = stores.old_lock.deployed.is_empty();
         let saved = self.save_stores(stores, &objects, problems)?;
 
@@ -335,7 +337,13 @@ impl Args {
         // A render that changes nothing does not repeat the notes and advice of earlier ones.
         let has_changed_project = saved.has_changed_lock || !saved.additions.is_empty();
         if has_changed_project {
-            fabkube_pipeline::warn_of_gitignored_files(project, &network, &templates, problems)?;
+            fabkube_pipeline::warn_of_gitignored_files(
+                project,
+                &network,
+                &templates,
+                &kept_blocks,
+                problems,
+            )?;
             next_steps.extend(self.deployment_steps(&network));
         } else {
             problems.retain(needs_action);

@@ -1,4 +1,5 @@
-//! Runs the commands of the GitLab pipeline in docs/getting-started/ci.md, and promotes a chaincode's image.
+//! Runs the commands of the GitLab pipeline in docs/getting-started/ci.md, and promotes a
+//! chaincode's image.
 
 use crate::page::{self, Action, Step};
 use crate::process::{REPOSITORY, within};

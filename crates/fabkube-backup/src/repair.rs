@@ -2,10 +2,8 @@
 //! cure was enough.
 
 use crate::transfer::{BackupStore, Error, RepairOutcome, VolumeRun};
-use fabkube_deploy::Message;
-use fabkube_deploy::{CommandState, DeployTarget, Question, UserInterface, run_until};
-use fabkube_diagnostics::Code;
-use fabkube_diagnostics::{advice, command};
+use fabkube_deploy::{CommandState, DeployTarget, Message, Question, UserInterface, run_until};
+use fabkube_diagnostics::{Code, advice, command};
 use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::Step;

@@ -12,8 +12,7 @@ use fabkube_deploy::{
     discarding_warnings, prepare_despite_faults, read_retired_keys, run_until,
 };
 use fabkube_diagnostics::words::{list_all, list_at_most};
-use fabkube_diagnostics::{Code, Problem};
-use fabkube_diagnostics::{advice, command};
+use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Manifests;
 use fabkube_network::names;
 use fabkube_pipeline::desired::{CouchDbLocation, Desired, NamespacedName};
@@ -222,7 +221,8 @@ fn needs_other_version(
     Ok(false)
 }
 
-/// Whether two tags name different versions. `2.5`, `2.5.16-hardened` and `approved` all fit `2.5.16`.
+/// Whether two tags name different versions. `2.5`, `2.5.16-hardened` and `approved` all fit
+/// `2.5.16`.
 fn is_other_version(tag: &str, other_tag: &str) -> bool {
     fn numbers(tag: &str) -> impl Iterator<Item = &str> {
         tag.split(|c: char| !c.is_ascii_digit() && c != '.')

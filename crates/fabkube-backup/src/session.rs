@@ -5,10 +5,9 @@ use crate::transfer::{BackupStore, Error, VolumeRun, pool_folder, unfreed_parts_
 use fabkube_channel::KeptBlock;
 use fabkube_crypto::{BackupKey, Wallet};
 use fabkube_deploy::controller::{LoadedAgent, NetworkClient};
-use fabkube_deploy::prepare_despite_faults;
 use fabkube_deploy::{
     DeployOptions, Message, Prepared, Question, UserInterface, discarding_warnings,
-    read_retired_keys,
+    prepare_despite_faults, read_retired_keys,
 };
 use fabkube_diagnostics::words::{list_at_most, timestamp};
 use fabkube_diagnostics::{Code, Problem, advice, command};

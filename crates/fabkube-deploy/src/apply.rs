@@ -230,7 +230,8 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         Ok(())
     }
 
-    /// Saves the keys, the blocks and the lock file that the plan was made with, and pins the blocks.
+    /// Saves the keys, the blocks and the lock file that the plan was made with, and pins the
+    /// blocks.
     fn save_generated_files(&mut self, plan: &Plan) -> Result<(), Error> {
         let options = &self.target.options;
         let stores_to_save = self.target.unsaved_stores.take_if(|stores| {

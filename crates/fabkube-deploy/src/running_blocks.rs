@@ -39,8 +39,8 @@ impl DeployTarget {
         Ok(())
     }
 
-    /// Like [`Self::adopt_running_blocks`], for a run that saves and deploys the result. Fails if the
-    /// files have errors with these blocks, or if the project must not change.
+    /// Like [`Self::adopt_running_blocks`], for a run that saves and deploys the result. Fails if
+    /// the files have errors with these blocks, or if the project must not change.
     pub(crate) async fn take_back_running_blocks(&mut self) -> Result<(), Error> {
         if let Some(options) = self.options_with_running_blocks().await? {
             check_blocks_can_be_saved(&options)?;

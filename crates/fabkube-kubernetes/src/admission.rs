@@ -4,8 +4,7 @@
 use crate::labels::array_items;
 use crate::manifests::resource_api;
 use crate::quota::{QUOTA_EXCEEDED, Rollout};
-use crate::{Cluster, Error};
-use crate::{Manifests, run_concurrently};
+use crate::{Cluster, Error, Manifests, run_concurrently};
 use fabkube_pipeline::desired::ObjectKey;
 use fabkube_reconcile::observed::ObjectState;
 use kube::api::PostParams;

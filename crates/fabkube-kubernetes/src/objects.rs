@@ -104,7 +104,8 @@ impl Workload {
         self.status.update_revision.is_none()
     }
 
-    /// The annotation with the checksum of the manifest that was last applied; empty if there is none.
+    /// The annotation with the checksum of the manifest that was last applied; empty if there is
+    /// none.
     pub(crate) fn manifest_checksum(&self) -> String {
         self.metadata
             .annotations

@@ -1,4 +1,5 @@
-//! Whether the ResourceQuotas of a namespace will have room for new pods, once the old ones are gone.
+//! Whether the ResourceQuotas of a namespace will have room for new pods, once the old ones are
+//! gone.
 
 use crate::labels::array_items;
 use crate::manifests::resource_api;
@@ -7,8 +8,7 @@ use fabkube_network::parse_quantity;
 use fabkube_pipeline::desired::ObjectKey;
 use kube::api::ListParams;
 use serde_json::Value;
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const QUOTA_EXCEEDED: &str = "exceeded quota";
 
@@ -22,7 +22,8 @@ pub(crate) struct Rollout {
 }
 
 impl Cluster {
-    /// Whether `refusal` is from a quota that has room without a pod of the workload with this `spec`.
+    /// Whether `refusal` is from a quota that has room without a pod of the workload with this
+    /// `spec`.
     pub(crate) async fn will_have_room(
         &self,
         namespace: &str,

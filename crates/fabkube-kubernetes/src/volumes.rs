@@ -148,8 +148,8 @@ impl StatefulSet {
         );
     }
 
-    /// The labels of a helper pod. A cluster may require any label of the StatefulSet or its pods, so
-    /// it gets all of them, except those by which Services and meshes select pods.
+    /// The labels of a helper pod. A cluster may require any label of the StatefulSet or its pods,
+    /// so it gets all of them, except those by which Services and meshes select pods.
     fn helper_labels(&self) -> Map<String, Value> {
         let template = &self.object["spec"]["template"];
         let mut labels: Map<_, _> = [&self.object, template]
@@ -176,8 +176,8 @@ impl StatefulSet {
         labels
     }
 
-    /// The annotations of a helper pod: those of the StatefulSet, such as `commonAnnotations`. Those
-    /// of its pods are left out, because they often ask for sidecars.
+    /// The annotations of a helper pod: those of the StatefulSet, such as `commonAnnotations`.
+    /// Those of its pods are left out, because they often ask for sidecars.
     fn helper_annotations(&self) -> Map<String, Value> {
         let mut annotations = self.object["metadata"]["annotations"]
             .as_object()
@@ -223,7 +223,8 @@ impl StatefulSet {
                 "terminationGracePeriodSeconds": 1,
                 "automountServiceAccountToken": false,
                 "enableServiceLinks": false,
-                // A pod that is never ready gets no traffic from a Service that selects a user's label.
+                // A pod that is never ready gets no traffic from a Service that selects a user's
+                // label.
                 "readinessGates": [{"conditionType": "fabkube/never-ready"}],
                 "securityContext": pod_spec["securityContext"],
                 "imagePullSecrets": pod_spec["imagePullSecrets"],

@@ -67,7 +67,8 @@ impl Observed {
             return ledger.genesis_data_hash.as_ref() == expected_hash;
         }
 
-        // A peer from a snapshot lacks block 0, so it needs a block in common with a node that has it.
+        // A peer from a snapshot lacks block 0, so it needs a block in common with a node that has
+        // it.
         !ledger.block_hashes.is_empty()
             && input
                 .desired

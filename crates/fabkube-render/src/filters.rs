@@ -66,8 +66,8 @@ pub(crate) fn string(state: &State, value: &Value) -> Result<String, Error> {
     }
 }
 
-/// `value | tojson`: JSON inside text, with line breaks if an `indent` is given. As a whole unquoted
-/// value, it is the value itself, as YAML would read that JSON.
+/// `value | tojson`: JSON inside text, with line breaks if an `indent` is given. As a whole
+/// unquoted value, it is the value itself, as YAML would read that JSON.
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
 pub(crate) fn tojson(
     state: &mut State,

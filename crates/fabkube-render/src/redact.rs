@@ -3,8 +3,7 @@
 
 use crate::filters::script_text;
 use crate::repeats::OMITTED_AS_DUPLICATE_NOTE;
-use crate::{Manifest, Object, REDACTED_PREFIX};
-use crate::{Template, Templates};
+use crate::{Manifest, Object, REDACTED_PREFIX, Template, Templates};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_fs::key_detection;
 use fabkube_project::memo::Memo;
@@ -21,8 +20,8 @@ pub(crate) struct Redactor(Memo<String, String>);
 impl Redactor {
     /// Returns an object's manifest for reviewers, without the private values of a Secret. Among
     /// the values that fabkube has supplied, certificates are shown in words and binary files as
-    /// digests, as are built-in scripts. Whatever repeats other manifests is left out. All other output of templates
-    /// stays.
+    /// digests, as are built-in scripts. Whatever repeats other manifests is left out. All other
+    /// output of templates stays.
     pub(crate) fn redact(&self, object: Object) -> Manifest {
         let Self(description_cache) = self;
         let mut manifest = object.manifest;

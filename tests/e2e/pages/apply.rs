@@ -1,4 +1,5 @@
-//! docs/guides/apply.md and docs/guides/teardown.md: a peer replaces another one, and then the network ends.
+//! docs/guides/apply.md and docs/guides/teardown.md: a peer replaces another one, and then the
+//! network ends.
 
 use super::{Page, Project};
 

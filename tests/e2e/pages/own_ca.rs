@@ -1,5 +1,5 @@
-//! docs/guides/own-ca.md, with a Fabric CA for each organization on this machine. Their keys are never in
-//! the project.
+//! docs/guides/own-ca.md, with a Fabric CA for each organization on this machine. Their keys are
+//! never in the project.
 
 use super::{Page, Project};
 use crate::needs;

@@ -1,5 +1,5 @@
-//! docs/guides/parties.md, with the samples that it names. All companies share the one cluster, so each
-//! has its own namespace, and node ports take the place of load balancers.
+//! docs/guides/parties.md, with the samples that it names. All companies share the one cluster, so
+//! each has its own namespace, and node ports take the place of load balancers.
 
 use super::{Page, Project};
 use crate::process::{REPOSITORY, within};

@@ -1,5 +1,5 @@
-//! The sections of docs/guides/security.md and docs/guides/leak.md about a secret store, with External Secrets
-//! and Vault.
+//! The sections of docs/guides/security.md and docs/guides/leak.md about a secret store, with
+//! External Secrets and Vault.
 
 use super::procedures::script;
 use super::{Page, Project};

@@ -1,5 +1,6 @@
-//! docs/guides/upgrade.md: one ledger goes from Fabric 2.5 with Solo, a system channel and the capabilities
-//! of 1.4 to Fabric 3.1 with BFT. `init` writes no such network, so it comes from [`Files`].
+//! docs/guides/upgrade.md: one ledger goes from Fabric 2.5 with Solo, a system channel and the
+//! capabilities of 1.4 to Fabric 3.1 with BFT. `init` writes no such network, so it comes from
+//! [`Files`].
 
 use super::{Page, Project};
 use crate::files::Files;

@@ -1,5 +1,5 @@
-//! Projects of PIVT's Helm charts follow docs/guides/migrate.md. They run Fabric 1.4, whose peers build
-//! their chaincodes in Docker.
+//! Projects of PIVT's Helm charts follow docs/guides/migrate.md. They run Fabric 1.4, whose peers
+//! build their chaincodes in Docker.
 
 use crate::needs;
 use crate::pages::Page;

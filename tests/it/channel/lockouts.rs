@@ -126,7 +126,12 @@ fn a_chaincode_that_cannot_be_deployed_is_an_error_unless_it_is_allowed() {
         "  chaincodes: [{name: basic, image: a/b:1}]\n",
     );
     let cases = [
-        ("network.yaml", "[Org1, Org2]", "[Org1]", "the commit needs"),
+        (
+            "network.yaml",
+            "TwoOrgs",
+            "TwoOrgs\n      orgs: [Org1]",
+            "the commit needs",
+        ),
         ("network.yaml", "basic", init, "`Init` needs"),
         (
             CONFIGTX,

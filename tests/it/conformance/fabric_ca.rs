@@ -234,8 +234,8 @@ impl<'a> Ca<'a> {
         home.join("msp")
     }
 
-    /// Builds a user's MSP as docs/guides/fabric-ca.md describes: the enrolled identity, with the org's
-    /// public MSP replacing the CA certificates that the client wrote.
+    /// Builds a user's MSP as docs/guides/fabric-ca.md describes: the enrolled identity, with the
+    /// org's public MSP replacing the CA certificates that the client wrote.
     fn with_roots(enrolled: &Path, org_msp: &Path) -> PathBuf {
         let msp = enrolled.with_file_name("whole-msp");
         crate::support::copy_tree(enrolled, &msp);

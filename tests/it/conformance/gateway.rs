@@ -1,6 +1,6 @@
-//! Connects as docs/guides/clients.md describes: with a user identity, the org's root certificate from its
-//! Secret, and the address of the gateway Service. `net` forwards each connection to the first
-//! selected pod that accepts it.
+//! Connects as docs/guides/clients.md describes: with a user identity, the org's root certificate
+//! from its Secret, and the address of the gateway Service. `net` forwards each connection to the
+//! first selected pod that accepts it.
 
 use super::client::{Admin, CHANNEL, address};
 use super::cluster::{Cluster, Peers, host};

@@ -30,7 +30,7 @@ fn ask_for_members(project: &Project) {
 fn each_command_suggests_the_next_step() {
     let project = switched_on();
     let said = project.stdout("check");
-    assert_count!(said, "`fabkube crypto renew --node-ous`", 3);
+    assert_count!(said, "`fabkube crypto renew --node-ous`", 1);
     let old = Project::empty();
     copy_tree(&project.join(ADMIN), old.path());
 

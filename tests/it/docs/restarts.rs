@@ -1,5 +1,5 @@
-//! docs/guides/production.md lists the nodes that each setting restarts. This checks that column against
-//! the manifests.
+//! docs/guides/production.md lists the nodes that each setting restarts. This checks that column
+//! against the manifests.
 
 use crate::render::values::{Objects, render, sample};
 use crate::support::{Project, read, root};

@@ -126,7 +126,8 @@ fn age_key(name: &str) -> String {
     read(&root().join("tests/fixtures/age").join(name))
 }
 
-/// Runs the `run` steps of a job in docs/getting-started/ci.md, until one fails. Returns the last that ran.
+/// Runs the `run` steps of a job in docs/getting-started/ci.md, until one fails. Returns the last
+/// that ran.
 fn run_job(clone: &Project, job: &str) -> Ran {
     let page = read(&root().join("docs/getting-started/ci.md"));
     let (_, rest) = page.split_once("workflows/fabric.yml\n").unwrap();

@@ -132,7 +132,6 @@ fn removed_nodes_are_no_longer_rendered() {
         "crypto-config.yaml",
         &others.replace("Count: 2", "Count: 1"),
     );
-    project.replace("network.yaml", "[Org1, Org2]", "[Org1]");
 
     let after = rendered().0;
     assert_snapshot!(changes(&before, &after));

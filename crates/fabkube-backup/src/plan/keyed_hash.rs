@@ -1,4 +1,5 @@
-//! The names of parts, pools and volumes in a store, as docs/internals/backup-format.md defines them.
+//! The names of parts, pools and volumes in a store, as docs/internals/backup-format.md defines
+//! them.
 
 use fabkube_crypto::BackupKey;
 use fabkube_pipeline::desired::NamespacedName;

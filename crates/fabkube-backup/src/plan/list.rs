@@ -1,5 +1,5 @@
-//! The list of the files in a saved volume, as docs/internals/backup-format.md defines it. It is text that a
-//! shell can read, so that a volume can be recovered without fabkube.
+//! The list of the files in a saved volume, as docs/internals/backup-format.md defines it. It is
+//! text that a shell can read, so that a volume can be recovered without fabkube.
 
 use super::KeyedHash;
 

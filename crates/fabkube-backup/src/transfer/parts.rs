@@ -1,5 +1,5 @@
-//! Turns a part into the file that a store keeps, and back, as docs/internals/backup-format.md describes.
-//! Only a few parts are in memory at a time.
+//! Turns a part into the file that a store keeps, and back, as docs/internals/backup-format.md
+//! describes. Only a few parts are in memory at a time.
 
 use super::Error;
 use crate::plan::{KeyedHash, PART_SIZE};

@@ -140,7 +140,8 @@ impl StoredChannels {
 }
 
 /// Reads the stored block of every channel. A block that `fabkube.lock` lists must exist and be
-/// unchanged, or be a kept one. Errors are only collected, so that the next stage can add those of the keys.
+/// unchanged, or be a kept one. Errors are only collected, so that the next stage can add those of
+/// the keys.
 pub fn read_stored_channels(
     network: &Network,
     store: &Store,

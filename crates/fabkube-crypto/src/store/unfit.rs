@@ -4,8 +4,7 @@
 //! and the checks of the store do not object to it. An org loses as little as possible: single
 //! members, or else all members, or else its CAs too.
 
-use super::check::MissingSans;
-use super::check::{OrgCheck, orphans};
+use super::check::{MissingSans, OrgCheck, orphans};
 use super::layout;
 use super::missing::MissingMaterial;
 use super::own_ca::is_generated_ca;
@@ -15,8 +14,7 @@ use super::sealed::backup_key::backup_key;
 use crate::msp::ou_config::OuConfig;
 use crate::x509::certificate::{Certificate, KeyKind};
 use crate::x509::profile::{CertProfile, Member, Usage};
-use fabkube_diagnostics::Code;
-use fabkube_diagnostics::{Problems, Severity, Stop};
+use fabkube_diagnostics::{Code, Problems, Severity, Stop};
 use fabkube_network::addresses::{is_service_fqdn, namespace_of};
 use fabkube_network::{KeyAlgorithm, NodeOus, Org, PrincipalRole};
 use fabkube_project::store::Store;

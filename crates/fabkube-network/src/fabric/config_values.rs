@@ -38,8 +38,8 @@ impl ValueType {
         }
     }
 
-    /// Whether Fabric reads a text as it is meant (Go's `time.ParseDuration`, `strconv.ParseInt` and
-    /// `strconv.ParseBool`).
+    /// Whether Fabric reads a text as it is meant (Go's `time.ParseDuration`, `strconv.ParseInt`
+    /// and `strconv.ParseBool`).
     pub(crate) fn accepts(self, text: &str) -> bool {
         match self {
             Self::Duration => parse_go_duration(text)

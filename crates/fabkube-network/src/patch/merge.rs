@@ -137,8 +137,9 @@ impl Merger {
 
         // New and patched items move to the front of the list, except that a list with secondary
         // keys has its existing items patched in place.
-        // Unlike in Kustomize, so do the lists whose order has a meaning: init containers run in it,
-        // a variable can refer to earlier ones, and kubectl takes the first container by default.
+        // Unlike in Kustomize, so do the lists whose order has a meaning: init containers run in
+        // it, a variable can refer to earlier ones, and kubectl takes the first container by
+        // default.
         let is_order_significant = matches!(field, "containers" | "env" | "initContainers");
         let mut leading_items = Vec::new();
         // In such a list, a new item follows the previous item of the patch.

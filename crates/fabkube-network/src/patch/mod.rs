@@ -7,9 +7,8 @@ mod result;
 mod target;
 mod variables;
 
-use crate::FabricVersion;
-use crate::PodSecurity;
 use crate::kubernetes::{pod_security, structures};
+use crate::{FabricVersion, PodSecurity};
 use fabkube_diagnostics::{Code, Place, Problem, Problems};
 use fabkube_project::values::PatchSettings;
 use fabkube_yaml::{FreeForm, Spanned, Value};

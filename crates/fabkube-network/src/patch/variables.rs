@@ -1,9 +1,8 @@
 //! Applies the rules of `extraEnv` to the variables that a patch changes.
 
 use super::limits::{list_items, pod_template};
-use crate::FabricVersion;
 use crate::fabric::config_values::variable_problem;
-use crate::{EnvVar, Role, managed, names};
+use crate::{EnvVar, FabricVersion, Role, managed, names};
 use fabkube_diagnostics::Problem;
 use fabkube_yaml::Value;
 use std::collections::BTreeSet;

@@ -4,9 +4,8 @@
 
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
-use crate::Generated;
-use crate::Stores;
 use crate::desired::{digest, sanitize_subject};
+use crate::{Generated, Stores};
 use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;

@@ -14,15 +14,13 @@ mod genesis_edits;
 pub(crate) mod jobs;
 mod removals;
 
-use crate::desired::{Bundle, digest};
-use crate::desired::{ManifestChecksums, ObjectKey};
+use crate::desired::{Bundle, ManifestChecksums, ObjectKey, digest};
 use crate::save::{ignored, input_files, lock_file};
 use crate::{BuildOptions, Generated, generate};
 use bundle::BundleContent;
 use fabkube_channel::Faults;
 use fabkube_crypto::Wallet;
-use fabkube_diagnostics::Code;
-use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop};
 use fabkube_network::Network;
 use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,7 +73,8 @@ pub fn build(
     }
 
     problems.extend(network.source_warnings());
-    ignored::warn_of_gitignored_files(options.project, network, templates, problems)?;
+    let kept_blocks = stores.kept_blocks(network)?;
+    ignored::warn_of_gitignored_files(options.project, network, templates, &kept_blocks, problems)?;
     fabkube_crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
     fabkube_crypto::note_orphaned_folders(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;

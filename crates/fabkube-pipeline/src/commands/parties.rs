@@ -4,8 +4,9 @@
 use crate::save::lock_file;
 use crate::{BuildOptions, generate, load};
 use fabkube_consortium::{Export, ExportOptions, Import, LocalState, PartyFile};
-use fabkube_diagnostics::{Code, advice, command};
-use fabkube_diagnostics::{NoProgress, Place, Problem, Problems, Progress, Stop};
+use fabkube_diagnostics::{
+    Code, NoProgress, Place, Problem, Problems, Progress, Stop, advice, command,
+};
 use fabkube_network::{
     CreatedBy, MemberOrg, Network, Stage, StandaloneOrg, resolve_standalone_org,
 };

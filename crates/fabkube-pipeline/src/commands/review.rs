@@ -1,7 +1,8 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
-use crate::DraftPolicy;
-use crate::{BuildOptions, Generated, build, build_without_deploy_checks, load_network};
+use crate::{
+    BuildOptions, DraftPolicy, Generated, build, build_without_deploy_checks, load_network,
+};
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::PackageContent;
 use fabkube_project::Project;

@@ -1,5 +1,5 @@
-//! Shows whether the manifest of a workload was applied. Only its checksum annotation counts, because
-//! overlays and admission webhooks can change everything else.
+//! Shows whether the manifest of a workload was applied. Only its checksum annotation counts,
+//! because overlays and admission webhooks can change everything else.
 
 use super::NamespacedName;
 use fabkube_render::Object;
@@ -34,7 +34,8 @@ impl ManifestChecksums {
         Self { by_workload }
     }
 
-    /// Whether a workload with the `observed` checksum has its current manifest, or is not compared.
+    /// Whether a workload with the `observed` checksum has its current manifest, or is not
+    /// compared.
     pub fn is_applied(&self, workload: &NamespacedName, observed: &str) -> bool {
         self.by_workload
             .get(workload)

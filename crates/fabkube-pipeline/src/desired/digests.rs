@@ -5,8 +5,7 @@
 
 use super::{Bundle, Desired, DesiredChaincode, DesiredChannel, OrgPackages, digest};
 use fabkube_channel::{DesiredConfig, consenter_identities, definition_digest, definition_json};
-use fabkube_network::FabricVersion;
-use fabkube_network::{CreatedBy, Role};
+use fabkube_network::{CreatedBy, FabricVersion, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 

@@ -46,8 +46,8 @@ impl VolumeMark {
 }
 
 impl Desired {
-    /// The mark for the volume of a node, still without channels. `None` if the project has no genesis block, or the node's
-    /// org is unknown.
+    /// The mark for the volume of a node, still without channels. `None` if the project has no
+    /// genesis block, or the node's org is unknown.
     pub fn volume_mark(&self, node: &DesiredNode) -> Option<VolumeMark> {
         if self.genesis_fingerprints.is_empty() {
             return None;

@@ -79,8 +79,8 @@ impl Drafts<'_> {
     }
 
     /// Replaces each draft with which the Job could not deploy the files: by the newest kept block
-    /// with which it could, or else by a new one. Updates `stored_channels`. Fails for edits that would harm
-    /// a network that runs with the outgoing block, and if the run must not write.
+    /// with which it could, or else by a new one. Updates `stored_channels`. Fails for edits that
+    /// would harm a network that runs with the outgoing block, and if the run must not write.
     pub(super) fn replace_outdated(
         &self,
         material: &Material,

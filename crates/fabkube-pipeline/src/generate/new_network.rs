@@ -3,8 +3,7 @@
 use super::namespace;
 use crate::load::environments::check_isolation;
 use crate::{BuildOptions, Stores};
-use fabkube_crypto::KeyRequirement;
-use fabkube_crypto::Material;
+use fabkube_crypto::{KeyRequirement, Material};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_network::{Network, Stage};
 use fabkube_project::Project;

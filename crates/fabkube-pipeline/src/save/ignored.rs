@@ -2,9 +2,9 @@
 
 use super::input_files;
 use crate::Saved;
+use fabkube_channel::KeptBlock;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::words::list_all;
+use fabkube_diagnostics::words::{count, list_all};
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice};
 use fabkube_fs::Dir;
 use fabkube_network::{CreatedBy, MspSource, Network};
@@ -65,12 +65,13 @@ pub fn warn_of_gitignored_files(
     project: &Project,
     network: &Network,
     templates: &Templates,
+    kept_blocks: &[KeptBlock],
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     // This check replaces the results of any earlier one.
     problems.retain(|problem| problem.code != Code::MissingInClone);
     let project_dir = project.open_dir()?;
-    let mut ignored_paths = ignored_files(&project_dir, project, network, templates)
+    let mut ignored_paths = ignored_files(&project_dir, project, network, templates, kept_blocks)
         .unwrap_or_else(|error| {
             problems.push(error.into());
             Vec::new()
@@ -105,6 +106,7 @@ fn ignored_files(
     project: &Project,
     network: &Network,
     templates: &Templates,
+    kept_blocks: &[KeptBlock],
 ) -> Result<Vec<PathBuf>, fabkube_fs::GitError> {
     let is_entirely_ignored = |path: &Path| {
         let Ok(dir) = Dir::from_user_path(&project.user_path(path)) else {
@@ -113,8 +115,9 @@ fn ignored_files(
         dir.committable_files().is_ok_and(|files| files.is_empty())
     };
 
-    let mut ignored_generated_paths =
-        project_dir.ignored_files_among(&generated_paths(project, network))?;
+    let mut paths = generated_paths(project, network);
+    paths.extend(kept_blocks.iter().map(|block| block.path.clone()));
+    let mut ignored_generated_paths = project_dir.ignored_files_among(&paths)?;
     ignored_generated_paths.retain(|file| is_public(file));
     let is_lock_ignored = ignored_generated_paths
         .iter()

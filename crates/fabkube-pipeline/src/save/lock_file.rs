@@ -3,9 +3,8 @@
 
 use crate::{BuildMode, BuildOptions, Stores};
 use fabkube_channel::AddressForm;
-use fabkube_diagnostics::NoProgress;
 use fabkube_diagnostics::{
-    Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
+    Code, NoProgress, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
 };
 use fabkube_fs::Dir;
 use fabkube_network::{Addressing, CreatedBy, Network};
@@ -32,7 +31,8 @@ pub fn save_ca_rotations(
 }
 
 /// Pins the project's genesis blocks in its lock file, before a command that relies on them. A lock
-/// file that cannot be written stays as it is, because no render could replace a block there either.
+/// file that cannot be written stays as it is, because no render could replace a block there
+/// either.
 pub fn pin_blocks(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
     let file = project.lock_file();
     let has_drafts = load(project, problems)?.has_drafts();

@@ -138,7 +138,8 @@ impl Stores {
         Ok(stored)
     }
 
-    /// The kept genesis blocks of a network, newest first, including those that this build replaces.
+    /// The kept genesis blocks of a network, newest first, including those that this build
+    /// replaces.
     pub fn kept_blocks(&self, network: &Network) -> Result<Vec<KeptBlock>, Stop> {
         fabkube_channel::kept_blocks(network, &self.blocks, &self.new_lock)
     }
@@ -297,7 +298,8 @@ impl Stores {
         lock.channels
             .retain(|name, entry| match self.new_lock.channels.get(name) {
                 Some(new_entry) if new_entry.block_hash == entry.block_hash => true,
-                // Without an entry, the next run would take the draft for a supplied block, and pin it.
+                // Without an entry, the next run would take the draft for a supplied block, and pin
+                // it.
                 Some(new_entry) if new_entry.is_draft => {
                     entry.pending_hash = Some(new_entry.block_hash.clone());
                     lock.replaced_blocks.push(new_entry.block_hash.clone());

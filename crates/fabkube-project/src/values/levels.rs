@@ -9,8 +9,7 @@ use super::{
 use crate::memo::Memo;
 use crate::{STRICT, STRICT_BUT_PARTIAL};
 use fabkube_diagnostics::{Place, Problems};
-use fabkube_yaml::PathStep;
-use fabkube_yaml::{Spanned, Style, YamlContent, YamlNode};
+use fabkube_yaml::{PathStep, Spanned, Style, YamlContent, YamlNode};
 use serde::de::DeserializeOwned;
 
 /// Reports unknown keys and wrong values in the user's values.

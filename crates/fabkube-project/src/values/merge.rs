@@ -1,4 +1,5 @@
-//! Merges values as Helm does, except that `patches` and `extraEnv` add up instead of being replaced.
+//! Merges values as Helm does, except that `patches` and `extraEnv` add up instead of being
+//! replaced.
 
 use fabkube_yaml::{PathStep, YamlContent, YamlNode};
 

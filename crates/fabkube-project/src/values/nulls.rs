@@ -1,5 +1,5 @@
-//! A null in the user's values removes resources, variables, a security context or an entry of a map. It
-//! resets any other setting.
+//! A null in the user's values removes resources, variables, a security context or an entry of a
+//! map. It resets any other setting.
 
 use super::Settings;
 use fabkube_yaml::{Shape, YamlContent, YamlNode};

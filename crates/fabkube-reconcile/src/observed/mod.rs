@@ -128,8 +128,9 @@ pub enum ObjectState {
         /// The tool that has applied the object, such as `Helm`; `None` if there is no such tool.
         applying_tool: Option<&'static str>,
     },
-    /// A workload that has to be applied, but a dry run of its pod failed with this message. If that may
-    /// concern only the trial, it is instead the state of a `Pod` with the name of the workload.
+    /// A workload that has to be applied, but a dry run of its pod failed with this message. If
+    /// that may concern only the trial, it is instead the state of a `Pod` with the name of the
+    /// workload.
     PodRefused(String),
     /// The object belongs to another network, which has this name.
     InOtherNetwork(String),

@@ -58,7 +58,7 @@ impl Planner<'_> {
         if let Some(problem) = self.removed_nodes_problem() {
             plan.obstacles.push(problem);
         }
-        let mut plan = self.restrict_until_bundle_is_applied(plan);
+        let mut plan = self.restrict_until_manifests_are_applied(plan);
 
         let allow_list = suggested_allow_list(&plan);
         let objections: Vec<_> = plan
@@ -88,7 +88,7 @@ impl Planner<'_> {
 
     /// Reduces a plan while the manifests of some workloads have not been applied: only other nodes
     /// are repaired, and none restarts. kubectl applies objects one by one, and can fail for some.
-    fn restrict_until_bundle_is_applied(&self, mut plan: Plan) -> Plan {
+    fn restrict_until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
         let counts_as_unapplied = |key: &NamespacedName| {
             if self.observed.workloads.contains_key(key) {
                 self.unapplied_workloads.contains(key)

@@ -9,8 +9,8 @@ use fabkube_network::CreatedBy;
 use fabkube_pipeline::desired::DesiredChaincode;
 
 impl<'a> ChannelView<'a> {
-    /// The record in the cluster, unless it is [provisional](Record::is_provisional), or is that of a
-    /// discarded channel with the same name.
+    /// The record in the cluster, unless it is [provisional](Record::is_provisional), or is that of
+    /// a discarded channel with the same name.
     pub(super) fn non_provisional_record(&self) -> Option<&'a Record> {
         self.stored_record.filter(|record| {
             let blocks = record

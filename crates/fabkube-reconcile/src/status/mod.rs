@@ -23,10 +23,8 @@ pub use nodes::NodeStatus;
 pub use rendered::RenderedFiles;
 
 use crate::{Observed, RunScope};
-use fabkube_diagnostics::advice;
-use fabkube_diagnostics::command;
-use fabkube_pipeline::desired::ObjectKey;
-use fabkube_pipeline::desired::{Desired, DesiredNode, ProjectFacts};
+use fabkube_diagnostics::{advice, command};
+use fabkube_pipeline::desired::{Desired, DesiredNode, ObjectKey, ProjectFacts};
 use findings::Findings;
 use serde::Serialize;
 use time::OffsetDateTime;

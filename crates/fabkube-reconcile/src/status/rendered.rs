@@ -8,9 +8,8 @@ use crate::observed::JobState;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::ObjectKey;
 use fabkube_pipeline::desired::{
-    Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName,
+    Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName, ObjectKey,
 };
 use std::collections::{BTreeMap, BTreeSet};
 

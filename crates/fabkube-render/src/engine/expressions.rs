@@ -9,8 +9,8 @@ use std::borrow::Cow;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::LazyLock;
 
-/// A token is [`PREFIX`], this number, the index of its value, and [`TYPED`] or [`TEXT`]. The number
-/// is random, so that no value can imitate a token. It never reaches the output.
+/// A token is [`PREFIX`], this number, the index of its value, and [`TYPED`] or [`TEXT`]. The
+/// number is random, so that no value can imitate a token. It never reaches the output.
 static NONCE: LazyLock<String> =
     LazyLock::new(|| format!("{:020}", RandomState::new().hash_one(0)));
 /// It has both cases, so that a filter such as `upper` visibly breaks a token.

@@ -1,5 +1,5 @@
-//! Wraps minijinja. An expression inserts a typed value or a part of a text, and can never change the
-//! structure around it: `expressions` says how.
+//! Wraps minijinja. An expression inserts a typed value or a part of a text, and can never change
+//! the structure around it: `expressions` says how.
 
 pub(crate) mod expressions;
 mod helm;

@@ -35,8 +35,8 @@ fn a_system_channel_needs_new_volumes_for_a_new_genesis_block_with_jq() {
     );
 }
 
-/// Marks the claims of all nodes as the Job of the current files does, and then edits each mark with
-/// a jq filter.
+/// Marks the claims of all nodes as the Job of the current files does, and then edits each mark
+/// with a jq filter.
 fn mark_claims(job: &Job, filter: &str) {
     job.run(&formatdoc! {r"
         get '{{items: [new_marks({{items: [{{metadata: {{name: (.claims | keys[])}}}}]}}; .claims | keys)

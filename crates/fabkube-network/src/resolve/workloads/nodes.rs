@@ -4,7 +4,6 @@
 use super::build_images::chaincode_build_images;
 use super::environment::{self, NodeInputs};
 use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
-use crate::Storage;
 use crate::fabric::config_values::variable_problem;
 use crate::resolve::chaincodes::runtime;
 use crate::resolve::context::Context;
@@ -14,12 +13,11 @@ use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
 use crate::resolve::topology::placement;
 use crate::{
     AffinityNamespaces, ChaincodeRuntime, EnvVar, Listener, Node, OperationsPort, Overrides, Paths,
-    PodSecurity, Probe, Probes, Role, ServicePort, SharedService, StateDatabase, Workload,
+    PodSecurity, Probe, Probes, Role, ServicePort, SharedService, StateDatabase, Storage, Workload,
     addresses, names,
 };
 use fabkube_diagnostics::{Code, Place};
-use fabkube_project::choices::DatabaseKind;
-use fabkube_project::choices::{JoinBy, Rollout};
+use fabkube_project::choices::{DatabaseKind, JoinBy, Rollout};
 use fabkube_project::values::NodeSettings;
 use fabkube_yaml::Value;
 use std::collections::BTreeMap;
