@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-8131968c1b
+  name: compass-job-60e7b39811
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "8828d73701a8887a814007127effb220df0eee89cfe451fe0ec2f8488ed3625e"
+              value: "24e882ec81be6f7f4d5062f9256067d42e253cdd6885fe464beb6cad63e8a173"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-0ce82c9e8d
+  name: contracts-job-1a3b527092
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "53d5ae594eef81d12b7ce4d7e247d893ac9efb43995d28c3a0999a9c4876ffca"
+              value: "bc595610e08e06f19111ba3637128235a66fa6cc55d06fef64f7d0d7c4dc70c0"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-52840a8385
+  name: workshop-job-bdebde4b63
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "4d983171a2ddb684ed24402ded2541754b229da0216d7b88ce37db47e947d393"
+              value: "9109b22222268f70b4a5f7c040789e7148c4473eeceb11585f576cf45a3530a0"
           resources:
             requests:
               cpu: 50m

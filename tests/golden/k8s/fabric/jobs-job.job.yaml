@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-0e2c4e9f96
+  name: jobs-job-63be0f453b
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7d003e6934b7d0c692b08c20555d0139de118cdefc8f8f627e8ebc9a5e79451f"
+              value: "3a12c7e405aec3896bb6cff1037c3cf0ecc580dcb7025f4f03581c18a172bf7e"
           resources:
             requests:
               cpu: 50m

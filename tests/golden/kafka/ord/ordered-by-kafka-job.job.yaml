@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-733832a044
+  name: ordered-by-kafka-job-c9789a3b1e
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a6645f5d3c8261253489ab573e06ab25f2a7d13db620a08bf0f9742e569f4001"
+              value: "7256b91af74d86522b7efe4858df69fccb72bf18bc39b60583759cead1bb0fa5"
           resources:
             requests:
               cpu: 50m

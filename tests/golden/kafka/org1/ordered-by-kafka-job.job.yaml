@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-ed1c472e44
+  name: ordered-by-kafka-job-05f0828cdf
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "50478574472eb9f12188842aefd31f7975d363f8a49e01ef0c5d2bc0b3a64801"
+              value: "001f5cdf9026f9f80efd1384618fcfa81d8e29bd43ea6ab74f975e85322439a4"
           resources:
             requests:
               cpu: 50m

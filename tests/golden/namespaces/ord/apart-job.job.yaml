@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-ebe9bf2240
+  name: apart-job-a34f730963
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "fbb46e825c93feb23db0439a8f723f44bc9c43a81e0f12bbf98e4a70a02d6dd2"
+              value: "c16b17389a03d19c13053ec2beaea1a01724322a4b81bd6e3473f3db0f65507c"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-689813c3fc
+  name: apart-job-5c6e9092f9
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "35fc37ab5656705506de87d5565239cd7e73c666833ac861a7a3e4c3b0bfa351"
+              value: "979ce69726f43c1c3349bb59dde390c9032fd587e1468a505b9da4545a07f6ec"
           resources:
             requests:
               cpu: 50m

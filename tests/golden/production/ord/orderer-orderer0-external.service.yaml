@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4c2aae6ff76c205ca7c8
+    checksum/manifest: sha256-14f34d6eb8527d9db102
 spec:
   type: NodePort
   selector:
     app: orderer-orderer0
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b2843205ab3f3b3d09f7
+    checksum/manifest: sha256-04e503923c4cab62d3ed
 spec:
   type: NodePort
   selector:
     app: orderer-orderer1
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

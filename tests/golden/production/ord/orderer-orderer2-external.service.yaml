@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-769fd8ad0bdd132109f9
+    checksum/manifest: sha256-b879ed5624bef3cf3d0d
 spec:
   type: NodePort
   selector:
     app: orderer-orderer2
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

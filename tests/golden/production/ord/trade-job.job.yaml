@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-fc384851a9
+  name: trade-job-78f91f296a
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -92,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3aef346e34ced6ff1a9ae72897abc2c54ba65844ce98d50f87cf746e08318a82"
+              value: "79ac750def282972a73e0cf8747b5e95dde3d010490ff41db780d7c23c2887de"
           resources:
             requests:
               cpu: 50m

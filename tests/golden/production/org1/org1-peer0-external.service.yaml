@@ -19,7 +19,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e9a3073cce6e489bed8e
+    checksum/manifest: sha256-fba04aa2006a3386aedb
 spec:
   type: LoadBalancer
   loadBalancerSourceRanges:
@@ -27,6 +27,7 @@ spec:
   publishNotReadyAddresses: true
   selector:
     app: org1-peer0
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

@@ -19,7 +19,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c2f7b7e2de359fe56349
+    checksum/manifest: sha256-d2f2fdb8f78d38446226
 spec:
   type: LoadBalancer
   loadBalancerSourceRanges:
@@ -27,6 +27,7 @@ spec:
   publishNotReadyAddresses: true
   selector:
     app: org1-peer1
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-18508d2ff7
+  name: trade-job-9ba5547c36
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -92,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2323c957d88ce9f40d58a8069d2787c6d4cc201872b4122daa60b1e907aad476"
+              value: "c63de7ab8495f477eb033d65df73c2ea426bdaccf19d0a66f1dd14be4d4e2144"
           resources:
             requests:
               cpu: 50m

@@ -17,12 +17,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1e71e78662ea9b147fcb
+    checksum/manifest: sha256-9410abb1c75e9533e831
 spec:
   type: LoadBalancer
   externalTrafficPolicy: Local
   selector:
     app.kubernetes.io/component: peer
+    app.kubernetes.io/name: fabric-peer
     org: org2
   sessionAffinity: ClientIP
   sessionAffinityConfig:

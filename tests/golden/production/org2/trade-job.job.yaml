@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-5c64259a4f
+  name: trade-job-5ebebc8775
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -92,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7284e997df8276c2fbc252de2aac0e3c2bef10d4a79c264104b77bbaf039e06e"
+              value: "b68558ddcc3a298bc9dfdde02e34280e393c731902977a7c578bb1937e710f07"
           resources:
             requests:
               cpu: 50m

@@ -382,11 +382,22 @@ data:
       fi
     }
 
-    # Joins the orderers of this namespace to a new channel.
+    # Joins the orderers of this namespace to all new channels.
     join_orderers() {
+      grep --quiet --line-regexp null /dev/null "$work"/*.record || return 0
+      for_channels_in_parallel unless_recorded await_empty_orderers
+      await "an orderer did not join" exclusively join_marked_orderers
+    }
+
+    # Checks the marks again under the Lease, because `fabkube apply` may change them until a node has joined.
+    join_marked_orderers() {
+      check_owner
+      for_channels_in_parallel unless_recorded for_each_org channel.ordering_orgs join_own_orderers
+    }
+
+    await_empty_orderers() {
       await "an orderer did not respond" ask_all_orderers
       await "the nodes did not say whether they have the channel" check_empty_orderers
-      for_each_org channel.ordering_orgs await "an orderer did not join" join_own_orderers
     }
 
     ask_all_orderers() {
@@ -455,7 +466,11 @@ data:
         $is_new || return 0
         for index in $(fact channel.orderers); do
           has "channel.orderers.$index.is_awaited" || continue
-          at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
+          if at_orderer "$index" channel fetch 0 "$scratch/theirs.block"; then
+            cmp --silent --bytes 36 "$scratch/theirs.block" "$work/$channel.first" || stop_for_other_block "an orderer"
+          else
+            (($(newest_block) > 0))
+          fi
         done
       elif ! fetch_block 0 "$work/$channel.first"; then
         has channel.creator || return
@@ -1356,7 +1371,6 @@ data:
       load_facts
       check_domain /etc/resolv.conf
       await "the volumes could not be listed" check_owner
-      correct_notes
       await "the records could not be read" exclusively for_channels_in_parallel check_record
       await "the manifests were not applied" has_manifests
       await "the StatefulSets could not be listed" check_sizes
@@ -1376,14 +1390,15 @@ data:
     set_up() {
       for_channels_in_parallel if_recorded check_channel
       for_each_org orgs await "the volumes were not compared" compare_volumes unmarked
-      await "the volumes were not marked" mark_volumes
       await "the records could not be written" exclusively for_channels_in_parallel if_recorded announce_configuration
       touch "$work/may-restart"
 
       for_each_channel if_recorded if_touched await "the configuration was not updated" update_configuration
+      for_each_org orgs await "the volumes were not compared" compare_volumes marked
+      await "the volumes were not marked" exclusively mark_volumes
       for_channels_in_parallel if_recorded set_up_channel
       # The orderers get all new channels first, so that these elect their leaders at the same time.
-      for_channels_in_parallel unless_recorded join_orderers
+      join_orderers
       for_each_channel unless_recorded set_up_channel
       for_each_org orgs install_packages
       for_channels_in_parallel if_touched await_blocks
@@ -1932,14 +1947,15 @@ data:
     }
   _volumes.jq: |
     # A node's volume claim has a mark that says whose ledgers it has: the genesis blocks of the network,
-    # and the CAs of the node's org. It collects all that it has seen, and one of each is a match.
+    # and the CAs of the node's org. It collects all that it has seen, and one of each is a match. It also
+    # maps each channel to its genesis block. The first Job to write that wins, and no Job corrects it.
     #
     # Functions with the parameter $claims, a list from Kubernetes, take network.json as their input.
 
     # Whether the input list and $other have an element in common.
     def overlaps($other): . - $other != .;
 
-    # The mark of a claim as `{blocks, authorities}`, or nothing if it has no valid one.
+    # The mark of a claim as `{blocks, authorities, channels}`, or nothing if it has no valid one.
     def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities?);
 
     # Whether each marked volume of the files' nodes has their network, by the name of its claim.
@@ -1949,25 +1965,39 @@ data:
           | {key: $name, value: ((.blocks | overlaps($files.first_blocks)) and (.authorities | overlaps($authorities)))} ]
       | from_entries;
 
-    # The claims whose marks have a CA of the files, but none of their genesis blocks. Their ledgers decide.
-    def doubtful_claims($claims):
-      . as $files | select(.first_blocks != []) | $claims.items[] | ($files.claims[.metadata.name] // empty) as $authorities
-      | select(mark | (.authorities | overlaps($authorities)) and (.blocks | overlaps($files.first_blocks) | not));
+    # The claims of the files' nodes, and those that the network's removed nodes have left.
+    def network_claims($claims):
+      .claims as $own | $claims.items[] | select($own[.metadata.name] or .metadata.labels["fabkube/network"] == env.NETWORK);
 
-    # The names of the claims with another network. Its nodes may all have other names.
+    # The names of the claims with other CAs. The nodes of another network may all have other names.
     def foreign_claims($claims):
-      [doubtful_claims($claims).metadata.name] as $doubtful
-      | .first_blocks as $blocks | select($blocks != []) | matches($claims)
-      | if . != {} then to_entries[] | select(.value or (.key | IN($doubtful[])) | not).key
-        else $claims.items[] | select(.metadata.labels["fabkube/network"] == env.NETWORK)
-          | select(mark.blocks | overlaps($blocks) | not).metadata.name end;
+      select(.first_blocks != []) | . as $files
+      | [network_claims($claims) | {name: .metadata.name} + mark] as $marks
+      | if matches($claims) != {} then
+          $marks[] | ($files.claims[.name] // empty) as $authorities | select(.authorities | overlaps($authorities) | not).name
+        else
+          select([$marks[].authorities[]] | overlaps([$files.claims[][]]) | not)
+          | $marks[] | select(.blocks | overlaps($files.first_blocks) | not).name end;
 
-    # The patches for the claims whose marks lack something, or have wrong blocks.
-    def new_marks($claims):
+    # The channels for which a mark has another genesis block than the files, as `{channel, block, claim}`.
+    def other_blocks($claims):
+      .channel_blocks as $wanted
+      | [ network_claims($claims) | .metadata.name as $claim | mark.channels // {} | to_entries[]
+          | select(.value != ($wanted[.key] // .value)) | {channel: .key, block: .value, claim: $claim} ]
+      | unique_by(.channel);
+
+    # The names of the claims whose marks have none of the genesis blocks of the files.
+    def doubtful_claims($claims):
+      select(.first_blocks != []) | . as $files | (matches($claims) == {}) as $has_only_other_nodes
+      | network_claims($claims) | select($has_only_other_nodes or $files.claims[.metadata.name])
+      | select(mark.blocks | overlaps($files.first_blocks) | not).metadata.name;
+
+    # The patches for the claims that are named in $compared, if their marks lack something.
+    def new_marks($claims; $compared):
       . as $files | $claims.items[] | .metadata.name as $name | (mark // {}) as $old
-      | select($files.claims[$name])
-      | ($old.blocks // [] | if overlaps($files.first_blocks) then . else [] end) as $kept
-      | {blocks: ($kept + $files.first_blocks | unique), authorities: ($old.authorities + $files.claims[$name] | unique)}
+      | select($files.claims[$name] and ($compared | index($name)))
+      | {blocks: ($old.blocks + $files.first_blocks | unique), authorities: ($old.authorities + $files.claims[$name] | unique),
+         channels: ($files.channel_blocks + $old.channels)}
       | select(. != $old)
       | {apiVersion: "v1", kind: "PersistentVolumeClaim",
          metadata: {name: $name, labels: {"fabkube/network": env.NETWORK}, annotations: {"fabkube/ledgers": tojson}}};
@@ -1977,19 +2007,6 @@ data:
       ($map.data["first-blocks"] // "" | split(" ")) as $blocks
       | .first_blocks != [] and $blocks != []
         and (.first_blocks + [$claims.items[] | mark.blocks[]] | overlaps($blocks) | not);
-
-    # The patch for a ConfigMap with a record of $channel that has wrong genesis blocks, or nothing. The
-    # digest of the channel's own block changes only if a ledger has $confirmed it. A channel that a
-    # transaction has created gets a block when the system channel is removed, which is left to `apply`.
-    def corrected_note($map; $channel; $confirmed):
-      ($map.data // empty) as $old | ($old.digests // "" | split("\n")) as $lines
-      | (if $confirmed and all($lines[]; endswith(" identity of the first block") | not) then
-          $lines | map(if test("^[^ ]+ the first block$") then "\($channel.digests["the first block"]) the first block" else . end)
-        else $lines end) as $corrected
-      | ($old["first-blocks"] // "" | split(" ")) as $blocks
-      | select($corrected != $lines or ($blocks != [] and .first_blocks != [] and (.first_blocks | overlaps($blocks) | not)))
-      | {apiVersion: "v1", kind: "ConfigMap", metadata: {name: $map.metadata.name},
-         data: ({"first-blocks": (.first_blocks | join(" "))} + if $old.digests then {digests: ($corrected | join("\n"))} else {} end)};
 
     # The number of bytes in a Kubernetes quantity, such as `10Gi`.
     def bytes:
@@ -2015,14 +2032,28 @@ data:
       get '$list[0] as $claims | '"$1" --slurpfile list "$work/claims" "${@:2}"
     }
 
-    # Lists the claims, and stops if one has the ledgers of another network.
+    # Lists the claims, and stops if one has the ledgers of another network, or another genesis block.
     check_owner() {
-      local foreign
-      api GET "$claims" >"$work/claims"
-      foreign=$(with_claims 'first(foreign_claims($claims))')
-      [[ -n $foreign ]] || return 0
-      if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
-      stop_for_other_network "the volume $foreign has the ledgers"
+      local findings foreign other_block copy doubtful channel='' list=$work/claims.$BASHPID
+      api GET "$claims" >"$list"
+      # Other processes of this Job may be reading the list.
+      mv "$list" "$work/claims"
+      # Anyone who may edit a claim chooses its mark, so only hex digits of it get into a command.
+      findings=$(with_claims 'line(foreign_claims($claims)), line(doubtful_claims($claims)),
+        (other_blocks($claims) | map(.block |= (tostring | ltrimstr("sha256:") | gsub("[^0-9a-f]"; "")))
+          | line(.[0] // empty | "the volume \(.claim) has the genesis block sha256:\(.block) for \(.channel)"),
+            (.[:8] | map("channel-artifacts/replaced-\(.block[:12])/\(.channel).block") | join(" "))), "end"')
+      { read -r foreign; read -r doubtful; read -r other_block; read -r copy; } <<<"$findings"
+
+      if [[ -n $foreign ]]; then
+        if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
+        stop_for_other_network "the volume $foreign has the ledgers"
+      fi
+      [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if replacedBlocks in \
+    fabkube.lock lists it, commit your files, run \`cp $copy channel-artifacts/\` in the folder of fabkube.lock, and \
+    deploy again; to change the running network, run \`fabkube apply\` with the newest files; $start_again"
+      [[ -z $doubtful ]] || stop "the volume $doubtful has other genesis blocks than your files, maybe of another \
+    network (FK0920): run \`fabkube apply\`, which compares the ledgers; $start_again"
     }
 
     # Succeeds if the mark of any node's volume matches the network in the files.
@@ -2039,7 +2070,8 @@ data:
       local file=$channel.block
       # Only a system channel has a genesis block that the Job does not get.
       [[ -e $files/$file ]] || file=genesis.block
-      stop "$1 has joined another channel with the same name, of another network (FK0920): to fetch the real \
+      stop "$1 has joined another channel with the same name, of another network (FK0920): if \`fabkube render\` \
+    has replaced its genesis block, run \`fabkube apply\`; to fetch the real \
     genesis block, delete $file and its entry under \`channels\` in fabkube.lock, run \`fabkube channel fetch 0 \
     --channel $channel -o channel-artifacts/$file\`, and deploy again; $start_again"
     }
@@ -2066,84 +2098,50 @@ data:
         with_claims '$map[0] as $note | select(is_abandoned($note; $claims) | not) | '"$2" --slurpfile map /dev/stdin <<<"$map"
     }
 
-    # If marks or records have other genesis blocks than the files, asks the ledgers who is right. Then it
-    # stops, or corrects the records and the marks.
-    correct_notes() {
-      local doubtful patches
-      doubtful=$(with_claims 'first(doubtful_claims($claims)).metadata.name')
-      patches=$(await "the records could not be read" for_channels_in_parallel correction_of record true)
-      [[ -n $doubtful$patches ]] || return 0
-
-      # No node answers during a restore, for which `exclusively` stops.
-      await "the Lease was not free" exclusively true
-      TIMEOUT=$((TIMEOUT / 3)) for_each_org orgs \
-        await "the volumes may have another network (FK0920), and were not compared" compare_volumes all
-      if ! compgen -G "$work/*.confirmed" >/dev/null; then
-        [[ -z $doubtful ]] || stop_for_other_network "the volume $doubtful has the ledgers"
-        return 0
-      fi
-
-      # The records come first: they count only while a mark or the files have their blocks.
-      await "the records could not be written" exclusively for_each_channel correct_records
-      await "the volumes were not marked" mark_volumes
-      await "the volumes could not be listed" check_owner
-      say "the ledgers have the genesis blocks of your files: corrected the marks and records"
-    }
-
-    # Prints the patch for a record of `channel` that has other genesis blocks, or nothing.
-    # Usage: correction_of record|record_of_apply IS_CONFIRMED
-    correction_of() {
-      with_note "channel.$1" "corrected_note(\$note; channel; $2)"
-    }
-
-    # Corrects the genesis blocks in both records of `channel`. With a field manager of its own, a patch
-    # leaves all other fields as they are.
-    correct_records() {
-      local record patch is_confirmed=false
-      [[ ! -e $work/$channel.confirmed ]] || is_confirmed=true
-      for record in record record_of_apply; do
-        patch=$(correction_of "$record" "$is_confirmed")
-        [[ -z $patch ]] || api PATCH "$config_maps/$(fact "channel.$record")?fieldManager=fabkube-blocks&force=true" \
-          --data @- <<<"$patch" >/dev/null
-      done
-    }
-
-    # Compares the ledgers of the nodes of `org` with the files. A volume without a mark is new, or was
-    # copied or restored from a snapshot. Usage: compare_volumes all|unmarked
+    # Compares the ledgers of the nodes of `org` with the files, and lists their claims in $work/compared.
+    # `unmarked` selects the volumes that are new, copied or restored from a snapshot. `marked` selects the
+    # others, of which only the channels that the mark lacks are compared. Usage: compare_volumes unmarked|marked
     compare_volumes() {
-      local name address admin channels
-      with_claims 'matches($claims) as $marked
-        | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($which == "all" or ($marked[$claim] | not)))
-        | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' --arg which "$1" |
-        while read -r name address admin; do
+      local name address admin has_no_other_block wanted channels
+      with_claims '($claims.items | INDEX(.metadata.name)) as $found
+        | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim])
+        | (($found[$claim] | mark) // null) as $mark | select(($mark != null) == ($which == "marked"))
+        | [.name, .address, if .role == "peer" then "peer" else .admin // "none" end,
+           ($mark != null and $mark.blocks - $network.first_blocks == [] | tostring)]
+          + (($network.channel_blocks | keys) - ($mark.channels // {} | keys)) | join(" ")' --arg which "$1" |
+        while read -r name address admin has_no_other_block wanted; do
+          [[ $1 == unmarked || -n $wanted ]] || admin=skip
           case $admin in
+            skip) channels='' ;;
             peer) channels=$(joined_channels "$address" | sed 1d) ;;
             # Without an admin endpoint, it has a system channel, which comes first.
             none) channels=$(fact channels.0) ;;
             *) channels=$(ask_orderer "$admin" '' | jq -r '(.systemChannel, .channels[]?).name // empty') ;;
           esac
-          [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels"
+          [[ $1 == unmarked ]] || channels=$(grep --fixed-strings --line-regexp "${wanted// /$'\n'}" <<<"$channels" || true)
+          [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels" "$has_no_other_block"
+          echo "data-$name-0" >>"$work/compared"
         done
     }
 
     # Stops if one of a node's ledgers has another genesis block than the files, or if none can be compared.
-    # Creates $work/CHANNEL.confirmed for those that match.
-    # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
+    # A mark that has never seen another block vouches for the ledgers that the node does not deliver.
+    # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS MARK_VOUCHES
     compare_ledgers() {
-      local channel='' wanted index error is_compared=false block=$work/block.$BASHPID
+      local channel='' wanted index error is_compared=$5 block=$work/block.$BASHPID
       for channel in $4; do
         [[ -e $work/$channel.entry ]] || continue
         wanted=$(fact channel.first_bytes)
         index=$(orderer_index "$2")
         [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
         if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
+          if $5 && [[ $error == *SERVICE_UNAVAILABLE* ]]; then continue; fi
           [[ $error != *SERVICE_UNAVAILABLE* ]] || ((waited < 60)) ||
             fail "$1 has no leader, maybe because it has started with an earlier genesis block; $start_again"
           [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
           continue
         fi
         [[ $(head --bytes 36 "$block" | base64) == "$wanted" ]] || stop_for_other_block "$1"
-        touch "$work/$channel.confirmed"
         is_compared=true
       done
       channel=''
@@ -2172,15 +2170,18 @@ data:
       fi
     }
 
-    # Adds the network of the files to the mark of each node's claim. Fails while a claim is missing.
+    # Adds the network and its channels to the mark of each claim that was compared. Fails while a claim is
+    # missing. It needs the Lease, so that no other Job writes another block after the check.
     mark_volumes() {
       local missing name patch
       check_owner
       missing=$(with_claims '(.claims | keys) - [$claims.items[].metadata.name] | .[0] // empty')
       [[ -z $missing ]] || fail "Kubernetes has not created the volume claim $missing"
-      with_claims 'new_marks($claims) | .metadata.name, .' | while read -r name && read -r patch; do
-        api PATCH "$claims/$name?fieldManager=fabkube&force=true" --data "$patch" >/dev/null
-      done
+      touch "$work/compared"
+      with_claims 'new_marks($claims; $compared / "\n") | .metadata.name, .' --rawfile compared "$work/compared" |
+        while read -r name && read -r patch; do
+          api PATCH "$claims/$name?fieldManager=fabkube&force=true" --data "$patch" >/dev/null
+        done
     }
 
     # Restarts the nodes that have started with the Secrets of another network. They can be ready, but serve

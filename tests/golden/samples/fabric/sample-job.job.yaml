@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-d5afdbf79c
+  name: sample-job-367b3894ef
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "b5206d884aeb1ef5eb7e68e15e6fba9347c06695677686045426466e2f9d1f53"
+            - "007de167ea83347526255955072698c6a739e394c5e94ff610f8bf1539b1501d"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "048e91a2bc39eaad47b9dd2ec900760ef8c5b113f6837ec964ac212b9ccab513"
+              value: "742d7a0be41c4fdaa8f0b4e881d1b338ecd088b5ece9e82471d79648f3873db7"
           resources:
             requests:
               cpu: 50m

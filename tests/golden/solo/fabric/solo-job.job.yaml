@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-1fc1de318b
+  name: solo-job-d43f01cf47
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a292b02f9c5cb49de8bd58f1b35a371792f4198d389ea0c5f6c4c809e1cb9404"
+              value: "8f2b33cb4b847b9a9c439edb79e915578335be7339ae1f954042c4bd02229b19"
           resources:
             requests:
               cpu: 50m

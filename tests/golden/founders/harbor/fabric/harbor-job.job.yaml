@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-3d4a66fe49
+  name: harbor-job-f6f5a99235
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "345fb9d6d58072abbd3eaa08777325a7dd6b5b9449cdcf05dd81d572f13097b7"
+              value: "78e12fe28a53a25e353c6fc706390b78b9bae1ba211c195750d54aafbe7b1af4"
           resources:
             requests:
               cpu: 50m

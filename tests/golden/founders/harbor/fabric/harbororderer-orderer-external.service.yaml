@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ef265b2d20fbf14f3e0d
+    checksum/manifest: sha256-be273433017ec1c054b8
 spec:
   type: LoadBalancer
   selector:
     app: harbororderer-orderer
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

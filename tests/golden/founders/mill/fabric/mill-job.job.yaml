@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-c11508a38a
+  name: mill-job-434d7ad0ab
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "07065a90e3154cb86f66eb6415786f22be6fe3c31727a5d993cc0a7168ab1b86"
+              value: "3fee14e2a868a3c04b2a2e3f410521cd3c84208c9261a504ba0e5a66bafec4e4"
           resources:
             requests:
               cpu: 50m

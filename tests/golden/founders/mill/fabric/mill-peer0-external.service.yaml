@@ -18,12 +18,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a85e4133288bfaa07693
+    checksum/manifest: sha256-21719b9ab3945126fb26
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
   selector:
     app: mill-peer0
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

@@ -18,12 +18,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5603974d3855ec75c71a
+    checksum/manifest: sha256-ef0c08981bdc23f6f7b5
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
   selector:
     app: mill-peer1
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

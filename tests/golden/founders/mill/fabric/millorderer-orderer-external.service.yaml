@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a056a25b45873eb98efe
+    checksum/manifest: sha256-77656957c464ba5ec736
 spec:
   type: LoadBalancer
   selector:
     app: millorderer-orderer
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-5938b661e9
+  name: quay-job-40f644f1d5
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e55fb46f5982883b701cbf1b88ee4a56c4231ef17c2d505e8ad97040a6e5a502"
+              value: "dae3a0f7b880d32a812605cf935ee4ff1c35cdebde2c2d89796284cd8ddca44c"
           resources:
             requests:
               cpu: 50m

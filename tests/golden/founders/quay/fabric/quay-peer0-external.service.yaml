@@ -18,12 +18,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7185ea09c3f9936c918e
+    checksum/manifest: sha256-1445bc9ed0bcceaf9abc
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
   selector:
     app: quay-peer0
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

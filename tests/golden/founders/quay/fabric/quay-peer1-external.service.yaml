@@ -18,12 +18,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-96ad622670a1e58f6d8b
+    checksum/manifest: sha256-fbed221a454b8fddecd9
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
   selector:
     app: quay-peer1
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-215a4ccc648584113ef1
+    checksum/manifest: sha256-7eb6ae5bbb79b9c8a949
 spec:
   type: LoadBalancer
   selector:
     app: quayorderer-orderer
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-b1871e7502
+  name: harbor-job-8e08a84686
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3ebad4d0bc61c5654b0919a3021e2a4ed11f516c4f94ea5796926f3abbe6a704"
+              value: "27f2ad3fd00d73b77b44279d4f2979e4b61cabbfa60267d80b276debee41a5ed"
           resources:
             requests:
               cpu: 50m

@@ -18,12 +18,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e678f205c77b324de0f5
+    checksum/manifest: sha256-21639247a7afebf80ed3
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
   selector:
     app: harbor-peer0
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

@@ -18,12 +18,13 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1a83655e3ef6b1a22f36
+    checksum/manifest: sha256-d7be9061b0251417220f
 spec:
   type: LoadBalancer
   publishNotReadyAddresses: true
   selector:
     app: harbor-peer1
+    app.kubernetes.io/name: fabric-peer
   ports:
     - name: grpc
       port: 7051

@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5080b80c330a6b453d66
+    checksum/manifest: sha256-da7ac4a8c54b24255bec
 spec:
   type: LoadBalancer
   selector:
     app: harbororderer-orderer0
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c2b71748a47c951227a9
+    checksum/manifest: sha256-67e6083560ed808e1823
 spec:
   type: LoadBalancer
   selector:
     app: harbororderer-orderer1
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

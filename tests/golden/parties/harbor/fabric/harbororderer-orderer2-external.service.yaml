@@ -18,11 +18,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-170c4b12cbab6bbbbce5
+    checksum/manifest: sha256-6f34d0a32b5889002d94
 spec:
   type: LoadBalancer
   selector:
     app: harbororderer-orderer2
+    app.kubernetes.io/name: fabric-orderer
   ports:
     - name: grpc
       port: 7050

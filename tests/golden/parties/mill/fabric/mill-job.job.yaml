@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-9f7ed92ed1
+  name: mill-job-23461bbad3
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3d620b1f3a8053dd6cf90b08f532f039d1f3933c1e57c439123ca2dff46408b5"
+              value: "bb0bf2ccb7a95b64a3f1b35f9d5b0ef06aed9abd0ea1bd0fb2a32efde05c4ce5"
           resources:
             requests:
               cpu: 50m
