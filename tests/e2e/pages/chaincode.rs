@@ -99,7 +99,7 @@ fn clients(project: &mut Project) {
 
 fn monitoring(project: &mut Project) {
     let mut page = Page::open("monitoring");
-    let setup = page.section("Monitor and tune a network");
+    let setup = page.section("Monitor and tune a network with Prometheus metrics");
     skip(&setup, "the cluster has no Prometheus Operator");
     project.procedure(&page.section("Make a network faster"));
 }

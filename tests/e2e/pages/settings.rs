@@ -30,7 +30,7 @@ fn settings(project: &mut Project) {
     project.set("peer: {config: {chaincode: {executetimeout: 60s}}}");
     project.sh(PIPE);
     project.check();
-    project.expect("grep -zc FABRIC_LOGGING_SPEC=debug /proc/1/environ", "1\n");
+    project.expect("grep -zc FABRIC_LOGGING_SPEC=error /proc/1/environ", "1\n");
 
     project.write();
     project.edit("values.yaml", |values| values["orgs"] = json!({}));

@@ -288,3 +288,12 @@ fn private_keys_that_are_redirected_to_a_file_get_a_note() {
     }
     assert!(!project.stderr("render").contains("FK1114"));
 }
+
+#[test]
+fn a_half_finished_edit_pins_nothing() {
+    let project = Project::sample();
+    project.ok("render");
+    project.replace("crypto-config.yaml", "- Hostname: orderer2", "");
+    project.ok("render");
+    assert_contains!(project.read("fabkube.lock"), "draft: true");
+}

@@ -157,7 +157,6 @@ fn removed_orderers_are_left_to_apply() {
 fn renaming_an_org_causes_a_warning() {
     let project = Project::sample_with_stores();
     project.replace("crypto-config.yaml", "Name: Org2", "Name: Second");
-    project.replace("network.yaml", "Org2", "Second");
     let said = project.stderr("render");
     assert_contains!(said, "warning[FK0903]");
     assert_contains!(said, "`orgs: {org2.example.com: {name: org2}}`");

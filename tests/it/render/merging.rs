@@ -2,7 +2,7 @@
 
 use crate::support::Project;
 
-const PEER: &str = "render -s statefulset/org1-peer0";
+const PEER: &str = "render -f own.yaml -s statefulset/org1-peer0";
 
 #[test]
 fn variables_merge_by_name_and_keep_their_place() {
@@ -19,7 +19,7 @@ orgs: {Org1: {peer: {extraEnv: []}, nodes: {peer0: {extraEnv: [{name: ONE, value
     assert_contains!(words, "ONE value: a - name: TWO value: b - name: THREE");
     assert!(
         !project
-            .stdout("render -s statefulset/org1-peer1")
+            .stdout("render -f own.yaml -s statefulset/org1-peer1")
             .contains("name: TWO")
     );
 }

@@ -155,7 +155,7 @@ fn only_the_block_and_the_keys_that_do_not_fit_are_replaced() {
 }
 
 #[test]
-fn volumes_recognize_a_replaced_block_but_not_a_new_network() {
+fn a_replaced_block_is_kept_until_a_new_network_but_no_job_accepts_it() {
     let project = rendered();
     let lock = project.read("fabkube.lock");
     let first = lock
@@ -163,8 +163,10 @@ fn volumes_recognize_a_replaced_block_but_not_a_new_network() {
         .find_map(|line| line.trim().strip_prefix("block: "))
         .unwrap();
     project.ok("channel genesis --replace");
-    assert!(project.stdout("render").contains(first));
-    assert!(!project.stdout(AGAIN).contains(first));
+assert!(!project.stdout("render").contains(first));
+assert_contains!(project.read("fabkube.lock"), first);
+project.ok(AGAIN);
+assert_lacks!(project.read("fabkube.lock"), first);
 }
 
 #[test]

@@ -98,7 +98,7 @@ pub(crate) fn provision_keys_and_blocks(
     };
     drafts.restore_chosen_blocks(stores)?;
     let mut stored_channels = stores.read_channels(network, problems)?;
-    drafts.record_in_lock(&mut stores.new_lock);
+    drafts.record_in_lock(stores);
     let drafts_follow_files = drafts.follow_files(&stores.new_lock);
     if !drafts_follow_files {
         fabkube_channel::check_migration(
@@ -158,7 +158,7 @@ pub(crate) fn provision_keys_and_blocks(
     }
 
     artifacts.record_in_lock(&mut stores.new_lock);
-    drafts.record_in_lock(&mut stores.new_lock);
+    drafts.record_in_lock(stores);
     stores.additions.blocks.clone_from(&artifacts.created_files);
     Ok((material, artifacts))
 }
