@@ -11,7 +11,7 @@ fn defaults_to_ipvs_and_needs_no_project() {
 }
 
 #[test]
-fn options_and_cluster_domain_is_applied() {
+fn options_and_cluster_domain_are_applied() {
     let project = Project::empty();
     project.write("values.yaml", "clusterDomain: k8s.example");
     assert_snapshot!(project.stdout("cluster kind --workers 1 --scheduler lc"));

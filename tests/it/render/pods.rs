@@ -52,7 +52,7 @@ fn hsm_node_gets_token_settings_and_no_private_key() {
 }
 
 #[test]
-fn labels_annotations_and_scheduling_settings_is_applied() {
+fn labels_annotations_and_scheduling_settings_are_applied() {
     let diff = with_values(indoc! {"
         defaults:
           podLabels: {team: blockchain}

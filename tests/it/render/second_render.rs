@@ -4,9 +4,11 @@ use crate::support::Project;
 
 const NOTE: &str = "note[FK1079]";
 
+/// A project with a pinned block.
 fn rendered(options: &str) -> Project {
     let project = Project::empty();
     project.ok(&format!("init --org Org1 --peers 1 {options}"));
+project.ok("channel genesis");
     project.ok("render");
     project
 }
@@ -49,6 +51,7 @@ fn correcting_an_unworkable_channel_reports_its_block() {
     let correct = project.read("configtx.yaml");
     project.write("configtx.yaml", &correct.replace("OrdererMSP.", "Typo."));
     assert_contains!(project.stderr("render"), "FK1068");
+project.replace("fabkube.lock", "draft: true", "");
     let block = project.bytes("channel-artifacts/mychannel.block");
 
     project.write("configtx.yaml", &correct);

@@ -199,7 +199,7 @@ fn resources_are_overridden_key_by_key() {
 }
 
 #[test]
-fn image_registry_tag_digest_and_pull_secrets_is_applied() {
+fn image_registry_tag_digest_and_pull_secrets_are_applied() {
     let diff = with_values(indoc! {"
         image:
           registry: registry.example.com/mirror

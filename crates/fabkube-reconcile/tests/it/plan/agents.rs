@@ -189,7 +189,7 @@ fn an_operator_neither_restarts_nor_touches_a_node_whose_manifest_is_missing() {
 }
 
 #[test]
-fn an_operator_only_repairs_until_all_manifests_is_applied() {
+fn an_operator_only_repairs_until_all_manifests_are_applied() {
     let mut case = operated(|world| {
         world.files.batch_size = 1;
         world.volumes.get_mut("b1").unwrap().heights.clear();
