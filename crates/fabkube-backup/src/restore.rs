@@ -200,13 +200,13 @@ fn needs_other_version(
         let Some((tag, desired_tag)) = names::image_tag(&workload.image).zip(desired_tag) else {
             continue;
         };
-        if tag == desired_tag {
+        if !is_other_version(tag, desired_tag) {
             continue;
         }
 
         match applied_by {
             AppliedBy::Fabkube => return Ok(true),
-            AppliedBy::OtherTool if workload.is_node && is_other_version(tag, desired_tag) => {
+            AppliedBy::OtherTool if workload.is_node => {
                 let message = format!(
                     "`{}` is deployed with Fabric {tag}, but your files have {desired_tag}",
                     desired.key

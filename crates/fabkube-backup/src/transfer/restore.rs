@@ -136,37 +136,7 @@ impl<'a> VolumeRun<'a> {
         journal.begin(self.live).await;
         self.replace_data(restoration, &restorable_subset, &marker)
             .await?;
-        self.correct_marks(restoration, &marker).await?;
         Ok(restorable_subset)
-    }
-
-    /// Gives the marks of the restored volumes the genesis blocks that their ledgers have now.
-    async fn correct_marks(
-        &self,
-        restoration: &Restoration<'_, '_>,
-        marker: &RestoreMarker,
-    ) -> Result<(), Error> {
-        let claims = self.live.read_inventory().await?.claims;
-        for claim in marker.stateful_sets.iter().map(NamespacedName::data_claim) {
-            let Some(old_mark) = claims.get(&claim).and_then(|claim| claim.mark.as_ref()) else {
-                continue;
-            };
-            let mut mark = old_mark.clone();
-            for (channel, marked_block) in &mut mark.channels {
-                if let Some(genesis) = restoration.genesis.get(channel) {
-                    marked_block.clone_from(&genesis.fingerprint);
-                    mark.genesis_fingerprints
-                        .insert(genesis.fingerprint.clone());
-                }
-            }
-            if mark != *old_mark {
-                self.live
-                    .cluster
-                    .mark_claim(&self.live.desired.name, &claim, &mark)
-                    .await?;
-            }
-        }
-        Ok(())
     }
 
     /// The reasons why a restore in this cluster needs consent, even if the backup is intact.
@@ -292,7 +262,7 @@ impl<'a> VolumeRun<'a> {
         let stateful_sets = self.stop_workloads(&workloads).await?;
         for (target, stateful_set) in targets.iter().zip(&stateful_sets) {
             self.replace_volumes(index, target, stateful_set).await?;
-            self.mark_data_claim(&stateful_set.key).await?;
+            self.mark_data_claim(&stateful_set.key, restoration).await?;
         }
         for stateful_set in &stateful_sets {
             self.check_still_stopped(stateful_set).await?;
@@ -326,13 +296,27 @@ impl<'a> VolumeRun<'a> {
         self.start_stopped_workloads().await
     }
 
-    /// Annotates a node's data claim with the network that its ledgers belong to.
-    async fn mark_data_claim(&self, workload: &NamespacedName) -> Result<(), Error> {
+    /// Annotates a node's data claim with the network that its ledgers belong to. The channels in
+    /// its mark get the genesis blocks of the restored ledgers.
+    async fn mark_data_claim(
+        &self,
+        workload: &NamespacedName,
+        restoration: &Restoration<'_, '_>,
+    ) -> Result<(), Error> {
         let desired = &self.live.desired;
         if let Some(node) = desired.node(workload)
-            && let Some(mark) = desired.volume_mark(node)
+            && let Some(mut mark) = desired.volume_mark(node)
         {
             let claim = workload.data_claim();
+            let mut claims = self.live.read_inventory().await?.claims;
+            if let Some(old_mark) = claims.remove(&claim).and_then(|claim| claim.mark) {
+                mark.channels = old_mark.channels;
+            }
+            for (channel, block) in &mut mark.channels {
+                if let Some(genesis) = restoration.genesis.get(channel) {
+                    block.clone_from(&genesis.fingerprint);
+                }
+            }
             self.live
                 .cluster
                 .mark_claim(&desired.name, &claim, &mark)
