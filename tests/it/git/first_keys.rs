@@ -115,7 +115,7 @@ fn git_ignores_the_keys_of_cryptogen_after_a_render_with_git() {
             git(&project, "init -q").ok();
         }
         let said = project.stderr("render --deny-warnings");
-        assert_contains!(said, "git ignores private keys");
+        assert_contains!(said, "git ignores the private keys");
 
         git(&project, "init -q").ok();
         git(&project, "add -A").ok();
@@ -129,6 +129,6 @@ fn an_ignore_file_that_misses_keys_stays_and_is_reported() {
     project.write("crypto-config/.gitignore", "*.tmp\n");
     let said = project.stderr("render");
     assert_contains!(said, "warning[FK0604]");
-    assert_lacks!(said, "git ignores private keys");
+    assert_lacks!(said, "git ignores the private keys");
     assert_eq!(project.read("crypto-config/.gitignore"), "*.tmp\n");
 }

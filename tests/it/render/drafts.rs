@@ -168,7 +168,11 @@ fn a_draft_differs_from_its_pinned_twin_only_in_what_the_job_guards() {
                 .unwrap();
             let may_differ = source.contains("job/")
                 || source.contains("description")
-                || (has_overrides && source.contains("peer/") && !source.contains("secret"));
+                || (has_overrides && source.contains("peer/") && !source.contains("msp"));
+            // A peer's TLS Secret also has the CAs for its overrides, but the same key.
+            if let Some(key) = object.lines().find(|line| line.starts_with("  tls.key: ")) {
+                assert!(twin_manifests.contains(key), "seed {seed}: {source}");
+            }
             assert!(
                 may_differ || twin_manifests.contains(object),
                 "seed {seed}: {source}"

@@ -71,7 +71,7 @@ fn replace_orderer(project: &Project, old: &str, new: &str) -> Peer {
 fn one_orderer() -> Project {
     let project = Project::empty();
     project.ok("init -q . --org Org1 --orderers 1 --peers 1");
-project.ok("channel genesis");
+    project.ok("channel genesis");
     project
 }
 

@@ -163,10 +163,10 @@ fn a_replaced_block_is_kept_until_a_new_network_but_no_job_accepts_it() {
         .find_map(|line| line.trim().strip_prefix("block: "))
         .unwrap();
     project.ok("channel genesis --replace");
-assert!(!project.stdout("render").contains(first));
-assert_contains!(project.read("fabkube.lock"), first);
-project.ok(AGAIN);
-assert_lacks!(project.read("fabkube.lock"), first);
+    assert!(!project.stdout("render").contains(first));
+    assert_contains!(project.read("fabkube.lock"), first);
+    project.ok(AGAIN);
+    assert_lacks!(project.read("fabkube.lock"), first);
 }
 
 #[test]

@@ -8,7 +8,7 @@ const NOTE: &str = "note[FK1079]";
 fn rendered(options: &str) -> Project {
     let project = Project::empty();
     project.ok(&format!("init --org Org1 --peers 1 {options}"));
-project.ok("channel genesis");
+    project.ok("channel genesis");
     project.ok("render");
     project
 }
@@ -51,7 +51,7 @@ fn correcting_an_unworkable_channel_reports_its_block() {
     let correct = project.read("configtx.yaml");
     project.write("configtx.yaml", &correct.replace("OrdererMSP.", "Typo."));
     assert_contains!(project.stderr("render"), "FK1068");
-project.replace("fabkube.lock", "draft: true", "");
+    project.replace("fabkube.lock", "draft: true", "");
     let block = project.bytes("channel-artifacts/mychannel.block");
 
     project.write("configtx.yaml", &correct);

@@ -193,7 +193,9 @@ mod tests {
             let key = words.next().unwrap_or_default();
             assert!(!key.is_empty() && !key.contains(".."), "{line}");
             assert!(
-                words.all(|word| ReleaseRange::parse(word).is_some()),
+                words
+                    .all(|word| ReleaseRange::parse(word).is_some()
+                        || ValueType::parse(word).is_some()),
                 "{line}"
             );
         }

@@ -50,11 +50,13 @@ impl Drafts<'_> {
     /// Pins the blocks in the new lock if nodes can get them in other ways than through the scripts of
     /// the Job. Otherwise, records whether the drafts are rendered for several namespaces.
     pub(super) fn record_in_lock(&self, stores: &mut Stores) {
-let lock = &mut stores.new_lock;
+        let lock = &mut stores.new_lock;
         let network = self.network;
         let runs_scripts = network.agents.has_jobs && network.agents.image.is_none();
-// An earlier draft stays one, because a half-finished edit can make a node look external.
-let has_shared_block = self.shared_channels().any(|channel| lock.channels.get(&channel.name) != stores.old_lock.channels.get(&channel.name));
+        // An earlier draft stays one, because a half-finished edit can make a node look external.
+        let has_shared_block = self.shared_channels().any(|channel| {
+            lock.channels.get(&channel.name) != stores.old_lock.channels.get(&channel.name)
+        });
         // A frozen run saves no pin, so it still has to warn of a draft that does not fit.
         let command_pins =
             self.options.drafts == DraftPolicy::Pin && self.options.mode != BuildMode::Frozen;
@@ -74,12 +76,16 @@ let has_shared_block = self.shared_channels().any(|channel| lock.channels.get(&c
             && !lock.is_pinned()
             && !lock.drafts_span_namespaces
             && lock.system_channel.is_empty()
-            && self.network.system_channel().is_none() && self.shared_channels().next().is_none()
+            && self.network.system_channel().is_none()
+            && self.shared_channels().next().is_none()
     }
 
-fn shared_channels(&self) -> impl Iterator<Item = &Channel> {
-self.network.channels.iter().filter(|channel| fabkube_channel::first_external_participant(channel).is_some())
-}
+    fn shared_channels(&self) -> impl Iterator<Item = &Channel> {
+        self.network
+            .channels
+            .iter()
+            .filter(|channel| fabkube_channel::first_external_participant(channel).is_some())
+    }
 
     /// Replaces each draft with which the Job could not deploy the files: by the newest kept block
     /// with which it could, or else by a new one. Updates `stored_channels`. Fails for edits that

@@ -42,13 +42,15 @@ pub fn commit_advice(
 
     let additions = &saved.additions;
     let mut paths = vec![lock_file];
-    if !additions.keys.is_empty() {
+    // A first block also makes the keys that the user has brought part of the project.
+    let names_keys = !additions.keys.is_empty() || !additions.blocks.is_empty();
+    if names_keys {
         paths.push(project.crypto_dir().to_path_buf());
     }
     if !additions.blocks.is_empty() || !additions.replaced_blocks.is_empty() {
         paths.push(project.blocks_dir().to_path_buf());
     }
-    let remark = if additions.keys.is_empty() {
+    let remark = if !names_keys {
         ""
     } else if git_ignores_keys {
         "; git ignores the private keys there (`fabkube explain sealing`)"
