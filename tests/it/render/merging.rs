@@ -2,13 +2,13 @@
 
 use crate::support::Project;
 
-const PEER: &str = "render -f own.yaml -s statefulset/org1-peer0";
+const PEER: &str = "render -f own.yaml -s statefulset/org2-peer0";
 
 #[test]
 fn variables_merge_by_name_and_keep_their_place() {
     let project = Project::sample_with_stores().with_values(
         "peer: {extraEnv: [{name: ONE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}, {name: TWO, value: b}]}
-orgs: {Org1: {peer: {extraEnv: []}, nodes: {peer0: {extraEnv: [{name: ONE, value: a}]}, peer1: {extraEnv: null}}}}",
+orgs: {Org2: {peer: {extraEnv: []}, nodes: {peer0: {extraEnv: [{name: ONE, value: a}]}, peer1: {extraEnv: null}}}}",
     );
     project.write("more", "peer: {extraEnv: [{name: THREE, value: c}]}");
     let words = project
@@ -19,7 +19,7 @@ orgs: {Org1: {peer: {extraEnv: []}, nodes: {peer0: {extraEnv: [{name: ONE, value
     assert_contains!(words, "ONE value: a - name: TWO value: b - name: THREE");
     assert!(
         !project
-            .stdout("render -f own.yaml -s statefulset/org1-peer1")
+            .stdout("render -f own.yaml -s statefulset/org2-peer1")
             .contains("name: TWO")
     );
 }
@@ -56,7 +56,7 @@ fn a_patch_keeps_the_order_of_init_containers() {
     let project = Project::sample_with_stores().with_values(
         "peer: {extraInitContainers: [{name: prepare, image: 'busybox:1'}]}
 patches:
-- target: {kind: StatefulSet, name: org1-peer0}
+- target: {kind: StatefulSet, name: org2-peer0}
   patch: {spec: {template: {spec: {initContainers: [{name: couchdb, workingDir: /}, {name: b, image: 'b:2'}]}}}}",
     );
     let peer = project.stdout(PEER);
@@ -78,7 +78,7 @@ fn the_default_storage_class_reaches_every_claim() {
     let project = Project::sample_with_stores().with_values("peer: {storage: {className: fast}}");
     assert_contains!(project.stderr(PEER), "FK1115");
     let peer = project.stdout(&format!(
-        "{PEER} --set orgs.Org1.defaults.storage.className=own"
+        "{PEER} --set orgs.Org2.defaults.storage.className=own"
     ));
     assert_eq!(peer.matches("storageClassName: own").count(), 2);
 }
