@@ -19,7 +19,7 @@ const ANCHOR_PEERS: &str = "AnchorPeers";
 /// What the scripts of a Job need to bring a channel up to date.
 #[derive(Default)]
 pub struct ChannelStart {
-    /// The [`DesiredConfig::subjects`] in which a newly created channel differs from the files: the
+    /// The subjects in which a newly created channel differs from the files: the
     /// text that the channel has for each, by name. `None` if it lacks the subject.
     pub differences: BTreeMap<String, Option<String>>,
     /// The [`consenter_identities`] in the channel's block. Empty if a transaction creates the

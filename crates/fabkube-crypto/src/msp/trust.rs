@@ -168,7 +168,7 @@ impl MspFolder {
         ))
     }
 
-    /// Whether two MSP folders have the same [`Self::units`].
+    /// Whether two MSP folders have the same trusted OUs.
     pub fn has_same_ous(&self, other: &Self) -> bool {
         let fingerprint_of = |msp: &Self| msp.trusted_ou_config().map(|ous| ous.fingerprint);
         fingerprint_of(self) == fingerprint_of(other)

@@ -127,7 +127,7 @@ pub(crate) fn gitignore_keys(store: &Store) -> Result<(), fabkube_fs::Error> {
     store.add(path, gitignore_text().as_bytes(), FileMode::Public)
 }
 
-/// Like [`gitignore_keys`], for the keys that are already on disk, such as those of cryptogen. It
+/// Like `gitignore_keys`, for the keys that are already on disk, such as those of cryptogen. It
 /// writes at once, even if the store stages its changes, and skips a read-only folder.
 pub fn gitignore_existing_keys(store: &Store) {
     exclude_keys(store);

@@ -285,7 +285,7 @@ impl Merge {
             match self.pinned_blocks(channel)[..] {
                 [] => message += "; if neither draft is deployed, keep either",
                 [block] => {
-                    message += &format!("; only {} is pinned", self.describe_value(path, block))
+                    message += &format!("; only {} is pinned", self.describe_value(path, block));
                 }
                 _ => {}
             }
