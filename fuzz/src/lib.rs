@@ -1,8 +1,8 @@
 //! What the targets share.
 
 use fabkube_deploy::{AppliedBy, DeployOptions, Prepared};
-use fabkube_diagnostics::{Problems};
-use fabkube_project::{Project};
+use fabkube_diagnostics::Problems;
+use fabkube_project::Project;
 use std::path::Path;
 
 /// The network of `samples`, with the keys and the block of its fixture.

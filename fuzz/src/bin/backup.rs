@@ -2,9 +2,9 @@
 
 #![no_main]
 
-use fabkube_fuzz::SAMPLE;
-use fabkube_crypto::{BackupKey};
 use fabkube_backup::plan::{BackupIndex, Entry, IndexFile, restore_targets};
+use fabkube_crypto::BackupKey;
+use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let key = BackupKey::random();

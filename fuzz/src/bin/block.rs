@@ -2,9 +2,9 @@
 
 #![no_main]
 
-use fabkube_fuzz::SAMPLE;
 use fabkube_channel::{Inspection, RunningConfig};
 use fabkube_diagnostics::{Place, Problems};
+use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
@@ -13,12 +13,13 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         let _ = (inspection.json(), inspection.summary());
     }
     if let Ok(block) = fabkube_channel::read_genesis_block(bytes) {
-        let own = SAMPLE.with(|sample| sample.deployment.payload.configs["mychannel"].own_orgs());
+        let own = SAMPLE.with(|sample| sample.apply_inputs.payload.configs["mychannel"].own_orgs());
         let _ = (block.msps(), block.foreign_rights(&own, None));
         drop(block.describe());
     }
     if let Ok(current) = RunningConfig::from_bytes(bytes, Place::default(), problems) {
-        SAMPLE
-            .with(|sample| drop(current.compare(&sample.deployment.payload.configs["mychannel"])));
+        SAMPLE.with(|sample| {
+            drop(current.compare(&sample.apply_inputs.payload.configs["mychannel"]))
+        });
     }
 });

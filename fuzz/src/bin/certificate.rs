@@ -4,7 +4,7 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use fabkube_crypto::{Certificate, MspFolder, Revocations};
-use fabkube_network::{FabricVersion};
+use fabkube_network::FabricVersion;
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -2,11 +2,11 @@
 
 #![no_main]
 
-use fabkube_fuzz::{SAMPLE, project};
 use fabkube_consortium::{LocalState, PartyFile};
-use fabkube_diagnostics::{Problems};
-use fabkube_project::lock::{Lock};
-use fabkube_project::store::{Store};
+use fabkube_diagnostics::Problems;
+use fabkube_fuzz::{SAMPLE, project};
+use fabkube_project::lock::Lock;
+use fabkube_project::store::Store;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let file = PartyFile {
@@ -23,8 +23,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
             block_store: &Store::open(&project().blocks_dir()).expect("a folder without links"),
             trusted_fingerprints: &[],
         };
-        if let Ok(mut import) = fabkube_consortium::read(&[file], local, &mut Problems::new())
-        {
+        if let Ok(mut import) = fabkube_consortium::read(&[file], local, &mut Problems::new()) {
             import.record_in_lock(&mut Lock::default());
             import.configtx_entries("");
         }

@@ -2,7 +2,7 @@
 
 #![no_main]
 
-use fabkube_network::{Policy};
+use fabkube_network::Policy;
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     for kind in ["Signature", "ImplicitMeta"] {

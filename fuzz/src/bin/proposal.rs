@@ -2,9 +2,9 @@
 
 #![no_main]
 
-use fabkube_fuzz::SAMPLE;
 use fabkube_channel::{ProposalState, RunningConfig, SignableUpdate};
 use fabkube_diagnostics::{Place, Problems};
+use fabkube_fuzz::SAMPLE;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let problems = &mut Problems::new();
@@ -12,7 +12,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         return;
     };
     SAMPLE.with(|sample| {
-        let payload = &sample.deployment.payload;
+        let payload = &sample.apply_inputs.payload;
         let current = RunningConfig::from_bytes(
             &payload.genesis_artifacts["mychannel"],
             Place::default(),

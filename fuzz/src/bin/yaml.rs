@@ -2,8 +2,8 @@
 
 #![no_main]
 
-use fabkube_diagnostics::{Problems};
-use fabkube_project::configtx::{ConfigTx};
+use fabkube_diagnostics::Problems;
+use fabkube_project::configtx::ConfigTx;
 use fabkube_yaml::{Dialect, Rules};
 use std::path::Path;
 
