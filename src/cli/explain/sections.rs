@@ -58,7 +58,7 @@ fn has_inline_setting(section: &Section, path: &str) -> bool {
 }
 
 /// Whether a word of `text`, or a part of a name like `nodeSelector`, begins with `word`. Ignores
-/// case, and the `s` of a plural.
+/// case, the `s` of a plural, and spaces, so that `rollback` finds "Roll back".
 fn has_word(text: &str, word: &str) -> bool {
     let word = word.to_ascii_lowercase();
     // Shorter words with an `s` are abbreviations, such as `ipvs` and `tls`.
@@ -66,13 +66,16 @@ fn has_word(text: &str, word: &str) -> bool {
         .strip_suffix('s')
         .filter(|stem| stem.len() > 3)
         .unwrap_or(&word);
-    text.to_ascii_lowercase()
-        .match_indices(stem)
-        .any(|(start, _)| {
-            let (before, found) = text.split_at(start);
-            !before.ends_with(char::is_alphanumeric)
-                || (before.ends_with(char::is_lowercase) && found.starts_with(char::is_uppercase))
-        })
+    text.char_indices().any(|(start, _)| {
+        let (before, rest) = text.split_at(start);
+        let is_word_start = !before.ends_with(char::is_alphanumeric)
+            || (before.ends_with(char::is_lowercase) && rest.starts_with(char::is_uppercase));
+        let letters = rest
+            .bytes()
+            .filter(|byte| *byte != b' ')
+            .map(|byte| byte.to_ascii_lowercase());
+        is_word_start && letters.take(stem.len()).eq(stem.bytes())
+    })
 }
 
 /// Where a section begins.

@@ -52,6 +52,15 @@ fn one_match_is_printed_with_nothing_of_its_neighbors() {
 }
 
 #[test]
+fn a_noun_finds_the_heading_with_its_verb() {
+    let project = Project::empty();
+    assert_eq!(
+        project.stdout("explain rollback"),
+        project.stdout("explain roll back")
+    );
+}
+
+#[test]
 fn several_matches_are_listed_with_commands_that_print_one_each() {
     let project = Project::empty();
     let list = project.stdout("explain namespace");
