@@ -13,7 +13,7 @@ use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::{Backoff, Manifests, RestoreMarker, StatefulSet};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{GenesisFacts, NamespacedName};
+use fabkube_pipeline::desired::{GenesisFacts, NamespacedName, VolumeMark};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunOutcome;
 use futures_util::StreamExt;
@@ -260,9 +260,14 @@ impl<'a> VolumeRun<'a> {
         self.progress.note("stopping the nodes");
         let workloads: Vec<_> = targets.iter().map(|target| target.workload).collect();
         let stateful_sets = self.stop_workloads(&workloads).await?;
+        let claims = self.live.read_inventory().await?.claims;
         for (target, stateful_set) in targets.iter().zip(&stateful_sets) {
             self.replace_volumes(index, target, stateful_set).await?;
-            self.mark_data_claim(&stateful_set.key, restoration).await?;
+            let old_mark = claims
+                .get(&stateful_set.key.data_claim())
+                .and_then(|claim| claim.mark.as_ref());
+            self.mark_data_claim(&stateful_set.key, old_mark, restoration)
+                .await?;
         }
         for stateful_set in &stateful_sets {
             self.check_still_stopped(stateful_set).await?;
@@ -301,6 +306,7 @@ impl<'a> VolumeRun<'a> {
     async fn mark_data_claim(
         &self,
         workload: &NamespacedName,
+        old_mark: Option<&VolumeMark>,
         restoration: &Restoration<'_, '_>,
     ) -> Result<(), Error> {
         let desired = &self.live.desired;
@@ -308,9 +314,8 @@ impl<'a> VolumeRun<'a> {
             && let Some(mut mark) = desired.volume_mark(node)
         {
             let claim = workload.data_claim();
-            let mut claims = self.live.read_inventory().await?.claims;
-            if let Some(old_mark) = claims.remove(&claim).and_then(|claim| claim.mark) {
-                mark.channels = old_mark.channels;
+            if let Some(old_mark) = old_mark {
+                mark.channels.clone_from(&old_mark.channels);
             }
             for (channel, block) in &mut mark.channels {
                 if let Some(genesis) = restoration.genesis.get(channel) {
