@@ -158,7 +158,7 @@ fn overlay(network: &Network) {
     assert_eq!(deployed, tolerations);
 }
 
-/// For orderers, docs/guides/leak.md pauses the controller.
+/// Replaces the orderers' keys while Argo CD is paused, as docs/guides/leak.md says.
 fn new_orderer_keys(network: &Network) {
     let policy = controller::application(network)["spec"]["syncPolicy"].take();
     network.sh("fabkube crypto renew --new-key --org Orderer");

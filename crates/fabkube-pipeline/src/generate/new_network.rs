@@ -59,7 +59,8 @@ pub(crate) fn discard_unusable_files(
     discard_old_blocks(network, stage, &discarded_lock, stores)
 }
 
-/// With `--new-network`, the note for kept certificates that outlive `certificates.lifetime`.
+/// The note that `--new-network` has kept certificates that outlive `certificates.lifetime`. `None`
+/// without that option.
 pub(crate) fn kept_lifetime_note(
     options: BuildOptions<'_>,
     network: &Network,

@@ -16,8 +16,8 @@ pub(crate) struct JobEdits<'a> {
     is_shared: bool,
     pub faults: &'a Faults,
     pub initial_state: ChannelStart,
-    /// For each of the editable parts in `initial_state`, the first namespace that has all keys for
-    /// a change; `None` if no namespace has them.
+    /// The first namespace with all keys that must sign a change, in the order of
+    /// `initial_state.editable_parts`; `None` if no namespace has them.
     signing_namespaces: Vec<Option<&'a str>>,
 }
 
@@ -156,8 +156,8 @@ pub(super) fn has_ledger(network: &Network, org: &Org, channel: &Channel) -> boo
     is_joined && !org.nodes.is_empty() && org_joins_channel(network, org.id, channel)
 }
 
-/// For each part, the first namespace whose administrators can sign a change; `None` if there is
-/// none. A Job has one administrator of each org in its namespace.
+/// The first namespace whose administrators can sign a change of each of `parts`; `None` if there
+/// is none. A Job has one administrator of each org in its namespace.
 fn signing_namespaces<'a>(
     network: &Network,
     channel: &Channel,
