@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-23121ca596e198f0b6f3
+    checksum/manifest: sha256-4e2e8e06d64beb952206
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4deeab6bd1d5a65defc8
+    checksum/manifest: sha256-fc1989e07f224f557e0c
 spec:
   replicas: 1
   strategy:
@@ -765,7 +765,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f61500e22218a23aa9cb
+    checksum/manifest: sha256-f422a7b2c48a4dc428b8
 spec:
   replicas: 1
   strategy:

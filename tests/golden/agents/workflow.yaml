@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-85976615709d20926f94
+    checksum/manifest: sha256-21ccc32c70f46bfe91ef
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow
