@@ -5,13 +5,14 @@ use crate::support::{Project, copy_tree, root};
 const ADMIN: &str =
     "crypto-config/peerOrganizations/org1.example.com/users/Admin@org1.example.com/msp";
 
-/// The sample, rendered without NodeOUs and then switched to `EnableNodeOUs`.
+/// The sample, with a pinned block that lacks NodeOUs, and then switched to `EnableNodeOUs`.
 pub fn switched_on() -> Project {
     let project = Project::sample();
     let with = project.read("crypto-config.yaml");
     let without = with.replace("    EnableNodeOUs: true\n", "");
     project.write("crypto-config.yaml", &without);
     ask_for_members(&project);
+    project.ok("channel genesis");
     project.ok("render");
     project.write("crypto-config.yaml", &with);
     project
