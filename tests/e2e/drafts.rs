@@ -17,6 +17,10 @@ const FORGET_CHANNELS: &str = r#"kubectl -n $NS get pvc -o json |
     jq '.items[].metadata.annotations["fabkube/ledgers"] |= (fromjson | del(.channels) | tojson)' |
     kubectl replace -f -"#;
 
+/// Deletes the marks and the records. The next pipe brings the other ConfigMaps back.
+const FORGET_EVERYTHING: &str = "kubectl -n $NS annotate pvc --all fabkube/ledgers-
+    kubectl -n $NS delete configmap --all";
+
 /// Asks Fabric's `peer` whether a peer and an orderer have the block in `folder` as block 0.
 #[track_caller]
 fn assert_starts_with(network: &Network, channel: &str, folder: &str) {
@@ -168,4 +172,17 @@ pub fn long_job_killed_after_each_mark_and_join() {
         assert_starts_with(&network, channel, "../first");
     }
     network.transact("car");
+
+    // Without the orderers' volumes, the peer's mark keeps the other block out. Without that mark
+    // and the records, its ledger does.
+    for orderer in ["orderer-orderer0", "orderer-orderer1"] {
+        network.lose_volume(orderer);
+    }
+    for intruder in ["pipe edited", &format!("{FORGET_EVERYTHING}; pipe older")] {
+        let reason = result_of(intruder).unwrap_err();
+        assert!(reason.contains("FK0920"), "{reason}");
+    }
+    network.ask(
+        "{ peer channel fetch 0 /dev/null -c other $ORDERER 2>&1 || true; } | grep -c NOT_FOUND",
+    );
 }
