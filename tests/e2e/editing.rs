@@ -69,8 +69,8 @@ pub fn long_fewer_orderers_get_the_same_remedy_everywhere() {
     let mut files = smallest("leveldb");
     files.orderers = vec![0, 1, 2];
     let mut network = Network::new("fewer", files);
-    // `channel genesis` pins the block.
-    network.sh("fabkube render; fabkube channel genesis");
+    network.sh("fabkube render");
+    network.pin_blocks();
     network.files.orderers = vec![0];
     network.write();
 

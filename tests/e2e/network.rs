@@ -99,6 +99,13 @@ impl Network {
         serde_json::from_str(&self.sh(commands)).unwrap()
     }
 
+    /// Pins the genesis blocks, so that the Job judges the next edit. `render` would replace a draft
+    /// that does not fit, and the Job would stop only because of that block.
+    #[track_caller]
+    pub fn pin_blocks(&self) {
+        self.sh("fabkube render --secrets omit >/dev/null; ! grep 'draft: true' fabkube.lock");
+    }
+
     /// Applies the manifests, and does not wait.
     pub fn start_pipe(&self) -> Result<String, String> {
         self.write();

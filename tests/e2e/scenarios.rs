@@ -120,6 +120,7 @@ fn configuration(network: &mut Network) {
     assert_eq!(settings(network), expected);
     assert_eq!(network.height(), height + 1);
 
+    network.pin_blocks();
     network.files.timeout = "5m".into();
     network.red();
 
@@ -209,17 +210,17 @@ fn restarted(network: &Network, before: &[String]) -> usize {
     pods.iter().filter(|pod| !before.contains(pod)).count()
 }
 
-/// With a duration that lacks its unit, nodes become ready, but deliver no blocks.
+/// With a time window that is too short, nodes become ready, but deliver no blocks.
 fn wrong_setting(network: &mut Network) {
     let good = network.files.clone();
     for (role, config) in [
         (
             "orderer",
-            json!({"General": {"Authentication": {"TimeWindow": 30}}}),
+            json!({"General": {"Authentication": {"TimeWindow": "30ns"}}}),
         ),
         (
             "peer",
-            json!({"peer": {"authentication": {"timewindow": 30}}}),
+            json!({"peer": {"authentication": {"timewindow": "30ns"}}}),
         ),
     ] {
         let before = network.project.pods();
@@ -346,6 +347,7 @@ pub fn long_from_each_way_to_each_other() {
 pub fn long_bft() {
     let mut network = Network::piped("bft", Files::bft());
     chaincode(&mut network);
+    network.pin_blocks();
     network.files.batch_size = 50;
     follow_advice(&network);
 }
@@ -363,10 +365,14 @@ pub fn long_namespace_per_org() {
 
     // A typo for the orderer fails the Jobs of the peers too, and its correction repeats them.
     network.files.values["peer"]["logSpec"] = "warning".into();
-    network.files.values["orderer"]["config"] =
-        json!({"General": {"Authentication": {"TimeWindow": "30min"}}});
-    network.pipe().unwrap_err();
-    network.files.values["orderer"]["config"] = json!({});
+    // `render` would refuse the typo, but it cannot check a reference to another variable.
+    network.files.values["orderer"]["extraEnv"] = json!([
+        {"name": "WINDOW", "value": "30min"},
+        {"name": "ORDERER_GENERAL_AUTHENTICATION_TIMEWINDOW", "value": "$(WINDOW)"},
+    ]);
+    let reason = network.pipe().unwrap_err();
+    assert!(matches!(network.jobs_result(), Some(Err(_))), "{reason}");
+    network.files.values["orderer"]["extraEnv"] = json!([]);
     network.green();
 
     // No namespace has a majority of the administrators.

@@ -111,6 +111,10 @@ pub fn long_pipe_agrees_with_apply() {
     for round in 1..=30 {
         let before = piped.files.clone();
         let edits = choose(&mut rng, round);
+        let is_risky = edits.iter().any(|kind| RISKY.contains(kind));
+        if is_risky {
+            piped.pin_blocks();
+        }
         for kind in &edits {
             edit(&mut piped.files, kind, &mut rng, round);
         }
@@ -124,7 +128,6 @@ pub fn long_pipe_agrees_with_apply() {
         if pipe.is_ok() {
             apply.expect("the pipe has done what `apply` refuses");
         } else {
-            let is_risky = edits.iter().any(|kind| RISKY.contains(kind));
             assert!(is_risky, "the pipe refuses {edits:?}: {pipe:?}");
             assert_eq!(state(&piped), last, "a red pipe has changed the network");
             let is_harmful =
