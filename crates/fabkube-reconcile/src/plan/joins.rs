@@ -145,7 +145,7 @@ impl<'a> Planner<'a> {
     }
 
     /// What the channel's genesis block depends on and the files no longer have, as text for users.
-    fn genesis_part_missing_from_files(&self, channel: &str) -> Option<&'static str> {
+    pub(super) fn genesis_part_missing_from_files(&self, channel: &str) -> Option<&'static str> {
         let genesis = self.input.channels.genesis.get(channel)?;
         let comparison = genesis.comparison.as_ref()?;
         // In this comparison, the genesis block takes the place of the running channel.

@@ -2,6 +2,7 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
+use super::view::ChannelView;
 use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::genesis::MarkConflict;
 use crate::hazard::Harm;
@@ -11,7 +12,7 @@ use std::collections::BTreeSet;
 
 impl Planner<'_> {
     /// Adds the steps that mark volume claims with their network, and makes joins wait for them.
-    pub(super) fn with_volume_marks(&self, mut plan: Plan) -> Plan {
+    pub(super) fn with_volume_marks(&self, views: &[ChannelView<'_>], mut plan: Plan) -> Plan {
         // A volume restored from a snapshot has ledgers but no mark, and may be another network's.
         // One matching genesis block is proof for all nodes, because their later blocks are
         // compared with each other.
@@ -20,6 +21,7 @@ impl Planner<'_> {
             .nodes
             .iter()
             .any(|node| self.has_matching_ledger(node));
+        let may_have_to_start_again = self.may_have_to_start_again(views);
 
         let mut nodes_to_mark = BTreeSet::new();
         for node in self.managed_nodes() {
@@ -62,7 +64,8 @@ impl Planner<'_> {
                     mark: new_mark,
                     wrong_fingerprints,
                 };
-                plan.add(Step::new(action, Effect::None, "mark volume", &node.key));
+                let step = Step::new(action, Effect::None, "mark volume", &node.key);
+                plan.add(step.deferred_if(may_have_to_start_again));
             }
         }
 
@@ -85,6 +88,21 @@ impl Planner<'_> {
             }
         }
         plan
+    }
+
+    /// Whether `check_genesis` will ask for `--new-network` if the nodes that have not answered yet
+    /// are empty too. Until that is known, a mark would only make the new network look foreign.
+    fn may_have_to_start_again(&self, views: &[ChannelView<'_>]) -> bool {
+        let has_silent_node = self
+            .managed_nodes()
+            .any(|node| self.observed.ledgers(node).is_none());
+        has_silent_node
+            && views
+                .iter()
+                .all(|view| view.observed.is_none() && view.stored_record.is_none())
+            && views.iter().any(|view| {
+                !view.is_shared() && self.genesis_part_missing_from_files(view.name()).is_some()
+            })
     }
 
     fn has_matching_ledger(&self, node: &DesiredNode) -> bool {

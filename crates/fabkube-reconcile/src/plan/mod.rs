@@ -101,7 +101,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     if input.scope().is_agent() {
         plan = planner.restrict_to_agent(plan);
     }
-    plan = planner.with_volume_marks(plan);
+    plan = planner.with_volume_marks(&views, plan);
     plan = planner.with_digest_steps(plan);
     plan = planner.restrict_until_ledgers_are_compared(plan);
 

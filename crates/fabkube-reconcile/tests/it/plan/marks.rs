@@ -298,3 +298,20 @@ fn a_peers_ledger_decides_after_the_orderers_and_all_marks_are_lost() {
     assert!(case.takes_kept_block_back());
     assert_eq!(case.refusals(), [Code::OtherNetwork]);
 }
+
+#[test]
+fn no_volume_is_marked_with_a_block_that_cannot_start() {
+    let mut case = with_blocks(Case::running());
+    case.keep_only_ledgers_of(&[]);
+    let slow_orderer = case.observed.nodes.remove(&key("o0")).unwrap();
+    let step = "mark volume: a0".to_owned();
+    assert!(case.ready().contains(&step));
+
+    let genesis = case.input.channels.genesis.get_mut("one").unwrap();
+    genesis.comparison.as_mut().unwrap().wanted.clear();
+    assert!(!case.ready().contains(&step));
+    assert!(!case.joins_a_node());
+
+    case.observed.nodes.insert(key("o0"), slow_orderer);
+    assert!(case.refusals().contains(&Code::UnusableBlock));
+}
