@@ -130,10 +130,10 @@ impl BackupSession {
             .await?;
         drop(progress);
         user.note(&format!("restored `{name}`"));
-        if adjustments.accepts_old_keys && matches!(applied_by, AppliedBy::OtherTool) {
+        if adjustments.accepts_old_keys {
             user.note(
                 "note: to replace the old keys in this backup, fabkube applies its own manifests; \
-                 deploy your overlay again afterwards",
+                 if you have an overlay, deploy it again afterwards",
             );
         }
         warn_of_forgotten_revocations(index, &restored_subset.targets, user);
@@ -200,7 +200,9 @@ fn needs_other_version(
         let Some((tag, desired_tag)) = names::image_tag(&workload.image).zip(desired_tag) else {
             continue;
         };
-        if !is_other_version(tag, desired_tag) {
+        // A company's own tag, such as `2024.05`, says nothing about Fabric's version.
+        let is_own_tag = workload.is_node && !is_fabric_release(tag);
+        if is_own_tag || !is_other_version(tag, desired_tag) {
             continue;
         }
 
@@ -221,17 +223,25 @@ fn needs_other_version(
     Ok(false)
 }
 
+/// The numbers of the version in a tag, such as 2, 5 and 16 in `v2.5.16-hardened`.
+fn version_numbers(tag: &str) -> impl Iterator<Item = &str> {
+    tag.split(|c: char| !c.is_ascii_digit() && c != '.')
+        .find(|part| part.contains('.'))
+        .into_iter()
+        .flat_map(|version| version.split_terminator('.'))
+}
+
+/// Whether a tag can name a release of Fabric that fabkube deploys: 1.4, 2.x or 3.x.
+fn is_fabric_release(tag: &str) -> bool {
+    let numbers: Vec<_> = version_numbers(tag).collect();
+    matches!(numbers[..], ["1", "4", ..] | ["2" | "3", ..])
+}
+
 /// Whether two tags name different versions. `2.5`, `2.5.16-hardened` and `approved` all fit
 /// `2.5.16`.
 fn is_other_version(tag: &str, other_tag: &str) -> bool {
-    fn numbers(tag: &str) -> impl Iterator<Item = &str> {
-        tag.split(|c: char| !c.is_ascii_digit() && c != '.')
-            .find(|part| part.contains('.'))
-            .into_iter()
-            .flat_map(|version| version.split_terminator('.'))
-    }
-    numbers(tag)
-        .zip(numbers(other_tag))
+    version_numbers(tag)
+        .zip(version_numbers(other_tag))
         .any(|(number, other)| number != other)
 }
 
@@ -406,6 +416,8 @@ mod tests {
             ("mirror:5000/orderer:2.5.16@sha256:1", false),
             ("mirror:5000/orderer@sha256:1", false),
             ("orderer:2.5-hardened", false),
+            ("orderer:2024.05", false),
+            ("orderer:1.0-corp", false),
             ("orderer:3.1.5", true),
         ] {
             let workload = observed.workloads.get_mut(&key).unwrap();

@@ -5,7 +5,7 @@ use crate::labels::array_items;
 use crate::manifests::resource_api;
 use crate::quota::{QUOTA_EXCEEDED, Rollout};
 use crate::{Cluster, Error, Manifests, run_concurrently};
-use fabkube_pipeline::desired::ObjectKey;
+use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::ObjectState;
 use kube::api::PostParams;
 use serde_json::{Value, json};
@@ -34,64 +34,100 @@ const POD_SECURITY_VIOLATION: &str = "violates PodSecurity";
 pub(crate) enum Trial {
     /// Nothing speaks against the pod with this `spec`, which has the cluster's additions if known.
     Passed(Value),
+    /// A quota refuses the pod with this reason, but has room for it once the old pod is gone.
+    FitsWithoutOldPod(String),
     /// The cluster's reason.
     Refused(String),
 }
 
 impl Cluster {
-    /// Tries a pod of each new or changed workload in `states`. A certain refusal becomes the state
-    /// of the workload, and any other the state of a `Pod` with its name.
+    /// Tries a pod of each new or changed workload in `states`, and adds the refusals to them.
     pub(crate) async fn add_pod_refusals(
         &self,
         manifests: &Manifests,
         states: &mut BTreeMap<ObjectKey, ObjectState>,
     ) -> Result<(), Error> {
         let state_of_namespace = |name: &str| states.get(&ObjectKey::new("Namespace", "", name));
-        let trials = states
+        let workloads = states
             .iter()
             .filter(|(object, state)| {
                 object.is_workload()
                     && matches!(state, ObjectState::Missing | ObjectState::Changed(_))
                     && state_of_namespace(&object.key.namespace) != Some(&ObjectState::Missing)
             })
-            .map(async |(object, _)| {
-                let spec = &manifests.by_key[object]["spec"];
-                let pod = dry_run_pod(&object.key.name, spec);
-                (
-                    object.clone(),
-                    self.try_pod(&object.key.namespace, &pod, spec).await,
+            .map(|(object, _)| (object.clone(), manifests.by_key[object]["spec"].clone()))
+            .collect();
+        self.try_workloads(workloads, manifests, states).await
+    }
+
+    /// Tries the next pod of each of these nodes, whose StatefulSet has been changed already, as by
+    /// an overlay or an interrupted run. Adds the refusals to `states`.
+    pub async fn add_restart_refusals(
+        &self,
+        outdated_nodes: impl Iterator<Item = &NamespacedName>,
+        manifests: &Manifests,
+        states: &mut BTreeMap<ObjectKey, ObjectState>,
+    ) -> Result<(), Error> {
+        let requests = outdated_nodes
+            .map(|node| ObjectKey::new("StatefulSet", &node.namespace, &node.name))
+            // In any other state, the node's next pod comes from its manifest.
+            .filter(|object| {
+                matches!(
+                    states.get(object),
+                    None | Some(ObjectState::Same | ObjectState::Unadopted)
                 )
-            });
+            })
+            .map(async |object| (self.get_object(manifests, &object).await, object));
+
+        let mut workloads = BTreeMap::new();
+        for (live_object, object) in run_concurrently(requests).await {
+            if let Some(mut live_object) = live_object? {
+                workloads.insert(object, live_object["spec"].take());
+            }
+        }
+        self.try_workloads(workloads, manifests, states).await
+    }
+
+    /// Tries a pod of each workload, from its `spec`. A certain refusal becomes the state of the
+    /// workload, and any other the state of a `Pod` with its name.
+    async fn try_workloads(
+        &self,
+        workloads: BTreeMap<ObjectKey, Value>,
+        manifests: &Manifests,
+        states: &mut BTreeMap<ObjectKey, ObjectState>,
+    ) -> Result<(), Error> {
+        let trials = workloads.iter().map(async |(workload, spec)| {
+            let pod = dry_run_pod(&workload.key.name, spec);
+            let trial = self.try_pod(&workload.key.namespace, &pod, spec).await;
+            (workload, spec, trial)
+        });
 
         let mut rollouts = Vec::new();
-        for (workload, trial) in run_concurrently(trials).await {
-            let reason = match trial? {
-                Trial::Refused(reason) => reason,
-                Trial::Passed(pod_spec) => {
-                    rollouts.push(Rollout { workload, pod_spec });
+        for (workload, spec, trial) in run_concurrently(trials).await {
+            let NamespacedName { namespace, name } = &workload.key;
+            let trial_pod = ObjectKey::new("Pod", namespace, name);
+            let mut rollout = Rollout::new(workload, spec);
+            match trial? {
+                Trial::Passed(pod_spec) => rollout.pod_spec = pod_spec,
+                Trial::FitsWithoutOldPod(reason) | Trial::Refused(reason)
+                    if is_rule_changing(&reason, namespace, states) => {}
+                Trial::FitsWithoutOldPod(reason) => {
+                    // A rollout that waits for the new pod cannot finish, but it stops no pod.
+                    if spec["strategy"]["rollingUpdate"]["maxUnavailable"] == 0 {
+                        states.insert(trial_pod, ObjectState::PodRefused(reason.clone()));
+                    }
+                    rollout.quota_refusal = reason;
+                }
+                Trial::Refused(reason) if contains_any(&reason, &TRIAL_REFUSALS) => {}
+                Trial::Refused(reason) if contains_any(&reason, &CERTAIN_REFUSALS) => {
+                    states.insert(workload.clone(), ObjectState::PodRefused(reason));
                     continue;
                 }
-            };
-            if TRIAL_REFUSALS.iter().any(|phrase| reason.contains(phrase)) {
-                continue;
+                Trial::Refused(reason) => {
+                    states.insert(trial_pod, ObjectState::PodRefused(reason));
+                }
             }
-            let namespace = &workload.key.namespace;
-            if is_rule_changing(&reason, namespace, states) {
-                let pod_spec = manifests.by_key[&workload]["spec"]["template"]["spec"].clone();
-                rollouts.push(Rollout { workload, pod_spec });
-                continue;
-            }
-            if CERTAIN_REFUSALS
-                .iter()
-                .any(|phrase| reason.contains(phrase))
-            {
-                states.insert(workload, ObjectState::PodRefused(reason));
-            } else {
-                states.insert(
-                    ObjectKey::new("Pod", namespace, &workload.key.name),
-                    ObjectState::PodRefused(reason),
-                );
-            }
+            rollouts.push(rollout);
         }
 
         for (workload, reason) in self.quota_shortages(manifests, &rollouts).await? {
@@ -115,22 +151,27 @@ impl Cluster {
         let request =
             resource_api("v1", "Pod", namespace).create(&options, pod.to_string().into_bytes());
         match self.send::<Value>(request).await {
-            Ok(admitted) => return Ok(Trial::Passed(admitted["spec"].clone())),
+            Ok(admitted) => Ok(Trial::Passed(admitted["spec"].clone())),
             Err(Error::Forbidden(message) | Error::Rejected(message))
                 if !message.contains("does not support dry run") =>
             {
                 let reason = message
                     .split_once("is forbidden: ")
                     .map_or(message.as_str(), |(_, reason)| reason);
-                if !self.will_have_room(namespace, spec, reason).await? {
-                    return Ok(Trial::Refused(reason.to_owned()));
+                if self.will_have_room(namespace, spec, reason).await? {
+                    Ok(Trial::FitsWithoutOldPod(reason.to_owned()))
+                } else {
+                    Ok(Trial::Refused(reason.to_owned()))
                 }
             }
-            Err(error) if error.is_transient() => return Err(error),
-            Err(_) => {}
+            Err(error) if error.is_transient() => Err(error),
+            Err(_) => Ok(Trial::Passed(pod["spec"].clone())),
         }
-        Ok(Trial::Passed(pod["spec"].clone()))
     }
+}
+
+fn contains_any(reason: &str, phrases: &[&str]) -> bool {
+    phrases.iter().any(|phrase| reason.contains(phrase))
 }
 
 /// Whether the manifests change the object behind a refusal, so that the trial has met an old rule.

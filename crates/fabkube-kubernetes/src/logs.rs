@@ -345,13 +345,14 @@ impl Cluster {
         self.read_log(pod, container, None).await
     }
 
-    /// The last lines that a container has logged within five minutes, each beginning with its time
-    /// in RFC 3339. Empty if the log cannot be read.
+    /// The last lines that a container has logged within three hours, each beginning with its time
+    /// in RFC 3339. Empty if the log cannot be read. A peer that has long been cut off tries to
+    /// reach an orderer only once an hour.
     pub async fn recent_log(&self, pod: &NamespacedName, container: &str) -> Vec<String> {
         let log_params = LogParams {
             container: Some(container.to_owned()),
-            since_seconds: Some(300),
-            tail_lines: Some(1000),
+            since_seconds: Some(3 * 3600),
+            tail_lines: Some(2000),
             timestamps: true,
             limit_bytes: Some(MAX_LOG_BYTES),
             ..LogParams::default()

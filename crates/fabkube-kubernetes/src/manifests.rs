@@ -20,6 +20,9 @@ pub(crate) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-config
 /// 256 KiB.
 const MAX_LAST_APPLIED_BYTES: usize = 200 * 1024;
 
+/// The checksum of an orderer's manifest that a restore has altered to use retired keys.
+pub(crate) const RESTORED_CHECKSUM: &str = "restored";
+
 /// The kinds that every user must be allowed to list. Users may lack the rights for other kinds.
 pub(crate) const ESSENTIAL_KINDS: [&str; 5] = [
     "ConfigMap",
@@ -132,7 +135,8 @@ impl Manifests {
                 }
             } else if object.kind == "StatefulSet" && object.key == orderer.key {
                 // With its own checksum, the altered manifest would count as the one in the files.
-                manifest["metadata"]["annotations"][names::MANIFEST_CHECKSUM] = "restored".into();
+                manifest["metadata"]["annotations"][names::MANIFEST_CHECKSUM] =
+                    RESTORED_CHECKSUM.into();
                 let template = &mut manifest["spec"]["template"];
                 // A changed annotation restarts the pod.
                 template["metadata"]["annotations"]["checksum/material"] = "restored".into();

@@ -15,10 +15,36 @@ pub(crate) const QUOTA_EXCEEDED: &str = "exceeded quota";
 /// A margin that absorbs the rounding of millicores.
 const MARGIN: f64 = 1e-6;
 
-/// A new or changed workload, with the `spec` of its next pods.
+/// A workload that is about to get new pods.
 pub(crate) struct Rollout {
     pub workload: ObjectKey,
+    /// The workload's `spec.selector`.
+    selector: Value,
+    /// The `spec` of its next pods.
     pub pod_spec: Value,
+    /// A quota's refusal of the trial pod; otherwise empty. Unlike `pod_spec`, its amounts then
+    /// include what the cluster adds, such as sidecars and default limits.
+    pub quota_refusal: String,
+}
+
+impl Rollout {
+    /// The rollout of a workload with this `spec`, before any trial.
+    pub(crate) fn new(workload: &ObjectKey, spec: &Value) -> Self {
+        Self {
+            workload: workload.clone(),
+            selector: spec["selector"].clone(),
+            pod_spec: spec["template"]["spec"].clone(),
+            quota_refusal: String::new(),
+        }
+    }
+
+    /// How much of a quota's resource one of the next pods uses.
+    fn usage(&self, resource: &str) -> f64 {
+        match refusal_amounts(&self.quota_refusal, "requested: ").get(resource) {
+            Some(requested) => *requested,
+            None => quota_usage(&self.pod_spec, resource),
+        }
+    }
 }
 
 impl Cluster {
@@ -33,7 +59,7 @@ impl Cluster {
         if !refusal.contains(QUOTA_EXCEEDED) {
             return Ok(false);
         }
-        let old_pods = self.selected_pods(namespace, spec).await?;
+        let old_pods = self.selected_pods(namespace, &spec["selector"]).await?;
         Ok(old_pods
             .iter()
             .any(|pod| has_room_without(&pod["spec"], refusal)))
@@ -67,8 +93,8 @@ impl Cluster {
             let mut old_pods = Vec::new();
             for rollout in rollouts {
                 if rollout.workload.key.namespace == *namespace {
-                    let spec = &manifests.by_key[&rollout.workload]["spec"];
-                    old_pods.push((rollout, self.selected_pods(namespace, spec).await?));
+                    let pods = self.selected_pods(namespace, &rollout.selector).await?;
+                    old_pods.push((rollout, pods));
                 }
             }
             for mut quota in quotas {
@@ -86,8 +112,8 @@ impl Cluster {
         Ok(shortages)
     }
 
-    async fn selected_pods(&self, namespace: &str, spec: &Value) -> Result<Vec<Value>, Error> {
-        let selector: Vec<_> = spec["selector"]["matchLabels"]
+    async fn selected_pods(&self, namespace: &str, selector: &Value) -> Result<Vec<Value>, Error> {
+        let selector: Vec<_> = selector["matchLabels"]
             .as_object()
             .into_iter()
             .flatten()
@@ -105,7 +131,7 @@ fn shortage(quota: &Value, old_pods: &[(&Rollout, Vec<Value>)]) -> Option<(Objec
         let mut usage = amount(&quota["status"]["used"][resource]);
         let mut growing_workload = None;
         for (rollout, pods) in old_pods {
-            let new_usage = quota_usage(&rollout.pod_spec, resource);
+            let new_usage = rollout.usage(resource);
             if pods.is_empty() {
                 usage += new_usage;
             }
@@ -140,27 +166,31 @@ fn amount(quantity: &Value) -> f64 {
         .unwrap_or(0.0)
 }
 
-/// Whether a quota has room for a pod once the one with `old_spec` is gone. `refusal` has the form
+/// The amounts under a heading of a quota's refusal, by resource. `refusal` has the form
 /// `exceeded quota: NAME, requested: pods=1,cpu=2, used: pods=5,cpu=7, limited: pods=5,cpu=8`.
+fn refusal_amounts<'a>(refusal: &'a str, heading: &str) -> BTreeMap<&'a str, f64> {
+    refusal
+        .split(", ")
+        .filter_map(|section| section.strip_prefix(heading))
+        .flat_map(|list| list.split(','))
+        .filter_map(|entry| entry.split_once('='))
+        .filter_map(|(resource, amount)| Some((resource, parse_quantity(amount)?)))
+        .collect()
+}
+
+/// Whether the quota behind `refusal` has room for the pod once the one with `old_spec` is gone.
 fn has_room_without(old_spec: &Value, refusal: &str) -> bool {
-    let amounts = |heading: &str| -> BTreeMap<&str, f64> {
-        refusal
-            .split(", ")
-            .filter_map(|section| section.strip_prefix(heading))
-            .flat_map(|list| list.split(','))
-            .filter_map(|entry| entry.split_once('='))
-            .filter_map(|(resource, amount)| Some((resource, parse_quantity(amount)?)))
-            .collect()
-    };
-    let used = amounts("used: ");
-    let limits = amounts("limited: ");
-    amounts("requested: ").iter().all(|(resource, requested)| {
-        used.get(resource)
-            .zip(limits.get(resource))
-            .is_none_or(|(used, limit)| {
-                used - quota_usage(old_spec, resource) + requested <= limit + MARGIN
-            })
-    })
+    let used = refusal_amounts(refusal, "used: ");
+    let limits = refusal_amounts(refusal, "limited: ");
+    refusal_amounts(refusal, "requested: ")
+        .iter()
+        .all(|(resource, requested)| {
+            used.get(resource)
+                .zip(limits.get(resource))
+                .is_none_or(|(used, limit)| {
+                    used - quota_usage(old_spec, resource) + requested <= limit + MARGIN
+                })
+        })
 }
 
 /// How much of a quota's resource, such as `limits.cpu`, a pod uses (kubernetes
@@ -216,12 +246,19 @@ mod tests {
             "spec": {"hard": {"limits.cpu": 3}},
             "status": {"used": {"limits.cpu": "2"}},
         });
-        let rollout = Rollout {
-            workload: ObjectKey::new("StatefulSet", "fabric", "a0"),
-            pod_spec: spec("2"),
+        let rollout = |cpu| {
+            let workload = ObjectKey::new("StatefulSet", "fabric", "a0");
+            Rollout::new(&workload, &json!({"template": {"spec": spec(cpu)}}))
         };
-        let old_pods = vec![(&rollout, vec![json!({"spec": spec("1")})]); 2];
-        assert!(shortage(&quota, &old_pods[..1]).is_none());
-        assert!(shortage(&quota, &old_pods).is_some());
+        // Only the refusal shows the sidecar that the cluster adds to this pod.
+        let with_sidecar = Rollout {
+            quota_refusal: "exceeded quota: q, requested: limits.cpu=2, used: limits.cpu=2".into(),
+            ..rollout("1")
+        };
+        for rollout in [rollout("2"), with_sidecar] {
+            let old_pods = vec![(&rollout, vec![json!({"spec": spec("1")})]); 2];
+            assert!(shortage(&quota, &old_pods[..1]).is_none());
+            assert!(shortage(&quota, &old_pods).is_some());
+        }
     }
 }

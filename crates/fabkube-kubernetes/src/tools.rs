@@ -4,7 +4,7 @@ use crate::labels::{
     MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL, field_managers, is_kubectl_apply,
     label_value,
 };
-use crate::manifests::LAST_APPLIED;
+use crate::manifests::{LAST_APPLIED, RESTORED_CHECKSUM};
 use fabkube_network::names;
 use serde_json::Value;
 use std::borrow::Cow;
@@ -16,6 +16,10 @@ pub(crate) const HELM: &str = "Helm";
 /// The tool that has applied an object according to its labels: `Helm` or `Kustomize`. `None` for
 /// any other tool.
 pub(crate) fn applying_tool(live: &Value) -> Option<&'static str> {
+    // A restore has already taken this object over, but a server-side overlay keeps its label.
+    if manifest_checksum(live) == Some(RESTORED_CHECKSUM) {
+        return None;
+    }
     match label_value(live, MANAGED_BY_LABEL) {
         HELM => Some(HELM),
         _ => (!label_value(live, names::RENDERED_LABEL).is_empty()).then_some("Kustomize"),
@@ -262,5 +266,20 @@ mod tests {
         live["metadata"]["annotations"][LAST_APPLIED] = last.to_string().into();
         assert_eq!(of(&live, "a1"), Some(AppliedManifest::Known(last)));
         assert_eq!(of(&live, "b2"), None);
+    }
+
+    #[test]
+    fn a_restored_orderer_is_neither_current_nor_left_to_its_overlay() {
+        let with_checksum = |checksum| {
+            json!({"metadata": {
+                "labels": {(names::RENDERED_LABEL): "true"},
+                "annotations": {(names::MANIFEST_CHECKSUM): checksum},
+            }})
+        };
+        let manifest = with_checksum("1");
+        let restored = with_checksum(RESTORED_CHECKSUM);
+        assert_eq!(applying_tool(&manifest), Some("Kustomize"));
+        assert_eq!(applying_tool(&restored), None);
+        assert_eq!(as_applied_by_tool(&manifest, &restored), None);
     }
 }

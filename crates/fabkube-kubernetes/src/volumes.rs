@@ -156,9 +156,7 @@ impl StatefulSet {
             .into_iter()
             .filter_map(|object| object["metadata"]["labels"].as_object().cloned())
             .flatten()
-            .filter(|(key, _)| {
-                ![names::NODE_LABEL, "org"].contains(&key.as_str()) && !is_for_tool(key)
-            })
+            .filter(|(key, _)| key != "org" && !is_for_tool(key))
             .collect();
         let no_org = None;
         let own_labels = names::labels(
@@ -172,6 +170,8 @@ impl StatefulSet {
                 .into_iter()
                 .map(|(key, value)| (key, value.into())),
         );
+        // No node has this name, because those of Services cannot contain a dot.
+        labels.insert(names::NODE_LABEL.into(), "fabkube.volume".into());
         labels.insert("sidecar.istio.io/inject".into(), "false".into());
         labels
     }
@@ -479,6 +479,7 @@ mod tests {
             },
             "spec": {"template": {"metadata": {"labels": {
                 "tier": "gold", "app": "a0", "org": "a", "sidecar.istio.io/inject": "true",
+                (names::COMPONENT_LABEL): "peer",
             }}}},
         });
         let stateful_set = StatefulSet {
@@ -487,7 +488,8 @@ mod tests {
         };
         let labels = stateful_set.helper_labels();
         assert!(labels.contains_key("team") && labels.contains_key("tier"));
-        assert!(!labels.contains_key("app") && !labels.contains_key("org"));
+        assert!(labels["app"] != "a0" && !labels.contains_key("org"));
+        assert_eq!(labels[names::COMPONENT_LABEL], VOLUME_HELPER);
         assert_eq!(labels["sidecar.istio.io/inject"], "false");
 
         let annotations = stateful_set.helper_annotations();

@@ -47,6 +47,8 @@ pub(crate) struct Api<C> {
     pub fault: Option<(usize, Fault)>,
     /// Whether all requests stall, as during an outage.
     pub is_down: bool,
+    /// Why the cluster refuses each new pod, also in a dry run; `None` if it admits them.
+    pub pod_refusal: Option<&'static str>,
     version: usize,
 }
 
@@ -58,6 +60,7 @@ impl<C: Controller> Api<C> {
             requests: Vec::new(),
             fault: None,
             is_down: false,
+            pod_refusal: None,
             version: 0,
         }
     }
@@ -171,8 +174,15 @@ async fn serve<C: Controller>(
             .or(api.is_down.then_some(Fault::Stall))
     };
 
+    let creates_pod = request.method() == Method::POST && request.uri().path().ends_with("/pods");
+    let refusal = if creates_pod {
+        api.lock().unwrap().pod_refusal
+    } else {
+        None
+    };
     let answer = match fault {
         Some(Fault::Status(code)) => Err(code),
+        None if refusal.is_some() => Err(403),
         Some(Fault::Stall) => std::future::pending().await,
         _ if request.headers().contains_key("upgrade") => {
             let (pod, _) = request.uri().path().rsplit_once('/').unwrap();
@@ -186,10 +196,13 @@ async fn serve<C: Controller>(
     let (code, body) = match answer {
         _ if fault == Some(Fault::LostAnswer) => return Err(io::ErrorKind::ConnectionReset.into()),
         Ok(object) => (200, object),
-        Err(code) => (
-            code,
-            json!({"kind": "Status", "code": code, "message": format!("status {code}")}),
-        ),
+        Err(code) => {
+            let message = refusal.map_or_else(|| format!("status {code}"), str::to_owned);
+            (
+                code,
+                json!({"kind": "Status", "code": code, "message": message}),
+            )
+        }
     };
     Ok(Response::builder()
         .status(code)

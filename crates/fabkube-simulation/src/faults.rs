@@ -108,7 +108,7 @@ pub(crate) fn after(api: Api<World>, command: impl AsyncFnOnce(&Fake) -> Exit) -
     fake.api().clone()
 }
 
-fn deployed() -> Api<World> {
+pub(crate) fn deployed() -> Api<World> {
     after(empty(), apply)
 }
 
@@ -177,7 +177,7 @@ async fn status(fake: &Fake) -> Result<Status, String> {
     ))
 }
 
-async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
+pub(crate) async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
     let LoadedAgent { input, live, .. } = fake.process(Some(RunMode::WithoutManifests));
     let mut store = BackupStore::empty();
     store.key = Some(fabkube_crypto::BackupKey::random());

@@ -33,6 +33,8 @@ mod histories;
 mod obedient;
 #[cfg(test)]
 mod old_pipeline;
+#[cfg(test)]
+mod strict;
 
 pub use actions::Consent;
 pub use world::World;

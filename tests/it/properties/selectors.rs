@@ -79,6 +79,11 @@ pub fn services_select_only_their_pods(case: &Case) {
                 selected(cluster, inner),
                 "{name}: {service_name}"
             );
+            // Some clusters refuse two Services with the same selector and a common port.
+            assert_ne!(
+                service["spec"]["selector"], inner["spec"]["selector"],
+                "{name}"
+            );
             let targets = service["spec"]["ports"]
                 .as_array()
                 .unwrap()

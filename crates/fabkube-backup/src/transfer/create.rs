@@ -170,8 +170,14 @@ impl<'a> VolumeRun<'a> {
     }
 
     async fn new_draft(&self, input: &PlanInput, name: &str) -> Result<Draft<'a>, Error> {
-        self.check_helper_pods(self.live.scope().stateful_sets())
-            .await?;
+        // A node without a pod is skipped, so what refuses its pods must not stop the backup.
+        let observed = self.observe_objects().await?;
+        let workloads_with_pods = self.live.scope().stateful_sets().filter(|desired| {
+            let workload = observed.workloads.get(&desired.key);
+            workload.is_some_and(|workload| !workload.pods.is_empty())
+        });
+        self.check_helper_pods(workloads_with_pods).await?;
+
         // `Refused` means that an index exists but is damaged. Other errors prove nothing: S3
         // returns 403 for a missing file if the user may not list the bucket.
         let is_name_taken = matches!(

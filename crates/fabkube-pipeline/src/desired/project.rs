@@ -3,7 +3,7 @@
 use super::{Desired, NamespacedName};
 use fabkube_channel::OwnOrg;
 use fabkube_crypto::{EntryRole, Wallet};
-use fabkube_network::{Channel, Network, Storage, Workload, backup, names};
+use fabkube_network::{Channel, Listener, Network, Storage, Workload, backup, names};
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
@@ -29,6 +29,8 @@ pub struct ProjectFacts {
     pub backup_cron_job: Option<NamespacedName>,
     /// The references of the images that `chaincode build` provides.
     pub built_images: BTreeSet<String>,
+    /// The `host:port` by which channels know each exposed node, by the key of its StatefulSet.
+    pub external_addresses: BTreeMap<NamespacedName, String>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
     pub jobs_run_fabkube: bool,
 }
@@ -95,6 +97,13 @@ impl ProjectFacts {
             built_images: network
                 .servers_with_builds()
                 .map(|server| server.image.reference.clone())
+                .collect(),
+            external_addresses: network
+                .nodes()
+                .filter_map(|node| {
+                    let address = node.exposure.as_ref()?.address(Listener::Grpc)?;
+                    Some((NamespacedName::from(&node.workload), address.to_string()))
+                })
                 .collect(),
             jobs_run_fabkube: network.agents.jobs_run_fabkube(),
         }

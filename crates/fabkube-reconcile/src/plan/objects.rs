@@ -62,8 +62,18 @@ impl<'a> Planner<'a> {
         if self.scope.applies_manifests() {
             self.plan_volumes(&mut plan);
             self.check_claim_templates(&mut plan);
-        } else if let Some(problem) = self.immutable_volume_problem() {
-            plan.refuse(problem);
+        } else {
+            // Without manifests, only the nodes whose next pods were refused have a state.
+            let pod_refusals = self
+                .observed
+                .inventory
+                .objects
+                .iter()
+                .filter(|(object, _)| object.is_workload())
+                .filter_map(|(object, state)| reason_not_to_apply(object, state));
+            for problem in pod_refusals.chain(self.immutable_volume_problem()) {
+                plan.refuse(problem);
+            }
         }
 
         let help_for_tool = if self.is_rotating_orderer_keys() {
@@ -432,7 +442,7 @@ fn reason_not_to_apply(object: &ObjectKey, state: &ObjectState) -> Option<Proble
             let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
             let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
                         `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
-                        memory: 1Gi}}`, or ask the cluster's administrator";
+                        memory: 1Gi}}`, or in your overlay, or ask the cluster's administrator";
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
         ObjectState::NameTaken => {

@@ -18,6 +18,7 @@ mod workloads;
 pub(crate) use certificates::CertificateStatus;
 pub use chaincodes::ChaincodeStatus;
 pub use channels::{ChannelStatus, LedgerStatus, QuorumStatus};
+pub use connections::PeerLogs;
 pub use findings::{Cause, Finding, FindingSeverity};
 pub use nodes::NodeStatus;
 pub use rendered::RenderedFiles;
@@ -153,14 +154,14 @@ impl Status {
             .iter()
             .map(|object| format!("{}/{}", object.kind, object.key.name))
             .collect();
+        // The report cuts long lines.
+        let lines: Vec<_> = names.chunks(6).map(|names| names.join(", ")).collect();
         let message = "the cluster has objects that your files no longer have";
         let help = advice!(
             "kubectl does not delete them, but {} does",
             command::apply()
         );
-        let finding = Cause::Leftovers
-            .finding(message, help)
-            .with_details(&[names.join(", ")]);
+        let finding = Cause::Leftovers.finding(message, help).with_details(&lines);
         self.add_warning(vec![self.network.clone()], finding);
     }
 

@@ -19,11 +19,12 @@ use fabkube_diagnostics::{Problems, Stop};
 use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::clock;
 use fabkube_project::watch::InputWatcher;
+use fabkube_reconcile::Observed;
 use fabkube_reconcile::status::{Health, RenderedFiles, Status};
 use progress::WaitProgress;
 use serde::Serialize;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 /// The pause between two observations.
 const POLL_PERIOD: Duration = Duration::from_secs(2);
@@ -31,6 +32,9 @@ const POLL_PERIOD: Duration = Duration::from_secs(2);
 /// How long `--wait` goes on while [`Status::is_stuck`] is true, so that other tools can correct
 /// the problem.
 const GRACE_PERIOD: Duration = Duration::from_secs(45);
+
+/// How long `--wait` may still look for the cause after it has failed.
+const LAST_LOOK: Duration = Duration::from_secs(10);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -123,6 +127,9 @@ impl Args {
                             self.timeout
                         ));
                     }
+                    if status.problem_worth_waiting_for().is_some() {
+                        status = monitor.complete_after_failed_wait(status).await;
+                    }
                 }
 
                 let print_result = print(monitor.format_status(&status)?);
@@ -169,15 +176,36 @@ impl Monitor {
             status.check_files_are_deployed(rendered, &observed);
         }
 
-        // These warnings cost requests and end no wait, so `--wait` looks for them only at its end.
+        // These warnings cost requests and end no wait, so `--wait` skips them while it waits.
         if !self.awaits_files || status.problem_worth_waiting_for().is_none() {
-            let logs = self.live.recent_peer_logs(&observed).await;
-            status.check_connections(&self.live.desired, &observed, &logs);
-            if let Some(rendered) = &self.rendered_files {
-                status.warn_of_leftovers(&self.live.leftover_objects(&rendered.objects).await);
-            }
+            self.add_costly_warnings(&mut status, &observed).await;
         }
         Ok(with_user_options(status, &self.reporter))
+    }
+
+    /// Warns of peers that are cut off, and of objects that the files no longer have.
+    async fn add_costly_warnings(&self, status: &mut Status, observed: &Observed) {
+        let live = &self.live;
+        let logs = live.recent_peer_logs(observed).await;
+        status.check_connections(&live.desired, &live.project, observed, &logs);
+        if let Some(rendered) = &self.rendered_files {
+            let leftovers = live
+                .leftover_objects(&rendered.objects, &observed.inventory)
+                .await;
+            status.warn_of_leftovers(&leftovers);
+        }
+    }
+
+    /// Adds the warnings that were skipped to the last status of a wait that has failed. A peer that
+    /// is cut off can be the cause.
+    async fn complete_after_failed_wait(&self, mut status: Status) -> Status {
+        let _ = timeout(LAST_LOOK, async {
+            if let Ok(observed) = self.live.observe_without_nodes().await {
+                self.add_costly_warnings(&mut status, &observed).await;
+            }
+        })
+        .await;
+        with_user_options(status, &self.reporter)
     }
 
     /// Pauses, and returns the next status that can be observed. A cluster that has answered before

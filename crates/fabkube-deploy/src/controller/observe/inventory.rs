@@ -50,6 +50,21 @@ impl NetworkClient {
 
         check_managed_namespaces_visible(scope, &observed)?;
 
+        // An agent may not create pods, so it cannot try one.
+        if !scope.is_agent() {
+            let outdated_nodes = scope
+                .managed_nodes()
+                .filter(|node| observed.pod(node).is_some_and(|pod| pod.is_outdated))
+                .map(|node| &node.key);
+            self.cluster
+                .add_restart_refusals(
+                    outdated_nodes,
+                    &apply_inputs.manifests,
+                    &mut inventory.objects,
+                )
+                .await?;
+        }
+
         // A signature only counts if it is valid for the channel's current configuration.
         inventory.signatures.retain(|signature| {
             let compared_config = observed
@@ -72,12 +87,18 @@ impl NetworkClient {
 
     /// The network's objects that are not among the `rendered` ones, and that `apply` would delete.
     /// What cannot be listed is left out.
-    pub async fn leftover_objects(&self, rendered: &BTreeSet<ObjectKey>) -> Vec<ObjectKey> {
+    pub async fn leftover_objects(
+        &self,
+        rendered: &BTreeSet<ObjectKey>,
+        inventory: &Inventory,
+    ) -> Vec<ObjectKey> {
         let Self {
             desired, project, ..
         } = self;
+        let mut searched = self.scope().project_namespaces();
+        searched.extend(inventory.former_namespaces(self.scope()));
         let namespaces = fabkube_kubernetes::SearchedNamespaces {
-            searched: self.scope().project_namespaces(),
+            searched,
             required: BTreeSet::new(),
         };
         // Without manifests, every object is extra, and none is compared.

@@ -8,8 +8,10 @@ use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunKind;
 use fabkube_reconcile::observed::ObservedWorkload;
+use fabkube_reconcile::status::PeerLogs;
 use fabric_client::Error;
 use std::collections::BTreeMap;
+use time::OffsetDateTime;
 
 impl NetworkClient {
     /// Observes everything that the status needs.
@@ -39,10 +41,7 @@ impl NetworkClient {
     }
 
     /// The recent log of each ready peer; empty where the user may not read it.
-    pub async fn recent_peer_logs(
-        &self,
-        observed: &Observed,
-    ) -> BTreeMap<NamespacedName, Vec<String>> {
+    pub async fn recent_peer_logs(&self, observed: &Observed) -> PeerLogs {
         let requests = self
             .desired
             .nodes
@@ -62,7 +61,10 @@ impl NetworkClient {
                         .await,
                 )
             });
-        run_concurrently(requests).await.into_iter().collect()
+        PeerLogs {
+            lines: run_concurrently(requests).await.into_iter().collect(),
+            time: OffsetDateTime::now_utc(),
+        }
     }
 
     /// Replaces the connection errors of each silent node with an error of the route to it, unless

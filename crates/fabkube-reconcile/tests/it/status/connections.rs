@@ -1,6 +1,7 @@
 //! Warnings that leave a network healthy: peers that are cut off, and objects that are left over.
 
 use super::*;
+use fabkube_reconcile::status::PeerLogs;
 
 fn status_of(case: &Case) -> Status {
     Status::new(case.input.scope(), &case.input.project, &case.observed, NOW)
@@ -18,26 +19,54 @@ fn only_repeated_failures_while_the_target_was_ready_are_a_warning() {
         .get_mut(&key("server"))
         .unwrap()
         .package_id = Some("assets:1".into());
+    case.input.project.external_addresses = [(key("o0"), "10.0.0.1:30050".into())].into();
     let orderer = "Could not connect to ordering service: could not dial endpoint 'o0.fabric:7050'";
+    let exposed = "Could not connect to ordering service: could not dial endpoint '10.0.0.1:30050'";
+    let partner = "Could not connect to ordering service: could not dial endpoint '10.0.0.1:30060'";
+    let fabric_1 = "Failed connecting to {o0.fabric:7050 [OrdererMSP]} , error: deadline exceeded";
     let server = "error cannot create connection for assets:1: error creating grpc connection to server.fabric:9999";
-    let success = "Pulling next blocks from ordering service";
+    let pause =
+        "Disconnected from ordering service. Attempt to re-connect in 20m1.5s, totalDuration is 2h";
 
+    // Each line has its minute, and the log is read in minute 50.
     for (lines, warnings) in [
-        (vec![(1, orderer), (2, orderer)], 1),
-        (vec![(1, server), (2, server)], 1),
-        (vec![(1, server), (1, server)], 0),
-        (vec![(0, orderer), (1, orderer)], 0),
-        (vec![(1, orderer), (2, orderer), (3, success)], 0),
+        (vec![(48, orderer), (49, orderer)], 1),
+        (vec![(48, exposed), (49, exposed)], 1),
+        (vec![(48, partner), (49, partner)], 0),
+        (vec![(48, fabric_1), (49, fabric_1)], 1),
+        (vec![(48, server), (49, server)], 1),
+        (vec![(49, server), (49, server)], 0),
+        (vec![(30, server), (31, server)], 0),
+        (vec![(0, orderer), (49, orderer)], 0),
+        (
+            vec![
+                (47, orderer),
+                (48, orderer),
+                (49, "Pulling next blocks from ordering service"),
+            ],
+            0,
+        ),
+        (
+            vec![(47, orderer), (48, orderer), (49, "BlockReceiver starting")],
+            0,
+        ),
+        (vec![(20, orderer), (35, orderer), (35, pause)], 1),
+        (vec![(5, orderer), (20, orderer), (20, pause)], 0),
     ] {
         let log = lines
             .iter()
-            .map(|(minute, text)| format!("1970-01-01T00:0{minute}:00.5Z {text}"))
+            .map(|(minute, text)| format!("1970-01-01T00:{minute:02}:00.5Z {text}"))
             .collect();
+        let logs = PeerLogs {
+            lines: [(key("a"), log)].into(),
+            time: NOW + time::Duration::minutes(50),
+        };
         let mut status = status_of(&case);
         status.check_connections(
             &case.input.desired,
+            &case.input.project,
             &case.observed,
-            &[(key("a"), log)].into(),
+            &logs,
         );
         assert_eq!(status.problems.len(), warnings, "{lines:?}");
     }
