@@ -21,6 +21,10 @@ pub(crate) fn is_none(value: &Value) -> Result<bool, Error> {
 
 /// Writes a token for a value. The output of macros and blocks is written unchanged.
 pub(crate) fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
+    // This is the result of `a if b` without `else`: minijinja refuses other undefined values itself.
+    if value.is_undefined() {
+        return Ok(());
+    }
     let is_already_yaml = value.is_safe();
     if is_already_yaml {
         return Ok(out.write_str(value.as_str().unwrap_or_default())?);

@@ -100,6 +100,11 @@ impl Context {
     fn example_for(&self, path: Path<'_>) -> Option<&'static str> {
         let path = path.to_string();
         let path = path.trim_end_matches('`');
+        // The example of a list also shows its items.
+        let path = match path.rsplit_once('[') {
+            Some((list, _index)) if path.ends_with(']') => list,
+            _ => path,
+        };
         self.rules
             .examples
             .iter()
@@ -154,6 +159,11 @@ impl Context {
         let key_text = key.text().unwrap_or_default();
         let Some(similar_key) = closest_match(key_text, known_keys) else {
             let key_list = known_keys.join("`, `");
+            if known_keys.contains(&"custom") {
+                return format!(
+                    "put values for your own templates under `custom`; known keys: `{key_list}`"
+                );
+            }
             let is_from_set_option = key.place.source_name().starts_with("--set");
             return if is_from_set_option {
                 format!("known keys: `{key_list}`; write a dot within a key as `\\.`")
@@ -232,6 +242,12 @@ fn describe_value(node: &YamlNode, path: Path<'_>) -> String {
         YamlContent::Scalar(_) if node.is_null() => "empty".to_string(),
         // Never quote a file that is not YAML at all: it can be a key or a password.
         YamlContent::Scalar(_) if matches!(path, Path::Root) => "plain text".to_string(),
+        // Docker Compose writes variables as `NAME=value`, and the value can be a password.
+        YamlContent::Scalar(scalar)
+            if scalar.text.contains('=') && path.last_key().ends_with(']') =>
+        {
+            "text with `=`".to_string()
+        }
         YamlContent::Scalar(scalar) if scalar.style == Style::Quoted => {
             format!("the string `{}`", excerpt(&scalar.text))
         }

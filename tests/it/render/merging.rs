@@ -52,6 +52,43 @@ fn patches_add_up_and_equal_ones_count_once() {
 }
 
 #[test]
+fn a_repeated_patch_does_not_undo_a_later_one() {
+    let patch = |value| {
+        format!(
+            "{{target: {{kind: StatefulSet}}, patch: {{metadata: {{annotations: {{own: {value}}}}}}}}}"
+        )
+    };
+    let project = Project::sample_with_stores().with_values(&format!(
+        "patches: [{}, {}]",
+        patch("first"),
+        patch("second")
+    ));
+    project.write("more", &format!("patches: [{}]", patch("first")));
+    assert_contains!(project.stdout(&format!("{PEER} -f more")), "own: second");
+}
+
+#[test]
+fn settings_add_up_over_all_names_of_an_org() {
+    let project = Project::sample_with_stores()
+        .with_values("orgs: {Org2: {defaults: {storage: {className: fast}}}}");
+    let peer = project.stdout(&format!(
+        "{PEER} --set orgs.Org2MSP.peer.nodeSelector.disk=ssd"
+    ));
+    assert_contains!(peer, "storageClassName: fast");
+    assert_contains!(peer, "disk: ssd");
+}
+
+#[test]
+fn a_variable_in_the_form_of_compose_is_not_printed() {
+    for variable in ["CORE_PEER_TOKEN=hunter2", "{name: CORE_PEER_TOKEN=hunter2}"] {
+        let project =
+            Project::sample_with_stores().with_values(&format!("peer: {{extraEnv: [{variable}]}}"));
+        let refusal = project.refusal("check -f own.yaml -o json");
+        assert!(!refusal.contains("hunter2"), "{refusal}");
+    }
+}
+
+#[test]
 fn a_patch_keeps_the_order_of_init_containers() {
     let project = Project::sample_with_stores().with_values(
         "peer: {extraInitContainers: [{name: prepare, image: 'busybox:1'}]}
@@ -88,8 +125,8 @@ fn choices_ignore_case() {
     let project = Project::sample_with_stores();
     let render = |settings: &str| project.stdout(&format!("render --set {settings}"));
     assert!(
-        render("peer.stateDatabase=LevelDB,image.pullPolicy=always")
-            == render("peer.stateDatabase=leveldb,image.pullPolicy=Always")
+        render("peer.stateDatabase=LevelDB,image.pullPolicy=always,peer.logFormat=JSON")
+            == render("peer.stateDatabase=leveldb,image.pullPolicy=Always,peer.logFormat=json")
     );
 }
 

@@ -96,7 +96,8 @@ pub(crate) fn variable_problem(
         .strip_prefix(&variable_name(role, &[]))?
         .split('_')
         .collect();
-    let is_refused_anyway = managed::remedy_for_variable(name, &[]).is_some();
+    // A name with `=` is invalid, and a message would print the value in it.
+    let is_refused_anyway = name.contains('=') || managed::remedy_for_variable(name, &[]).is_some();
     if is_refused_anyway
         || UNLISTED_VARIABLES
             .iter()

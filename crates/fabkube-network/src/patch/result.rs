@@ -37,6 +37,15 @@ fn check_containers(object: &Value) -> Result<(), String> {
         .chain(claim_names)
         .collect();
 
+    // CouchDB is an init container, which most patches do not expect.
+    for container in list_items(&pod_spec["containers"]) {
+        if let Some(name) = container["name"].as_str()
+            && list_items(&pod_spec["initContainers"]).any(|other| other["name"] == name)
+        {
+            return Err(format!("its container `{name}` is under `initContainers`"));
+        }
+    }
+
     list_items(&pod_spec["initContainers"])
         .chain(list_items(&pod_spec["containers"]))
         .try_for_each(|container| check_container(container, &volume_names))

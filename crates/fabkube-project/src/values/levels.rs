@@ -53,31 +53,18 @@ impl Values {
         })
     }
 
-    /// Replaces the keys of `orgs` and `namespaces.of` for which `new_name_for` returns a new name,
-    /// unless the new name is already a key.
+    /// Replaces the keys of `orgs` and `namespaces.of` for which `new_name_for` returns a new name.
+    /// The settings under several names of one org are merged, like those of several files.
     pub fn rename_orgs(&mut self, new_name_for: &dyn Fn(&str) -> Option<String>) {
-        let settings = &mut self.settings;
-        let taken_org_keys: Vec<String> = settings
-            .orgs
-            .iter()
-            .map(|(key, _)| key.value.clone())
-            .collect();
-        let new_org_key =
-            |key: &str| new_name_for(key).filter(|name| !taken_org_keys.contains(name));
-        settings.orgs.rename_keys(&new_org_key);
-
-        // The YAML tree holds the same settings, and must keep the same keys.
         if let Some(orgs) = self.tree.get_mut("orgs")
-            && let YamlContent::Mapping(entries) = &mut orgs.content
+            && rename_keys(orgs, new_name_for)
+            && let Some(renamed) = Self::read(self.tree.clone())
         {
-            for (key, _) in entries {
-                if let Some(name) = key.text().and_then(new_org_key) {
-                    *key = YamlNode::string(name, key.place.clone());
-                }
-            }
+            *self = renamed;
         }
 
-        let org_namespaces = &mut settings.namespaces.by_org;
+        // A namespace cannot be changed later, so two for one org stay, and become an error.
+        let org_namespaces = &mut self.settings.namespaces.by_org;
         let taken_namespace_keys: Vec<String> = org_namespaces
             .iter()
             .map(|(key, _)| key.value.clone())
@@ -266,11 +253,18 @@ impl Values {
     }
 
     fn orgs_have_equal_defaults(&self, domains: &[&str]) -> bool {
-        let defaults = |domain| self.org_section(domain, "defaults");
+        // The pods of `jobs` and `operator` have no volumes.
+        let defaults = |domain| {
+            let mut section = self.org_section(domain, "defaults")?.clone();
+            if let YamlContent::Mapping(entries) = &mut section.content {
+                entries.retain(|(key, _)| key.text() != Some("storage"));
+            }
+            Some(section)
+        };
         domains.windows(2).all(|pair| {
             defaults(pair[0])
                 .zip(defaults(pair[1]))
-                .is_some_and(|(left, right)| left.has_same_content(right))
+                .is_some_and(|(left, right)| left.has_same_content(&right))
         })
     }
 
@@ -318,6 +312,29 @@ impl Values {
     fn node_section(&self, domain: &str, hostname: &str) -> Option<&YamlNode> {
         self.org_section(domain, "nodes")?.get(hostname)
     }
+}
+
+/// Renames the keys of a map, and merges the entries that get the same one. Returns whether any key
+/// has changed.
+fn rename_keys(map: &mut YamlNode, new_name_for: &dyn Fn(&str) -> Option<String>) -> bool {
+    let YamlContent::Mapping(entries) = &mut map.content else {
+        return false;
+    };
+    let mut has_renamed = false;
+    for (mut key, value) in std::mem::take(entries) {
+        if let Some(name) = key.text().and_then(new_name_for) {
+            key = YamlNode::string(name, key.place.clone());
+            has_renamed = true;
+        }
+        match entries
+            .iter_mut()
+            .find(|(earlier, _)| earlier.text() == key.text())
+        {
+            Some((_, earlier_value)) => super::merge(earlier_value, value),
+            None => entries.push((key, value)),
+        }
+    }
+    has_renamed
 }
 
 /// The `nodeSelector` of a section, or else its `affinity`, if it has entries.

@@ -33,6 +33,12 @@ fn add_inherited_items(base: &YamlNode, overrides: &mut YamlNode) {
         match (key, &mut value.content) {
             // The keys in these maps are not fabkube's, whatever they are called.
             ("custom" | "config", _) => {}
+            // `[]` adds nothing, so it does not bring back what an earlier `null` has cleared.
+            ("extraEnv", YamlContent::Sequence(variables))
+                if variables.is_empty() && inherited.is_null() =>
+            {
+                *value = inherited.clone();
+            }
             ("patches", YamlContent::Sequence(patches)) => {
                 *patches = [inherited.items(), patches].concat();
             }

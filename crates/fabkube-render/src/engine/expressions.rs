@@ -9,15 +9,22 @@ use std::borrow::Cow;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::LazyLock;
 
-/// A token is [`PREFIX`], this number, the index of its value, and [`TYPED`] or [`TEXT`]. The
-/// number is random, so that no value can imitate a token. It never reaches the output.
-static NONCE: LazyLock<String> =
-    LazyLock::new(|| format!("{:020}", RandomState::new().hash_one(0)));
-/// It has both cases, so that a filter such as `upper` visibly breaks a token.
-const PREFIX: &str = "zQ";
-/// The end of a token that gives a typed value if it is a whole scalar.
+/// The first and the last character of a token, by which a part of one is recognized after a slice
+/// or a filter. It is a random one of Unicode's private use area A, so that values do not have it.
+static EDGE: LazyLock<char> = LazyLock::new(|| {
+    let offset = RandomState::new().hash_one(0) % 0xFFFE;
+    u32::try_from(0xF0000 + offset)
+        .ok()
+        .and_then(char::from_u32)
+        .unwrap_or('\u{F0000}')
+});
+/// A token is this text, the index of its value, [`TYPED`] or [`TEXT`], and [`EDGE`]. Its number is
+/// random, so that no value can imitate a token. It never reaches the output.
+static START: LazyLock<String> =
+    LazyLock::new(|| format!("{}{:020}", *EDGE, RandomState::new().hash_one(0)));
+/// Marks a token that gives a typed value if it is a whole scalar.
 const TYPED: char = 'V';
-/// The end of a token that gives text in any position.
+/// Marks a token that gives text in any position.
 const TEXT: char = 'T';
 
 /// The values that one run of a template has written, in the order of their tokens.
@@ -49,7 +56,7 @@ impl Expressions {
     pub(crate) fn add(state: &mut State, value: Value, json: Option<String>) -> String {
         let Self(expressions) = state.get_or_insert_extension_with(Self::default);
         expressions.push(Expression { value, json });
-        format!("{PREFIX}{}{}{TYPED}", *NONCE, expressions.len() - 1)
+        format!("{}{}{TYPED}{}", *START, expressions.len() - 1, *EDGE)
     }
 
     /// Converts a template's value to data. Captured blocks in it become text with their values.
@@ -97,7 +104,7 @@ impl Expressions {
         self.replace_tokens(text, |expression| {
             Ok(format!("{{{{ {} }}}}", expression.to_json()?))
         })
-        .unwrap_or_else(|_| text.replace(&*NONCE, ""))
+        .unwrap_or_else(|_| text.replace(&*START, "").replace(*EDGE, ""))
     }
 
     fn replace_tokens(
@@ -107,15 +114,12 @@ impl Expressions {
     ) -> Result<String, String> {
         let mut output = String::new();
         let mut rest = text;
-        while let Some((before, after)) = rest.split_once(&*NONCE) {
-            let token = before
-                .strip_suffix(PREFIX)
-                .zip(after.split_once([TYPED, TEXT]));
-            let Some((before, expression, after)) =
-                token.and_then(|(before, (index, after))| Some((before, self.get(index)?, after)))
-            else {
+        while let Some(position) = rest.find(*EDGE) {
+            let (before, token) = rest.split_at(position);
+            let Some((expression, _kind, after)) = self.split_token(token) else {
                 return Err(
-                    "a filter has changed a captured block; put `| string` before it".into(),
+                    "a slice or a filter has changed a captured block; put `| string` before it"
+                        .into(),
                 );
             };
             output += before;
@@ -125,22 +129,19 @@ impl Expressions {
         Ok(output + rest)
     }
 
-    fn get(&self, index: &str) -> Option<&Expression> {
-        self.0.get(index.parse::<usize>().ok()?)
+    /// The expression of the token at the start of `text`, its [`TYPED`] or [`TEXT`], and the rest
+    /// of the text; `None` unless the token is complete.
+    fn split_token<'t>(&self, text: &'t str) -> Option<(&Expression, char, &'t str)> {
+        let (content, rest) = text.strip_prefix(&*START)?.split_once(*EDGE)?;
+        let index: usize = content.strip_suffix([TYPED, TEXT])?.parse().ok()?;
+        Some((self.0.get(index)?, content.chars().next_back()?, rest))
     }
 
     /// The typed value of a scalar that is one unquoted token, or else its text.
     fn to_scalar_value(&self, text: &str) -> Result<Value, String> {
-        let only_token = || {
-            self.get(
-                text.strip_prefix(PREFIX)?
-                    .strip_prefix(&*NONCE)?
-                    .strip_suffix(TYPED)?,
-            )
-        };
-        match only_token() {
-            Some(expression) => Ok(expression.value.clone()),
-            None => Ok(self.to_text(text)?.into()),
+        match self.split_token(text) {
+            Some((expression, TYPED, "")) => Ok(expression.value.clone()),
+            _ => Ok(self.to_text(text)?.into()),
         }
     }
 
@@ -153,7 +154,7 @@ impl Expressions {
     ) -> Result<(), (String, String)> {
         let here = |reason| (String::new(), reason);
         match value {
-            Value::String(text) if text.contains(&*NONCE) => {
+            Value::String(text) if text.contains(*EDGE) => {
                 *value = convert(text).map_err(here)?;
             }
             Value::Sequence(items) => {
@@ -165,7 +166,7 @@ impl Expressions {
             Value::Mapping(fields) => {
                 if fields
                     .keys()
-                    .any(|key| key.as_str().is_none_or(|key| key.contains(&*NONCE)))
+                    .any(|key| key.as_str().is_none_or(|key| key.contains(*EDGE)))
                 {
                     *fields = self.with_text_keys(std::mem::take(fields)).map_err(here)?;
                 }
@@ -214,13 +215,14 @@ pub(crate) fn scalar_text(value: &Value) -> Result<String, String> {
     Err(format!("{kind} cannot be part of a text"))
 }
 
-/// Gives the ending [`TEXT`] to each token that begins a quoted or a block scalar. The parser does
+/// Gives the mark [`TEXT`] to each token that begins a quoted or a block scalar. The parser does
 /// not report the style of a scalar, but `"{{ port }}"` must be a string.
 fn mark_quoted_tokens(text: &str) -> Cow<'_, str> {
     let mut marked = Cow::Borrowed(text);
-    for start in memchr::memmem::find_iter(text.as_bytes(), NONCE.as_bytes()) {
-        if let Some(before) = text[..start].strip_suffix(PREFIX)
-            && (before.ends_with(['"', '\'']) || ends_with_block_header(before))
+    for token_start in memchr::memmem::find_iter(text.as_bytes(), START.as_bytes()) {
+        let before = &text[..token_start];
+        let start = token_start + START.len();
+        if (before.ends_with(['"', '\'']) || ends_with_block_header(before))
             && let Some(length) = text[start..].find(|c: char| !c.is_ascii_digit())
             && text[start + length..].starts_with(TYPED)
         {
@@ -241,5 +243,6 @@ fn ends_with_block_header(text: &str) -> bool {
     line.split_whitespace()
         .take_while(|word| !word.starts_with('#'))
         .last()
-        .is_some_and(|word| word.starts_with(['|', '>']))
+        .and_then(|word| word.strip_prefix(['|', '>']))
+        .is_some_and(|indicators| indicators.chars().all(|c| "+-123456789".contains(c)))
 }

@@ -23,43 +23,66 @@ const EQUIVALENTS: &[(&str, &str)] = &[
         ".Chart.",
         "for the chart's name, write `{{ network.name }}`",
     ),
+    (
+        ".Files.",
+        "write `{% include \"_NAME.yaml.j2\" %}`, or put the text under `custom` in values.yaml",
+    ),
+    (
+        ".Capabilities.",
+        "`render` does not see the cluster, so test a value under `custom` instead",
+    ),
     ("include \"", "write `{% include \"_NAME.yaml.j2\" %}`"),
 ];
 
-/// What to write instead of the first of Helm's expressions in a line; `None` if it has none.
-pub(super) fn equivalent(line: &str) -> Option<&'static str> {
-    line.split("{{").skip(1).find_map(|rest| {
-        let expression = rest.split("}}").next()?;
-        let has = |word: &str| {
-            expression
-                .match_indices(word)
-                .any(|(start, _)| start == 0 || expression[..start].ends_with([' ', '(', '$', '-']))
-        };
-        EQUIVALENTS
-            .iter()
-            .find(|(word, _)| has(word))
-            .map(|(_, help)| *help)
+/// Variables of fabkube that no other program's expressions have.
+const OWN_VARIABLES: [&str; 3] = ["custom.", "network.name", "namespace.name"];
+
+/// Whether a word of an expression in `line` begins with `start`.
+fn has_in_expression(line: &str, start: &str) -> bool {
+    line.split("{{").skip(1).any(|rest| {
+        let expression = rest.split("}}").next().unwrap_or_default();
+        expression
+            .match_indices(start)
+            .any(|(index, _)| index == 0 || expression[..index].ends_with([' ', '(', '$', '-']))
     })
+}
+
+/// What to write instead of Helm's expression in a line; `None` if it has none.
+pub(super) fn equivalent(line: &str) -> Option<&'static str> {
+    EQUIVALENTS
+        .iter()
+        .find(|(word, _)| has_in_expression(line, word))
+        .map(|(_, help)| *help)
 }
 
 /// The problems of a plain manifest whose expressions would be deployed as text.
 pub(super) fn problems_in_manifest(manifest: &Template) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (number, line) in (1..).zip(manifest.text.lines()) {
-        if !line.trim_start().starts_with('#')
-            && let Some(equivalent) = equivalent(line)
-        {
-            let message = format!("`{}` has an expression of Helm", manifest.name);
-            let help = format!(
-                "give the file the ending `.yaml.j2`; {equivalent}\n\
-                 to keep the braces as text there, put them between `{{% raw %}}` and `{{% endraw %}}`"
-            );
-            problems.push(
-                Problem::new(Code::TemplateFailed, message)
-                    .at(&manifest.place().with_line(number))
-                    .help(help),
-            );
+        if line.trim_start().starts_with('#') {
+            continue;
         }
+        let (language, next_step) = match equivalent(line) {
+            Some(equivalent) => ("Helm", format!("; {equivalent}")),
+            None if OWN_VARIABLES
+                .iter()
+                .any(|name| has_in_expression(line, name)) =>
+            {
+                ("Jinja", String::new())
+            }
+            None => continue,
+        };
+
+        let message = format!("`{}` has an expression of {language}", manifest.name);
+        let help = format!(
+            "give the file the ending `.yaml.j2`{next_step}\n\
+             to keep the braces as text there, put them between `{{% raw %}}` and `{{% endraw %}}`"
+        );
+        problems.push(
+            Problem::new(Code::TemplateFailed, message)
+                .at(&manifest.place().with_line(number))
+                .help(help),
+        );
     }
     problems
 }

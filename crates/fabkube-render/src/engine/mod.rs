@@ -13,6 +13,7 @@ use expressions::{Expressions, ParseError};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, Problems, SourceText, Stop, advice, command};
 use fabkube_project::memo::Memo;
+use minijinja::filters as jinja;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior};
@@ -57,19 +58,22 @@ impl<'a> Engine<'a> {
         environment.add_filter("b64encode", filters::b64encode);
         environment.add_filter("string", filters::string);
         environment.add_filter("tojson", filters::tojson);
+        environment.add_filter("quote", filters::string);
         for (name, filter) in [
-            (
-                "length",
-                minijinja::Value::from_function(minijinja::filters::length),
-            ),
-            (
-                "replace",
-                minijinja::Value::from_function(minijinja::filters::replace),
-            ),
-            (
-                "split",
-                minijinja::Value::from_function(minijinja::filters::split),
-            ),
+            ("capitalize", Value::from_function(jinja::capitalize)),
+            ("count", Value::from_function(jinja::length)),
+            ("first", Value::from_function(jinja::first)),
+            ("float", Value::from_function(jinja::float)),
+            ("int", Value::from_function(jinja::int)),
+            ("last", Value::from_function(jinja::last)),
+            ("length", Value::from_function(jinja::length)),
+            ("lines", Value::from_function(jinja::lines)),
+            ("lower", Value::from_function(jinja::lower)),
+            ("replace", Value::from_function(jinja::replace)),
+            ("reverse", Value::from_function(jinja::reverse)),
+            ("split", Value::from_function(jinja::split)),
+            ("title", Value::from_function(jinja::title)),
+            ("upper", Value::from_function(jinja::upper)),
         ] {
             environment.add_filter(name, filters::with_values(filter));
         }
@@ -276,11 +280,25 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
         return advice!("templates are Jinja, not Helm's: {equivalent}");
     }
     if error.kind() == ErrorKind::UnknownFilter
-        && ["quote", "nindent", "toYaml"]
+        && ["nindent", "toYaml"]
             .iter()
             .any(|name| reason.contains(name))
     {
-        return advice!("remove it: values need neither quotes nor indentation");
+        return advice!("remove it: a map or a list can be a whole value, at any indentation");
+    }
+    let is_for_other_program = ["{{ $", "{{$", "workflow.", "inputs."]
+        .iter()
+        .any(|text| line.contains(text));
+    if is_for_other_program {
+        return Advice::from(
+            "to leave an expression to Prometheus or Argo, put it between `{% raw %}` and `{% endraw %}`",
+        );
+    }
+    if error.kind() == ErrorKind::UndefinedError && line.contains("custom.") {
+        return Advice::from(
+            "check its spelling, and set it under `custom` in values.yaml; if it is optional, use \
+             `| default(…)` or `is defined`",
+        );
     }
     let looks_like_helm = reason.starts_with("unexpected `.`");
     if looks_like_helm {

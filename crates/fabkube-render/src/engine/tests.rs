@@ -76,8 +76,8 @@ fn hostile_text_is_read_back_from_each_position() {
         "*a",
         "~",
         "\u{85}\u{2028}\u{7f}\t",
-        "zQ",
-        "zQ012345678901234567890V",
+        "\u{F8FF}",
+        "012345678901234567890V",
     ];
     let template = OBJECT.to_owned()
         + r#"{% set block %}<@>{% endset %}
@@ -122,12 +122,22 @@ fn only_a_whole_unquoted_expression_keeps_its_type() {
 }
 
 #[test]
+fn jinjas_and_helms_idioms_give_text() {
+    let template = OBJECT.to_owned()
+        + "{% set block %}a{{ peer.name }}{% endset %}list:\n- {{ block | upper }}\n\
+           - {{ 80 | quote }}\n- a{{ '-tls' if false }}\n";
+    let object = json!(rendered(&template, "b").unwrap()[0].to_value());
+    assert_eq!(object["list"], json!(["AB", "80", "a"]));
+}
+
+#[test]
 fn a_value_that_is_not_text_and_a_broken_token_are_errors_with_their_field() {
     for expression in [
         "x{{ peer }}",
         "'{{ peer.list }}'",
         "{{ peer.none }}x",
-        "{{ block | upper | safe }}",
+        "{{ block[:9] | safe }}",
+        "{{ block[-1:] | safe }}",
     ] {
         let template = format!(
             "{OBJECT}{{% set block %}}{{{{ 1 }}}}{{% endset %}}data: {{a: [{expression}]}}"

@@ -373,7 +373,7 @@ impl<'a> TreeBuilder<'a> {
                 .help(help);
         }
 
-        // Go's parser accepts both of these, so Fabric's tools have never objected to them.
+        // Go's parser accepts the first five of these, so Fabric's tools have never objected to them.
         let mut lines_from_error = self.file_text.lines().skip(line.saturating_sub(1));
         let line_text = lines_from_error.next().unwrap_or_default().trim_start();
         let next_line = lines_from_error.next().unwrap_or_default().trim_start();
@@ -387,6 +387,10 @@ impl<'a> TreeBuilder<'a> {
         } else if error.info().contains("indent") && error.info().contains("quoted") {
             "close the quote; if the text or its list continues, indent those lines further than \
              their key"
+        } else if error.info().contains("comments must be separated") {
+            "put a space before `#`"
+        } else if error.info().contains("indent") && self.has_open_bracket_before(line) {
+            "indent the items and the closing bracket further than their key, or close the bracket"
         } else if is_tab_error {
             "indent with spaces: YAML does not allow tabs there"
         } else if is_truncated {
@@ -398,6 +402,15 @@ impl<'a> TreeBuilder<'a> {
         Problem::new(Code::InvalidYaml, format!("invalid YAML: {}", error.info()))
             .at(&place)
             .help(help)
+    }
+
+    /// Whether the text up to the end of the line before `line` has more opening than closing brackets.
+    fn has_open_bracket_before(&self, line: usize) -> bool {
+        let count = |brackets: [char; 2]| -> usize {
+            let lines = self.file_text.lines().take(line.saturating_sub(1));
+            lines.map(|text| text.matches(brackets).count()).sum()
+        };
+        count(['[', '{']) > count([']', '}'])
     }
 
     /// The number of the first line from `start_line` on that has a tab in its indentation.

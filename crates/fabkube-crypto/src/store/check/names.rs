@@ -160,9 +160,9 @@ fn node_missing_sans_help(
 
     if node.role == Role::Peer && other_nodes_can_connect {
         advice!(
-            "{}; or let clients connect to `{}`",
+            "{}; or let clients connect to the peer's own address, which {} prints",
             reissue_advice,
-            node.host
+            command::fabkube("show")
         )
     } else if certificate.sans().is_empty() {
         // The certificate has no host that could be used instead.

@@ -127,18 +127,23 @@ pub(super) fn logging_env(settings: &NodeSettings) -> Vec<EnvVar> {
     let format = &settings.log_format;
     let mut env = vec![EnvVar::plain("FABRIC_LOGGING_SPEC", spec)];
     if is_non_empty(format) {
-        env.push(EnvVar::plain("FABRIC_LOGGING_FORMAT", &format.value));
+        let format = log_format_name(format).unwrap_or(&format.value);
+        env.push(EnvVar::plain("FABRIC_LOGGING_FORMAT", format));
     }
     env
+}
+
+/// Fabric's spelling of a log format that has a name; `None` for a pattern.
+fn log_format_name(format: &str) -> Option<&'static str> {
+    ["json", "logfmt"]
+        .into_iter()
+        .find(|name| name.eq_ignore_ascii_case(format))
 }
 
 /// Reports a log format that is neither a name that Fabric knows nor a pattern with its verbs
 /// (`common/flogging/logging.go`, `SetFormat`): every line of the log would be that one word.
 pub(super) fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
-    if is_non_empty(format)
-        && !["json", "logfmt"].contains(&format.as_str())
-        && !format.contains("%{message}")
-    {
+    if is_non_empty(format) && log_format_name(format).is_none() && !format.contains("%{message}") {
         let message = format!("invalid log format `{format}`");
         let help = "write `json`, `logfmt`, or a pattern with `%{message}`";
         cx.report_at(Code::InvalidSetting, &format.place, message, help);
