@@ -50,6 +50,11 @@ const ELSEWHERE: &[(Code, &str)] = &[
     ),
     (Code::DraftReplaced, "needs a rendered draft"),
     (Code::ExportOfReplacedDraft, "needs a replaced draft"),
+    (
+        Code::UnusedGenesisBlock,
+        "needs a block that the lock file lacks",
+    ),
+    (Code::RemovedOrgIsMember, "needs a rendered draft"),
     (Code::KeptCertificateLifetime, "needs a rendered draft"),
     (Code::KeysInOutputFile, "needs a file as stdout"),
     (Code::TrialPodRefused, "needs a cluster"),

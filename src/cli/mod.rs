@@ -99,8 +99,8 @@ enum Command {
     Destroy(live::Destroy),
     /// Print the network's manifests, offline
     ///
-    /// Generates missing keys and genesis blocks, and never changes existing ones. Jobs in the
-    /// manifests set up and update channels and chaincodes, and restart changed nodes.
+    /// Generates missing keys and genesis blocks, and never replaces a key or a pinned block. Jobs
+    /// in the manifests set up and update channels and chaincodes, and restart changed nodes.
     #[command(after_help = "Examples:\n  \
                       fabkube render | kubectl apply -f -\n  \
                       fabkube render --output-dir manifests --secrets redact")]

@@ -312,7 +312,13 @@ impl Args {
         }
         let kept_blocks = stores.kept_blocks(&network)?;
         let is_first_render = stores.old_lock.deployed.is_empty();
+        let pins_drafts = stores.old_lock.has_drafts() && stores.new_lock.is_pinned();
         let saved = self.save_stores(stores, &objects, problems)?;
+        if pins_drafts && saved.has_changed_lock {
+            report::line(
+                "pinned the genesis blocks, so edits no longer replace them (`fabkube explain drafts`)",
+            );
+        }
 
         // Defer messages only from here on, because earlier ones say what fabkube is waiting for.
         let deferred_messages = match output_dir {

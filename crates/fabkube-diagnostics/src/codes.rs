@@ -403,6 +403,8 @@ codes! {
     FK1116 Error InvalidFabricValue
     FK1117 Warning UnknownFabricVariable
     FK1118 Warning TrialPodRefused
+    FK1119 Note UnusedGenesisBlock
+    FK1120 Warning RemovedOrgIsMember
 }
 
 impl fmt::Display for Code {

@@ -7,6 +7,7 @@ use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use fabkube_fs::{Dir, UserPath};
 use fabkube_yaml::YamlNode;
 use fabric_proto::common::Block;
+use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
 /// The maximum depth of subfolders to search.
@@ -391,18 +392,18 @@ fn is_searchable_folder(project: &Project, name: &str) -> bool {
     !holds_other_environments && !is_hidden && !GENERATED_FOLDERS.contains(&name)
 }
 
-/// The names of the application channels whose genesis blocks the project has as `NAME.block`.
-/// Unreadable files are skipped: a later stage reports those that it needs.
-pub(crate) fn stored_channels(project: &Project) -> Vec<String> {
+/// The name of the application channel of each genesis block in the project, by the block's file
+/// name. Unreadable files are skipped: a later stage reports those that it needs.
+pub(crate) fn stored_channels(project: &Project) -> BTreeMap<String, String> {
     let Ok(dir) = Dir::from_user_path(&project.blocks_dir()) else {
-        return Vec::new();
+        return BTreeMap::new();
     };
     let channel_in = |file: &String| {
-        let name = file.strip_suffix(".block")?;
+        file.strip_suffix(".block")?;
         let block = Block::from_bytes(&dir.read(Path::new(file)).ok()??).ok()?;
         let sections = block.config().ok()?.channel_group?.groups;
-        let is_genesis = block.number() == 0 && block.channel_id().ok()? == name;
-        (is_genesis && !sections.contains_key("Consortiums")).then(|| name.to_owned())
+        let name = block.channel_id().ok()?;
+        (block.number() == 0 && !sections.contains_key("Consortiums")).then(|| (file.clone(), name))
     };
     dir.list(Dir::itself())
         .unwrap_or_default()

@@ -57,9 +57,9 @@ pub struct Inputs {
     /// The project's network.yaml; `None` if it has none, and neither values nor options replace
     /// it.
     pub network: Option<NetworkInput>,
-    /// The application channels whose genesis blocks are in `channel-artifacts/` as `NAME.block`.
+    /// The application channel of each genesis block in `channel-artifacts/`, by file name.
     /// They guide the guess of a name, and so are read only if network.yaml lists no channel.
-    pub stored_channels: Vec<String>,
+    pub stored_channels: BTreeMap<String, String>,
     pub values: Values,
     /// The namespace given with `-n`, which overrides values.yaml.
     pub namespace: Option<String>,

@@ -14,6 +14,7 @@ use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use fabkube_yaml::{
     Dialect, KeyMatching, OnUnknownKey, Rules, SetKind, Spanned, Typing, YamlContent, YamlNode,
 };
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The rules for crypto-config.yaml, where an unknown key is only a warning: cryptogen ignores it.
@@ -95,7 +96,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         .is_some_and(|file| !file.content.network.channels.is_empty());
     Ok(Inputs {
         stored_channels: if lists_channels {
-            Vec::new()
+            BTreeMap::new()
         } else {
             find::stored_channels(project)
         },

@@ -254,16 +254,22 @@ fn a_new_name_under_sans_is_reported_until_it_is_added() {
 }
 
 #[test]
-fn a_new_network_names_the_renewal_for_a_shorter_lifetime() {
+fn a_new_network_names_the_renewal_for_another_lifetime() {
     let project = draft();
-    project.append("values.yaml", "certificates: {lifetime: 400d}\n");
-    let said = project.stderr("render --new-network");
-    let renewal = said
-        .split('`')
-        .find(|part| part.contains("--expiring"))
-        .unwrap();
-    project.ok(renewal.trim_start_matches("fabkube "));
-    assert!(!project.stderr("render --new-network").contains("FK1113"));
+    let values = project.read("values.yaml");
+    for lifetime in ["400d", "800d"] {
+        project.write(
+            "values.yaml",
+            &format!("{values}certificates: {{lifetime: {lifetime}}}"),
+        );
+        let said = project.stderr("render --new-network");
+        let renewal = said
+            .split('`')
+            .find(|part| part.contains("--expiring"))
+            .unwrap();
+        project.ok(renewal.trim_start_matches("fabkube "));
+        assert!(!project.stderr("render --new-network").contains("FK1113"));
+    }
 }
 
 #[test]
@@ -300,4 +306,90 @@ fn a_half_finished_edit_pins_nothing() {
     project.replace("crypto-config.yaml", "- Hostname: orderer2", "");
     project.ok("render");
     assert_contains!(project.read("fabkube.lock"), "draft: true");
+}
+
+#[test]
+fn a_new_name_of_an_org_replaces_the_draft() {
+    for name in ["Org2MSP", "OrdererMSP"] {
+        let project = draft();
+        project.replace("configtx.yaml", &format!("Name: {name}"), "Name: Bank");
+        assert_contains!(project.stderr("render -q"), "FK1110");
+    }
+}
+
+#[test]
+fn an_org_that_only_crypto_config_has_lost_gets_a_warning() {
+    let project = draft();
+    let configtx = project.read("configtx.yaml");
+    Files {
+        orgs: [(1, 1)].into(),
+        ..Files::default()
+    }
+    .write(project.path(), "p");
+    project.write("configtx.yaml", &configtx);
+    assert_contains!(project.stdout("check"), "warning[FK1120]");
+}
+
+#[test]
+fn a_kept_block_is_not_taken_back_with_anchor_peers_that_the_files_lack() {
+    let project = draft();
+    let first_block = project.bytes(BLOCK);
+    rename_orderer(&project);
+    project.ok("render");
+
+    Files::default().write(project.path(), "p");
+    let mut configtx: serde_json::Value =
+        serde_yaml::from_str(&project.read("configtx.yaml")).unwrap();
+    configtx["Profiles"]["trade"]["Application"]["Organizations"][0]["AnchorPeers"] =
+        serde_json::json!([]);
+    project.write("configtx.yaml", &serde_yaml::to_string(&configtx).unwrap());
+    // The Job would give an org whose peers join the channel its default anchor peer.
+    project.write(
+        "network.yaml",
+        "network: {channels: [{name: trade, orgs: [Org2]}]}",
+    );
+    project.ok("render");
+    assert!(project.bytes(BLOCK) != first_block);
+}
+
+#[test]
+fn the_consenters_of_a_kept_draft_get_no_new_keys() {
+    let project = draft();
+    rename_orderer(&project);
+    project.ok("render");
+    let folder = "crypto-config/ordererOrganizations/example.com/orderers/orderer0.example.com";
+    std::fs::remove_dir_all(project.join(folder)).unwrap();
+    Files::default().write(project.path(), "p");
+    assert_contains!(project.refusal("render"), "FK0305");
+}
+
+#[test]
+fn pinning_a_draft_that_does_not_fit_is_a_warning() {
+    for (command, warning) in [
+        ("export --same-cluster", "warning[FK1111]"),
+        ("render --secrets omit", "warning[FK1079]"),
+    ] {
+        let project = draft();
+        rename_orderer(&project);
+        assert_contains!(project.stderr(command), warning);
+    }
+}
+
+#[test]
+fn a_stored_block_that_no_profile_is_named_after_gets_a_note() {
+    let project = draft();
+    project.remove("network.yaml");
+    project.remove("fabkube.lock");
+    project.replace("configtx.yaml", "trade:", "other:");
+    assert_contains!(project.stdout("check"), "FK1119");
+}
+
+#[test]
+fn a_member_outside_the_consortium_of_a_draft_gets_a_warning() {
+    let project = Project::empty();
+    project.ok("init . --consensus kafka --peers 1 --orderers 1");
+    let configtx = project.read("configtx.yaml");
+    project.write("configtx.yaml", &configtx.replacen(", *Org2]", "]", 1));
+    project.ok("render");
+    assert_contains!(project.stdout("check"), "is not in the consortium");
 }

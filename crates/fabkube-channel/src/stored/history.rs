@@ -2,6 +2,7 @@
 //! files. `drift` checks whether their content still matches the files.
 
 use super::genesis::{StoredGenesis, sha256, without_peer_metadata};
+use super::kept::kept_blocks;
 use super::{brokers, followed};
 use crate::EncodingInput;
 use crate::config::consensus::consenters;
@@ -14,6 +15,7 @@ use fabkube_diagnostics::{
 use fabkube_network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK_FILE};
 use fabkube_project::lock::Lock;
 use fabkube_project::store::Store;
+use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft;
 use std::path::{Path, PathBuf};
 
@@ -60,8 +62,12 @@ impl StoredChannels {
         channel: &Channel,
         genesis: &StoredGenesis,
     ) {
-        self.consenter_keys
-            .extend(consenter_keys(network, channel, genesis));
+        self.consenter_keys.extend(consenter_keys(
+            network,
+            channel,
+            &genesis.group,
+            &genesis.path,
+        ));
         for org_in_block in own_orgs_in_genesis(channel, genesis) {
             let is_already_listed = self
                 .orgs_in_blocks
@@ -183,6 +189,16 @@ pub fn read_stored_channels(
         }
         stored.genesis_per_channel.push(genesis);
     }
+
+    // Until the blocks are pinned, the network may run with a kept one, and so with its keys.
+    if !lock.is_pinned() {
+        for block in kept_blocks(network, store, lock)? {
+            if let Some(channel) = network.channel(&block.content.channel) {
+                let keys = consenter_keys(network, channel, &block.content.group, &block.path);
+                stored.consenter_keys.extend(keys);
+            }
+        }
+    }
     Ok(stored)
 }
 
@@ -297,10 +313,11 @@ fn changed_block_problem(channel_name: &str, locked_hash: &str) -> Problem {
 fn consenter_keys(
     network: &Network,
     channel: &Channel,
-    genesis: &StoredGenesis,
+    root_group: &ConfigGroup,
+    block_file: &Path,
 ) -> Vec<KeyInBlock> {
     let mut keys = Vec::new();
-    for consenter in consenters(&genesis.group) {
+    for consenter in consenters(root_group) {
         if !is_project_consenter(&consenter, channel, network) {
             continue;
         }
@@ -315,7 +332,7 @@ fn consenter_keys(
                     fingerprint,
                     kind: key_kind,
                     consenter_address: consenter.address(),
-                    place: Place::file(&genesis.path),
+                    place: Place::file(block_file),
                 });
             }
         }

@@ -9,7 +9,7 @@ use super::setting_key::{SettingKey, SettingPart};
 use crate::config::block::unsigned_update_transaction;
 use crate::config::consensus::is_bft;
 use crate::config::delta;
-use crate::config::orgs::msp_id_of;
+use crate::config::orgs::{msp_id_of, org_section_paths};
 use fabkube_diagnostics::Problems;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdateEnvelope};
 use std::collections::BTreeMap;
@@ -22,6 +22,9 @@ pub struct ChannelStart {
     /// The subjects in which a newly created channel differs from the files: the
     /// text that the channel has for each, by name. `None` if it lacks the subject.
     pub differences: BTreeMap<String, Option<String>>,
+    /// The paths of the orgs that the files give another `Name` than the block. An update keeps
+    /// the block's names, but the scripts would take these orgs for new ones.
+    pub renamed_orgs: Vec<String>,
     /// The [`consenter_identities`] in the channel's block. Empty if a transaction creates the
     /// channel.
     pub consenter_identities: BTreeMap<String, String>,
@@ -51,18 +54,31 @@ impl ChannelStart {
         };
 
         let mut differences = differing_subjects(&genesis.root_group, &target.root_group);
-        if desired_config.is_followed() {
+        let renamed_orgs = if desired_config.is_followed() {
             differences.extend(later_member_differences(
                 &genesis.root_group,
                 desired_config.root_group(),
             ));
-        }
+            Vec::new()
+        } else {
+            renamed_orgs(desired_config.root_group(), &target.root_group)
+        };
         Self {
             differences,
+            renamed_orgs,
             consenter_identities: consenter_identities(&genesis.root_group),
             editable_parts: desired_config.editable_parts(&genesis.root_group),
             anchor_transactions: Self::bft_anchor_transactions(genesis, &target.root_group),
         }
+    }
+
+    /// Whether `genesis` has something that the files lack, and that no update would remove, such
+    /// as other anchor peers or the state of maintenance.
+    pub fn keeps_foreign_settings(genesis: &RunningConfig, desired_config: &DesiredConfig) -> bool {
+        let target = desired_config
+            .clone()
+            .into_target(genesis, &mut Problems::new());
+        !target.is_ok_and(|target| target.root_group == *desired_config.root_group())
     }
 
     /// The transactions that set the first anchor peers of each org of a BFT channel, by MSP ID.
@@ -129,6 +145,21 @@ impl ChannelStart {
             ..Self::default()
         }
     }
+}
+
+/// The paths of the orgs that `desired` has, and that `target` has under another name.
+fn renamed_orgs(desired: &ConfigGroup, target: &ConfigGroup) -> Vec<String> {
+    let mut paths = Vec::new();
+    for section in org_section_paths(desired) {
+        let section: Vec<_> = section.iter().map(String::as_str).collect();
+        for name in desired.subgroups_at(&section).keys() {
+            let path = [&section[..], &[name]].concat();
+            if target.group_at(&path).is_none() {
+                paths.push(SettingKey::new(&path, SettingPart::Group).to_string());
+            }
+        }
+    }
+    paths
 }
 
 /// The differences of our members that the block of a followed channel lacks. The others add them

@@ -10,7 +10,7 @@ use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command, help_with_new_network_hint};
-use fabkube_network::{Channel, CreatedBy, Network};
+use fabkube_network::{Channel, CreatedBy};
 use fabkube_project::lock::{ChannelEdits, Lock};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -160,7 +160,7 @@ pub(crate) fn corrected_fault_notes(
             notes.push(
                 Problem::new(Code::BlockDiffers, message.as_str())
                     .at(&channel.place)
-                    .help(edit_help(network, &[channel], remedy)),
+                    .help(edit_help(generated, &[channel], remedy)),
             );
         }
     }
@@ -223,14 +223,14 @@ pub(crate) fn undeployable_edits_note(
         list_at_most(MAX_LISTED_CHANNELS, channel_names),
         list_at_most(MAX_LISTED_PARTS, edited_parts.iter().rev())
     );
-    let help = edit_help(network, &edited_channels, most_drastic_remedy.advice());
+    let help = edit_help(generated, &edited_channels, most_drastic_remedy.advice());
     Some(Problem::new(Code::BlockDiffers, message).help(help))
 }
 
 /// The edits of a channel that need no further report. Those of a draft are always reported,
 /// because nothing shows that its network runs.
 fn reported_edits<'a>(stores: &'a Stores, channel: &str) -> Option<&'a ChannelEdits> {
-    if stores.new_lock.has_drafts() {
+    if stores.has_had_drafts() {
         return None;
     }
     stores.old_lock.edits_since_genesis.get(channel)
@@ -246,13 +246,20 @@ fn unreported_edits(edits: &ChannelEdits, old_edits: Option<&ChannelEdits>) -> C
     new_edits
 }
 
-fn edit_help(network: &Network, edited_channels: &[&Channel], remedy: Advice) -> Advice {
+fn edit_help(generated: &Generated, edited_channels: &[&Channel], remedy: Advice) -> Advice {
     // Shared channels need other commands, because `render --new-network` keeps their blocks.
     let is_shared =
         |channel: &&Channel| fabkube_channel::first_external_participant(channel).is_some();
     let mut help = if edited_channels.iter().all(is_shared) {
+        // Sharing a channel pins its block, so a draft looks shared after a half-finished edit.
+        let unfinished_edit = if generated.stores.new_lock.has_drafts() {
+            "if you have removed an orderer or an organization from crypto-config.yaml, remove it \
+             from configtx.yaml too\n"
+        } else {
+            ""
+        };
         advice!(
-            "if no company has run the channel, start again: {}, and as the founder, then {}\n\
+            "{unfinished_edit}if no company has run the channel, start again: {}, and as the founder, then {}\n\
              to keep the channel, {}",
             command::fabkube("crypto generate --new-network"),
             command::fabkube("channel genesis --found"),
@@ -262,7 +269,7 @@ fn edit_help(network: &Network, edited_channels: &[&Channel], remedy: Advice) ->
         help_with_new_network_hint(remedy)
     };
     // Orderers keep the system channel's genesis block in their ledgers, and ignore a new one.
-    if network.system_channel().is_some() {
+    if generated.network.system_channel().is_some() {
         help += advice!(
             "\nto start again after `kubectl apply`, first delete all ledgers: {}",
             command::on_cluster("destroy --delete-volumes")

@@ -190,7 +190,8 @@ fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
 
 impl Build {
     /// The problems of genesis blocks that the files no longer match: a note for a replaced draft,
-    /// a warning for a draft that cannot be replaced, and a note for a new edit of a pinned block.
+    /// a warning for a draft that cannot be replaced or is being pinned, and a note for a new edit
+    /// of a pinned block.
     pub fn block_problems(&self) -> Vec<Problem> {
         let generated = &self.generated;
         let mut problems = genesis_edits::corrected_fault_notes(generated, &self.faults);
@@ -198,7 +199,7 @@ impl Build {
             generated,
             &self.content,
         ));
-        if generated.stores.new_lock.has_drafts() {
+        if generated.stores.has_had_drafts() {
             for problem in &mut problems {
                 problem.severity = Severity::Warning;
             }

@@ -13,6 +13,7 @@ use fabkube_network::{
 use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
 use fabkube_project::{Inputs, Project};
+use fabkube_render::Templates;
 use std::collections::BTreeMap;
 
 /// Builds the export that other members need about the project's orgs, or about one org. Generates
@@ -24,6 +25,7 @@ pub fn export(
 ) -> Result<Export, Stop> {
     // Other members may not have sent their certificates yet, so channels are not checked.
     let network = load::network_for(project, Stage::Keys, problems)?;
+    problems.extend(outdated_draft_warning(project));
     let build_options = BuildOptions::generating(project, &NoProgress);
     let (material, mut stores) =
         generate::provision_keys(build_options, &network, Stage::Keys, problems)?;
@@ -60,6 +62,30 @@ pub fn export(
         stores.save(problems)?;
     }
     Ok(export)
+}
+
+/// The warning that an export pins a draft which `render` would replace. Any other problem of the
+/// project is left to the commands that need its channels.
+fn outdated_draft_warning(project: &Project) -> Option<Problem> {
+    let mut problems = Problems::new();
+    if !lock_file::load(project, &mut problems).ok()?.has_drafts() {
+        return None;
+    }
+    super::review::check(project, &Templates::built_in(), &mut problems).ok()?;
+    if !problems
+        .iter()
+        .any(|problem| problem.code == Code::DraftReplaced)
+    {
+        return None;
+    }
+
+    let message = "this export pins a genesis block that no longer fits your files";
+    let help = advice!(
+        "if the network has never run, run {}, and export again; otherwise, deploy the edit with {}",
+        command::fabkube("render --new-network >/dev/null"),
+        command::apply()
+    );
+    Some(Problem::new(Code::ExportOfReplacedDraft, message).help(help))
 }
 
 /// The result of [`import`]: the imported content, and the files that were created from it.

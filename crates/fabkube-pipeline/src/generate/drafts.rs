@@ -7,9 +7,11 @@
 use crate::assemble::bundle::channel_configs;
 use crate::assemble::jobs::edits::can_deploy;
 use crate::{BuildMode, BuildOptions, DraftPolicy, Stores};
-use fabkube_channel::{EncodingInput, KeptBlock, StoredChannels};
+use fabkube_channel::{
+    ChannelStart, DesiredConfig, EncodingInput, KeptBlock, RunningConfig, StoredChannels,
+};
 use fabkube_crypto::{Material, OwnCertificates};
-use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
 use fabkube_fs::Dir;
 use fabkube_network::{Channel, Network};
 use fabkube_project::AddressForm;
@@ -173,6 +175,7 @@ impl Drafts<'_> {
             let kept_block = self.kept.iter().find(|block| {
                 is_of_channel(block)
                     && block.content.unusual_elements().is_empty()
+                    && !keeps_foreign_settings(block, config)
                     && fits(&block.bytes)
             });
             outdated.push((channel, kept_block));
@@ -189,6 +192,13 @@ impl Drafts<'_> {
         };
         self.options.mode != BuildMode::Frozen && !(project.is_in_ci && git_tracks_lock())
     }
+}
+
+fn keeps_foreign_settings(block: &KeptBlock, config: &DesiredConfig) -> bool {
+    let place = Place::file(&block.path);
+    RunningConfig::from_bytes(&block.bytes, place, &mut Problems::new()).map_or(true, |genesis| {
+        ChannelStart::keeps_foreign_settings(&genesis, config)
+    })
 }
 
 fn replace(channel: &Channel, block: &[u8], stores: &mut Stores) -> Result<(), Stop> {

@@ -59,8 +59,8 @@ pub(crate) fn discard_unusable_files(
     discard_old_blocks(network, stage, &discarded_lock, stores)
 }
 
-/// The note that `--new-network` has kept certificates that outlive `certificates.lifetime`. `None`
-/// without that option.
+/// The note that `--new-network` has kept certificates that do not have `certificates.lifetime`.
+/// `None` without that option.
 pub(crate) fn kept_lifetime_note(
     options: BuildOptions<'_>,
     network: &Network,
@@ -76,10 +76,16 @@ pub(crate) fn kept_lifetime_note(
             let certificate = &material.public().node(node.id).tls.certificate;
             let days = (certificate.not_after - certificate.not_before).whole_days();
             let lifetime = network.org(node.id.org()).ca.issued_cert_lifetime;
-            (days > lifetime.whole_days() + 1).then_some(days)
+            // A certificate cannot outlive its CA, so a renewal would not extend this one.
+            let ends_with_ca =
+                certificate.not_after >= material.public().org(node.id.org()).tlsca.not_after;
+            let is_longer = days > lifetime.whole_days() + 1;
+            let is_shorter = days < lifetime.whole_days() - 1 && !ends_with_ca;
+            (is_longer || is_shorter).then_some(days)
         })
         .max()?;
-    let message = "the new network keeps certificates that outlive `certificates.lifetime`";
+    let message =
+        "the new network keeps certificates with another lifetime than `certificates.lifetime`";
     let command = command::fabkube(format!("crypto renew --expiring {}d", longest_days + 1));
     Some(
         Problem::new(Code::KeptCertificateLifetime, message)

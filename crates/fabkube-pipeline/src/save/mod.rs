@@ -138,6 +138,11 @@ impl Stores {
         Ok(stored)
     }
 
+    /// Whether the genesis blocks are drafts, or were drafts until this build.
+    pub(crate) fn has_had_drafts(&self) -> bool {
+        self.old_lock.has_drafts() || self.new_lock.has_drafts()
+    }
+
     /// The kept genesis blocks of a network, newest first, including those that this build
     /// replaces.
     pub fn kept_blocks(&self, network: &Network) -> Result<Vec<KeptBlock>, Stop> {

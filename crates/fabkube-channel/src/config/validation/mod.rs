@@ -203,7 +203,7 @@ impl Objections {
         }
         let has_genesis_block = channel.created_by != CreatedBy::Transaction;
         if has_genesis_block {
-            help += "; this does not change the genesis block, so afterwards:\n";
+            help += "; this does not change a pinned genesis block, so with one:\n";
             help += help_with_new_network_hint(advice!(
                 "run {}; if no node has joined this channel, first run {}",
                 command::apply(),

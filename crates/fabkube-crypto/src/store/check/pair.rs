@@ -174,7 +174,8 @@ impl OrgCheck<'_> {
         advice!(
             "{}\n\
              if the keys are lost, see `fabkube explain FK0307`; if the network has never run, \
-             start again: {}",
+             start again: {}\n\
+             to only look at the manifests, add `--secrets redact` to `render`",
             restore_advice,
             command::fabkube("render --new-network")
         )

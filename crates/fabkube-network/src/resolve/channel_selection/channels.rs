@@ -15,6 +15,7 @@ use fabkube_project::lock::Lock;
 use fabkube_project::network_file::ChannelEntry;
 use fabkube_project::{Inputs, place_or_fallback};
 use fabkube_yaml::Spanned;
+use std::collections::BTreeMap;
 use std::path::Path;
 
 /// The channels that the files define.
@@ -236,7 +237,7 @@ fn channel_profiles<'a>(
 /// profile has no valid channel name, its channel is that of a stored block, or else `mychannel`.
 fn infer_channels<'a>(
     configtx: &'a ConfigTx,
-    stored_channels: &[String],
+    stored_channels: &BTreeMap<String, String>,
     system_channel: Option<&SystemChannel<'_>>,
     lock: &Lock,
     problems: &mut Problems,
@@ -252,12 +253,22 @@ fn infer_channels<'a>(
         .any(|(name, _)| name.value == DEFAULT_CHANNEL);
     let can_use_default_name = invalid_profile_names.len() == 1 && is_default_name_free;
 
+    let unclaimed_blocks: Vec<_> = stored_channels
+        .iter()
+        .filter(|(_file, name)| {
+            check_channel_name(name).is_ok()
+                && configtx.profiles.get(name).is_none()
+                && !lock.imported_channels.contains_key(*name)
+                && !lock.removed_channels.contains(*name)
+        })
+        .collect();
+
     let mut channels: Vec<SelectedChannel> = Vec::new();
     for (profile_name, profile) in candidates {
         let name = if check_channel_name(profile_name).is_ok() {
             profile_name.value.clone()
         } else if can_use_default_name {
-            default_name(configtx, stored_channels, lock).to_owned()
+            default_name(&unclaimed_blocks, lock).to_owned()
         } else {
             derive_channel_name(profile_name)
         };
@@ -270,6 +281,14 @@ fn infer_channels<'a>(
             joining_org_names: all_local_peer_orgs,
             place: profile_name.place.clone(),
         });
+    }
+
+    for (file, name) in unclaimed_blocks {
+        // The removal of a channel that the lock file knows has its own note.
+        if !lock.channels.contains_key(name) && channels.iter().all(|channel| channel.name != *name)
+        {
+            problems.push(unused_block_note(file, name));
+        }
     }
 
     // A profile that differs from the default channel name only in case is not worth a report.
@@ -293,20 +312,23 @@ fn infer_channels<'a>(
 
 /// The name for the only profile that has no valid one: that of the only stored block without a
 /// profile, unless the project already has the channel `mychannel`.
-fn default_name<'a>(configtx: &ConfigTx, stored_channels: &'a [String], lock: &Lock) -> &'a str {
-    let unclaimed: Vec<_> = stored_channels
-        .iter()
-        .filter(|name| {
-            check_channel_name(name).is_ok()
-                && configtx.profiles.get(name).is_none()
-                && !lock.imported_channels.contains_key(*name)
-                && !lock.removed_channels.contains(*name)
-        })
-        .collect();
+fn default_name<'a>(unclaimed_blocks: &[(&String, &'a String)], lock: &Lock) -> &'a str {
     let has_default_channel = lock.channels.contains_key(DEFAULT_CHANNEL)
         || lock.guessed_channels.contains_key(DEFAULT_CHANNEL);
-    match unclaimed[..] {
-        [name] if !has_default_channel => name,
+    match unclaimed_blocks {
+        [(file, name)] if !has_default_channel && **file == format!("{name}.block") => name,
         _ => DEFAULT_CHANNEL,
     }
+}
+
+fn unused_block_note(file: &str, channel: &str) -> Problem {
+    let message =
+        format!("`{file}` is the genesis block of `{channel}`, which your files do not name");
+    let mut help = format!(
+        "to use it, write `network: {{channels: [{{name: {channel}, profile: PROFILE}}]}}` in network.yaml"
+    );
+    if file != format!("{channel}.block") {
+        help += &format!(", and rename it to `{channel}.block`");
+    }
+    Problem::new(Code::UnusedGenesisBlock, message).help(help)
 }

@@ -58,6 +58,7 @@ pub(super) fn run(
         counterparts::check(cx, network);
         collections::check(cx, network);
         consortium::check(cx, network);
+        orgs::warn_of_removed_members(cx, channels);
         namespaces::warn_of_missing_pod_security_labels(cx, namespaces);
     }
     cx.stop_on_errors()

@@ -106,12 +106,14 @@ fn check_consortiums(cx: &Context<'_>, system_channel: &Channel, channels: &[Cha
             cx.report_at(Code::UnknownConsortium, &channel.place, message, help);
         }
 
-        // A running channel can admit others, so this only concerns one that was never rendered.
+        // A running channel can admit others, so this only concerns one that may never have run.
+        let may_be_new =
+            cx.lock.has_drafts() || !cx.lock.channels_without_blocks.contains(&channel.name);
         let consortium = consortiums
             .iter()
             .find(|consortium| Some(&consortium.name) == channel.config.consortium.as_ref());
         if let Some(consortium) = consortium
-            && !cx.lock.channels_without_blocks.contains(&channel.name)
+            && may_be_new
             && let Some(outsider) = channel
                 .config
                 .application_orgs()

@@ -32,6 +32,33 @@ pub(super) fn check_settings_for_unknown_names(cx: &Context<'_>, orgs: &[Org]) {
     }
 }
 
+/// Warns of members whose keys the project has generated, but that crypto-config.yaml no longer
+/// lists. Sharing a channel pins its block, so with drafts they cannot be other companies.
+pub(super) fn warn_of_removed_members(cx: &Context<'_>, channels: &[Channel]) {
+    if !cx.lock.has_drafts() {
+        return;
+    }
+    let mut reported = BTreeSet::new();
+    for (_group_path, member) in channels.iter().flat_map(|channel| channel.config.orgs()) {
+        if let MspSource::Folder(folder) = &member.msp
+            && let Some(org_dir) = folder.parent()
+            && cx
+                .lock
+                .orgs
+                .keys()
+                .any(|locked_dir| org_dir.ends_with(locked_dir))
+            && reported.insert(&member.name)
+        {
+            let message = format!(
+                "`{}` is no longer in crypto-config.yaml, but is still a member of a channel",
+                member.name
+            );
+            let help = "remove it from the profiles in configtx.yaml";
+            cx.report_at(Code::RemovedOrgIsMember, &member.place, message, help);
+        }
+    }
+}
+
 fn check_node_names(cx: &Context<'_>, domain: &str, domain_orgs: &[&Org], settings: &OrgSettings) {
     let hostnames: Vec<&str> = domain_orgs
         .iter()

@@ -95,6 +95,12 @@ impl<'a> JobEdits<'a> {
         }
 
         let mut edits = BTreeMap::new();
+        // In a shared channel, the scripts find members by their MSP IDs.
+        if !self.is_shared {
+            for path in &self.initial_state.renamed_orgs {
+                edits.insert(path.as_str(), "renamed");
+            }
+        }
         for subject in self.initial_state.differences.keys() {
             let identity_subject = format!("identity of {subject}");
             let genesis_identity = self.initial_state.consenter_identities.get(subject);
