@@ -40,7 +40,7 @@ impl Args {
         }
 
         let sections: Vec<Section> = pages()
-            .flat_map(|(name, text)| sections::split(name, &without_comments(text)))
+            .flat_map(|(name, text)| sections::split(name, text))
             .collect();
         let matches = match sections
             .iter()

@@ -1,11 +1,17 @@
 //! Splits the pages of the docs into sections and settings, and searches them.
 
+use super::without_comments;
+
+/// The start of a comment with other words for the subject of its section, as in `<!-- also: scale
+/// replicas -->`. They count as part of its heading.
+const SYNONYMS: &str = "<!-- also: ";
+
 /// A heading with its text, or a setting with its comment and its default.
 pub(super) struct Section {
     /// The argument of `explain` that prints it: `keys`, `keys#renew-certificates`, `peer.storage`,
     /// or `values#peer` for a top-level setting, whose name alone is a word to search for.
     pub address: String,
-    /// The heading, or the last key of the setting.
+    /// The heading with its [`SYNONYMS`], or the last key of the setting.
     title: String,
     /// The text without subsections or nested settings.
     own_text: String,
@@ -26,7 +32,12 @@ pub(super) fn split(page: &str, markdown: &str) -> Vec<Section> {
 /// The sections whose titles have all words of `query`, or else those whose text has them. Hundreds
 /// of problem codes would hide the guides, so they are only searched last.
 pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Section> {
-    let has_query = |text: &str| query.split_whitespace().all(|word| has_word(text, word));
+    let has_query = |text: &str| {
+        query
+            .split([' ', '-'])
+            .filter(|word| !word.is_empty())
+            .all(|word| has_word(text, word))
+    };
     let mut matches = Vec::new();
     for section in sections {
         let is_problem = section.address.starts_with("problems#");
@@ -74,7 +85,8 @@ fn has_word(text: &str, word: &str) -> bool {
             .bytes()
             .filter(|byte| *byte != b' ')
             .map(|byte| byte.to_ascii_lowercase());
-        is_word_start && letters.take(stem.len()).eq(stem.bytes())
+        // The article of "a client" is not the first letter of `acl`.
+        is_word_start && !rest.starts_with("a ") && letters.take(stem.len()).eq(stem.bytes())
     })
 }
 
@@ -89,13 +101,20 @@ struct Start<'a> {
 /// The section that begins with the first of `starts`.
 fn section(address: String, starts: &[Start<'_>], lines: &[&str]) -> Section {
     let start = &starts[0];
-    let text_until = |next: Option<&Start<'_>>| {
-        let end = next.map_or(lines.len(), |next| next.line);
-        format!("{}\n", lines[start.line..end].join("\n").trim_end())
+    let lines_until =
+        |next: Option<&Start<'_>>| &lines[start.line..next.map_or(lines.len(), |next| next.line)];
+    let text_until = |next| {
+        format!(
+            "{}\n",
+            without_comments(&lines_until(next).join("\n")).trim_end()
+        )
     };
+    let synonyms = lines_until(starts.get(1))
+        .iter()
+        .find_map(|line| line.strip_prefix(SYNONYMS));
     Section {
         address,
-        title: start.title.to_owned(),
+        title: format!("{} {}", start.title, synonyms.unwrap_or_default()),
         own_text: text_until(starts.get(1)),
         text: text_until(starts[1..].iter().find(|next| next.depth <= start.depth)),
     }

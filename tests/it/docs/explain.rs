@@ -61,6 +61,16 @@ fn a_noun_finds_the_heading_with_its_verb() {
 }
 
 #[test]
+fn a_synonym_and_a_hyphen_find_the_heading() {
+    let project = Project::empty();
+    assert_contains!(project.stdout("explain scale"), "## Add a peer\n\nRaise");
+    assert_contains!(
+        project.stdout("explain connection-profile"),
+        "clients#connection-profiles"
+    );
+}
+
+#[test]
 fn several_matches_are_listed_with_commands_that_print_one_each() {
     let project = Project::empty();
     let list = project.stdout("explain namespace");
