@@ -61,14 +61,16 @@ impl Cluster {
     }
 
     /// Tries the next pod of each of these nodes, whose StatefulSet has been changed already, as by
-    /// an overlay or an interrupted run. Adds the refusals to `states`.
+    /// an overlay or an interrupted run. Adds the refusals to `states`. `manifests` are those that
+    /// this run applies, which can change a quota.
     pub async fn add_restart_refusals(
         &self,
-        outdated_nodes: impl Iterator<Item = &NamespacedName>,
+        outdated_nodes: &[&NamespacedName],
         manifests: &Manifests,
         states: &mut BTreeMap<ObjectKey, ObjectState>,
     ) -> Result<(), Error> {
         let requests = outdated_nodes
+            .iter()
             .map(|node| ObjectKey::new("StatefulSet", &node.namespace, &node.name))
             // In any other state, the node's next pod comes from its manifest.
             .filter(|object| {

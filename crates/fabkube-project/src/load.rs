@@ -5,7 +5,7 @@ use crate::configtx::ConfigTx;
 use crate::crypto_config::CryptoConfig;
 use crate::network_file::{ChannelEntry, NetworkFile};
 use crate::network_overrides::{NetworkOverrides, NetworkValues};
-use crate::values::{self, Values};
+use crate::values::{self, Sources, Values};
 use crate::{
     ConfigTxFile, Inputs, NetworkInput, Project, SetOption, find, org_names, pivt, unread,
     yaml_file,
@@ -62,6 +62,7 @@ const CONFIGTXGEN_RULES: Rules = Rules {
 pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> {
     let LoadedValues {
         values,
+        sources,
         network_overrides,
     } = merge_values(project, problems)?;
     let version_in_values = values
@@ -90,7 +91,12 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     problems.stop_on_errors()?;
     let mut values = values.ok_or(Stop::Reported)?;
     let configtx_content = configtx.as_ref().map(|file| &file.content);
-    org_names::replace_aliases_with_domains(&mut values, &crypto_config, configtx_content);
+    org_names::replace_aliases_with_domains(
+        &mut values,
+        &sources,
+        &crypto_config,
+        configtx_content,
+    )?;
     let lists_channels = network
         .as_ref()
         .is_some_and(|file| !file.content.network.channels.is_empty());
@@ -325,46 +331,46 @@ pub fn load_values(project: &Project, problems: &mut Problems) -> Result<Values,
 
 struct LoadedValues {
     values: Option<Values>,
+    sources: Sources,
     network_overrides: NetworkOverrides,
 }
 
 fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
-    let mut effective_values = values::defaults(problems).ok_or(Stop::Reported)?;
     let mut network_overrides = NetworkOverrides::default();
-    // Keep the user's values separate until the end, so that a null can restore a default.
-    let mut user_values = merge_values_files(project, &mut network_overrides, problems)?;
+    let mut sources = Sources {
+        place: Place::file(&project.environment_path("values.yaml")),
+        files: read_values_files(project, &mut network_overrides, problems)?,
+        assignments: Vec::new(),
+    };
 
     for option in &project.set_options {
         for assignment in assignments_of_option(project, option, problems)? {
             if pivt::is_network_key(&assignment.path) {
                 network_overrides.assignments.push(assignment);
             } else {
-                values::assign(&mut user_values, &assignment.path, assignment.value);
+                sources.assignments.push(assignment);
             }
         }
     }
 
-    pivt::remove_unsupported_keys(&mut user_values, problems);
-    values::reset_null_settings(&mut user_values).map_err(Stop::Internal)?;
-    values::check(&user_values, problems);
-    effective_values.overlay(user_values);
+    // The other names of orgs are only known once Fabric's files are read, which needs these values.
     Ok(LoadedValues {
-        values: Values::read(effective_values),
+        values: sources.merge(&|_| None, problems)?,
+        sources,
         network_overrides,
     })
 }
 
-/// Merges the project's values files, and then those that the user names with `-f`. Moves their
+/// Reads the project's values files, and then those that the user names with `-f`. Moves their
 /// keys of network.yaml to `network_overrides`.
-fn merge_values_files(
+fn read_values_files(
     project: &Project,
     network_overrides: &mut NetworkOverrides,
     problems: &mut Problems,
-) -> Result<YamlNode, Stop> {
+) -> Result<Vec<YamlNode>, Stop> {
     let optional_files = project.default_values_files();
     let requested_files = &project.extra_values_files;
-    let mut merged_tree =
-        YamlNode::empty_map(Place::file(&project.environment_path("values.yaml")));
+    let mut trees = Vec::new();
 
     for file in optional_files.iter().chain(requested_files) {
         let bytes = match project.piped_values.get(file) {
@@ -403,14 +409,14 @@ fn merge_values_files(
         });
 
         match &file_tree.content {
-            YamlContent::Mapping(_) => values::merge(&mut merged_tree, file_tree),
+            YamlContent::Mapping(_) => trees.push(file_tree),
             // Only a mapping can be merged, so let `check` report the wrong type.
             YamlContent::Scalar(_) | YamlContent::Sequence(_) => {
                 values::check(&file_tree, problems);
             }
         }
     }
-    Ok(merged_tree)
+    Ok(trees)
 }
 
 /// The problem of one of Fabric's files after `-f`, which is how PIVT's charts get them.

@@ -3,7 +3,8 @@
 
 use crate::configtx::ConfigTx;
 use crate::crypto_config::CryptoConfig;
-use crate::values::Values;
+use crate::values::{Sources, Values};
+use fabkube_diagnostics::{Problems, Stop};
 
 /// An org and all its names.
 struct OrgNames<'a> {
@@ -12,12 +13,13 @@ struct OrgNames<'a> {
 }
 
 /// Replaces names of orgs by Domains, in the maps of values that have orgs as keys. Skips ambiguous
-/// names.
+/// names. `values` are those of the `sources`.
 pub(crate) fn replace_aliases_with_domains(
     values: &mut Values,
+    sources: &Sources,
     crypto_config: &CryptoConfig,
     configtx: Option<&ConfigTx>,
-) {
+) -> Result<(), Stop> {
     let orgs: Vec<OrgNames> = crypto_config
         .orderer_orgs
         .iter()
@@ -33,7 +35,19 @@ pub(crate) fn replace_aliases_with_domains(
             OrgNames { domain, names }
         })
         .collect();
-    values.rename_orgs(&|org_name| domain_for_alias(org_name, &orgs));
+    let domain_for = |org_name: &str| domain_for_alias(org_name, &orgs);
+
+    let has_alias = values
+        .settings
+        .orgs
+        .keys()
+        .any(|key| domain_for(key).is_some());
+    // The first merge has already reported the problems of the sources.
+    if has_alias && let Some(renamed) = sources.merge(&domain_for, &mut Problems::new())? {
+        *values = renamed;
+    }
+    values.rename_orgs_of_namespaces(&domain_for);
+    Ok(())
 }
 
 /// The names and MSP IDs of the entries whose `MSPDir` is that of the org with this domain.

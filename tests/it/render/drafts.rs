@@ -353,6 +353,18 @@ fn a_kept_block_is_not_taken_back_with_anchor_peers_that_the_files_lack() {
 }
 
 #[test]
+fn a_kept_block_comes_back_after_a_renewal() {
+    let project = draft();
+    let first_block = project.bytes(BLOCK);
+    project.ok("crypto renew --node orderer0.example.com");
+    rename_orderer(&project);
+    project.ok("render");
+    Files::default().write(project.path(), "p");
+    project.ok("render");
+    assert!(project.bytes(BLOCK) == first_block);
+}
+
+#[test]
 fn the_consenters_of_a_kept_draft_get_no_new_keys() {
     let project = draft();
     rename_orderer(&project);

@@ -76,6 +76,16 @@ fn settings_add_up_over_all_names_of_an_org() {
     ));
     assert_contains!(peer, "storageClassName: fast");
     assert_contains!(peer, "disk: ssd");
+
+    project.write(
+        "more",
+        "orgs: {Org2MSP: {defaults: {storage: {className: slow}}}}",
+    );
+    let option = "--set orgs.Org2.defaults.storage.className=last";
+    assert_contains!(
+        project.stdout(&format!("{PEER} -f more {option}")),
+        "storageClassName: last"
+    );
 }
 
 #[test]
@@ -118,6 +128,21 @@ fn the_default_storage_class_reaches_every_claim() {
         "{PEER} --set orgs.Org2.defaults.storage.className=own"
     ));
     assert_eq!(peer.matches("storageClassName: own").count(), 2);
+}
+
+#[test]
+fn a_plain_manifest_may_have_only_the_expressions_of_other_programs() {
+    let project = Project::sample_with_stores();
+    let write = |text: &str| {
+        let manifest = format!(
+            "{{apiVersion: v1, kind: ConfigMap, metadata: {{name: own}}, data: {{a: '{text}'}}}}"
+        );
+        project.write("templates/own.yaml", &manifest);
+    };
+    write("{{tasks.build-custom.outputs.result}} {{ $namespace.name }}");
+    project.ok("check");
+    write("{{ custom.team }}");
+    assert_contains!(project.refusal("render"), ".yaml.j2");
 }
 
 #[test]

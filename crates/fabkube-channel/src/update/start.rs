@@ -72,13 +72,18 @@ impl ChannelStart {
         }
     }
 
-    /// Whether `genesis` has something that the files lack, and that no update would remove, such
-    /// as other anchor peers or the state of maintenance.
+    /// Whether `genesis` has anchor peers or a state of maintenance that the files lack, and that no
+    /// update to the files would remove.
     pub fn keeps_foreign_settings(genesis: &RunningConfig, desired_config: &DesiredConfig) -> bool {
-        let target = desired_config
+        let Ok(target) = desired_config
             .clone()
-            .into_target(genesis, &mut Problems::new());
-        !target.is_ok_and(|target| target.root_group == *desired_config.root_group())
+            .into_target(genesis, &mut Problems::new())
+        else {
+            return true;
+        };
+        differing_subjects(&target.root_group, desired_config.root_group())
+            .keys()
+            .any(|subject| is_anchor_peers_key(subject) || subject.ends_with(" ConsensusType"))
     }
 
     /// The transactions that set the first anchor peers of each org of a BFT channel, by MSP ID.

@@ -71,11 +71,9 @@ fn outdated_draft_warning(project: &Project) -> Option<Problem> {
     if !lock_file::load(project, &mut problems).ok()?.has_drafts() {
         return None;
     }
-    super::review::check(project, &Templates::built_in(), &mut problems).ok()?;
-    if !problems
-        .iter()
-        .any(|problem| problem.code == Code::DraftReplaced)
-    {
+    // In CI, the check fails instead of replacing the draft.
+    let _ = super::review::check(project, &Templates::built_in(), &mut problems);
+    if !problems.has_code(Code::DraftReplaced) && !problems.has_code(Code::MissingBlock) {
         return None;
     }
 

@@ -46,6 +46,10 @@ pub fn generate(
     input_files::warn_of_missing(options.project, &stores.old_lock, problems)?;
     fabkube_chaincode::check_indexes(&network, problems)?;
     new_network::discard_unusable_files(options, &network, Stage::Deployment, &mut stores)?;
+    if options.lock_policy() == LockPolicy::Replace {
+        // The new network has just set all old blocks aside.
+        problems.retain(|problem| problem.code != Code::UnusedGenesisBlock);
+    }
 
     namespace::check_orderers_have_not_moved(
         options.project,

@@ -53,17 +53,13 @@ impl Values {
         })
     }
 
-    /// Replaces the keys of `orgs` and `namespaces.of` for which `new_name_for` returns a new name.
-    /// The settings under several names of one org are merged, like those of several files.
-    pub fn rename_orgs(&mut self, new_name_for: &dyn Fn(&str) -> Option<String>) {
-        if let Some(orgs) = self.tree.get_mut("orgs")
-            && rename_keys(orgs, new_name_for)
-            && let Some(renamed) = Self::read(self.tree.clone())
-        {
-            *self = renamed;
-        }
-
-        // A namespace cannot be changed later, so two for one org stay, and become an error.
+    /// Replaces the keys of `namespaces.of` for which `new_name_for` returns a new name, unless the
+    /// new name is already a key. A namespace cannot be changed later, so two for one org are not
+    /// merged, and become an error.
+    pub(crate) fn rename_orgs_of_namespaces(
+        &mut self,
+        new_name_for: &dyn Fn(&str) -> Option<String>,
+    ) {
         let org_namespaces = &mut self.settings.namespaces.by_org;
         let taken_namespace_keys: Vec<String> = org_namespaces
             .iter()
@@ -312,29 +308,6 @@ impl Values {
     fn node_section(&self, domain: &str, hostname: &str) -> Option<&YamlNode> {
         self.org_section(domain, "nodes")?.get(hostname)
     }
-}
-
-/// Renames the keys of a map, and merges the entries that get the same one. Returns whether any key
-/// has changed.
-fn rename_keys(map: &mut YamlNode, new_name_for: &dyn Fn(&str) -> Option<String>) -> bool {
-    let YamlContent::Mapping(entries) = &mut map.content else {
-        return false;
-    };
-    let mut has_renamed = false;
-    for (mut key, value) in std::mem::take(entries) {
-        if let Some(name) = key.text().and_then(new_name_for) {
-            key = YamlNode::string(name, key.place.clone());
-            has_renamed = true;
-        }
-        match entries
-            .iter_mut()
-            .find(|(earlier, _)| earlier.text() == key.text())
-        {
-            Some((_, earlier_value)) => super::merge(earlier_value, value),
-            None => entries.push((key, value)),
-        }
-    }
-    has_renamed
 }
 
 /// The `nodeSelector` of a section, or else its `affinity`, if it has entries.

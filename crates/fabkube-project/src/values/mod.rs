@@ -16,6 +16,7 @@ mod nulls;
 mod operations;
 mod patches;
 mod placement;
+mod sources;
 
 pub use agents::{
     AdministratorSettings, BackupSettings, FabkubeSettings, JobSettings, OperatorSettings,
@@ -27,7 +28,7 @@ pub use cli::CliSettings;
 pub use exposure::{ExposureSettings, NodePortSettings, RouteParentSettings};
 pub use gateway::GatewaySettings;
 pub use levels::{Values, check};
-pub(crate) use merge::{assign, merge};
+use merge::{assign, merge};
 pub use network_policies::NetworkPolicySettings;
 pub use nulls::reset_null_settings;
 pub use operations::{
@@ -36,6 +37,7 @@ pub use operations::{
 };
 pub use patches::{PatchSettings, TargetSettings};
 pub use placement::PlacementSettings;
+pub(crate) use sources::Sources;
 
 use crate::choices::{
     Addressing, CouchDbLogLevel, DatabaseKind, JoinBy, NamespaceMode, PodAntiAffinity, PullPolicy,

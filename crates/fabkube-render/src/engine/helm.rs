@@ -37,14 +37,27 @@ const EQUIVALENTS: &[(&str, &str)] = &[
 /// Variables of fabkube that no other program's expressions have.
 const OWN_VARIABLES: [&str; 3] = ["custom.", "network.name", "namespace.name"];
 
+/// The text of each expression in a line.
+fn expressions(line: &str) -> impl Iterator<Item = &str> {
+    line.split("{{")
+        .skip(1)
+        .filter_map(|rest| rest.split("}}").next())
+}
+
 /// Whether a word of an expression in `line` begins with `start`.
 fn has_in_expression(line: &str, start: &str) -> bool {
-    line.split("{{").skip(1).any(|rest| {
-        let expression = rest.split("}}").next().unwrap_or_default();
+    expressions(line).any(|expression| {
         expression
             .match_indices(start)
             .any(|(index, _)| index == 0 || expression[..index].ends_with([' ', '(', '$', '-']))
     })
+}
+
+fn begins_with_own_variable(expression: &str) -> bool {
+    let expression = expression.trim_start_matches(['-', ' ']);
+    OWN_VARIABLES
+        .iter()
+        .any(|name| expression.starts_with(name))
 }
 
 /// What to write instead of Helm's expression in a line; `None` if it has none.
@@ -64,12 +77,7 @@ pub(super) fn problems_in_manifest(manifest: &Template) -> Vec<Problem> {
         }
         let (language, next_step) = match equivalent(line) {
             Some(equivalent) => ("Helm", format!("; {equivalent}")),
-            None if OWN_VARIABLES
-                .iter()
-                .any(|name| has_in_expression(line, name)) =>
-            {
-                ("Jinja", String::new())
-            }
+            None if expressions(line).any(begins_with_own_variable) => ("Jinja", String::new()),
             None => continue,
         };
 

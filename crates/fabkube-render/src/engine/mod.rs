@@ -286,18 +286,18 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
     {
         return advice!("remove it: a map or a list can be a whole value, at any indentation");
     }
+    if error.kind() == ErrorKind::UndefinedError && line.contains("custom.") {
+        return Advice::from(
+            "check its spelling, and set it under `custom` in values.yaml; if it is optional, use \
+             `| default(…)` or `is defined`",
+        );
+    }
     let is_for_other_program = ["{{ $", "{{$", "workflow.", "inputs."]
         .iter()
         .any(|text| line.contains(text));
     if is_for_other_program {
         return Advice::from(
             "to leave an expression to Prometheus or Argo, put it between `{% raw %}` and `{% endraw %}`",
-        );
-    }
-    if error.kind() == ErrorKind::UndefinedError && line.contains("custom.") {
-        return Advice::from(
-            "check its spelling, and set it under `custom` in values.yaml; if it is optional, use \
-             `| default(…)` or `is defined`",
         );
     }
     let looks_like_helm = reason.starts_with("unexpected `.`");

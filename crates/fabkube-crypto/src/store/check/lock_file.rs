@@ -381,10 +381,13 @@ fn check_consenters_in_blocks(
             key.consenter_address,
             key.kind.as_str()
         );
-        let help = help_with_new_network_hint(format!(
+        let mut help = help_with_new_network_hint(format!(
             "restore the orderer's `{}` folder from a backup, or the channel's original block",
             key.kind.folder()
         ));
+        if key.place.source_name().contains("replaced-") {
+            help += "\nif the network has never run with this replaced block, delete its folder";
+        }
         problems.report_at(Code::BlockNamesMissingKey, &key.place, message, help);
     }
     Ok(())

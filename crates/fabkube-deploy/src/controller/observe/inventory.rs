@@ -19,8 +19,30 @@ impl NetworkClient {
         &self,
         apply_inputs: &ApplyInputs,
     ) -> Result<Observed, fabkube_kubernetes::Error> {
-        self.observe_for_plan_reusing_objects(apply_inputs, None)
-            .await
+        let mut observed = self
+            .observe_for_plan_reusing_objects(apply_inputs, None)
+            .await?;
+
+        // The loop does not repeat these trials, because pods that come and go would distort them.
+        // An agent may not create pods, so it cannot try one.
+        let scope = self.scope();
+        if !scope.is_agent() {
+            let outdated_nodes: Vec<_> = scope
+                .managed_nodes()
+                .filter(|node| observed.pod(node).is_some_and(|pod| pod.is_outdated))
+                .map(|node| &node.key)
+                .collect();
+            let no_manifests = fabkube_kubernetes::Manifests::default();
+            let manifests = if scope.applies_manifests() {
+                &apply_inputs.manifests
+            } else {
+                &no_manifests
+            };
+            self.cluster
+                .add_restart_refusals(&outdated_nodes, manifests, &mut observed.inventory.objects)
+                .await?;
+        }
+        Ok(observed)
     }
 
     /// Observes everything that a plan needs. `cached_objects` are the states from an earlier
@@ -49,21 +71,6 @@ impl NetworkClient {
         )?;
 
         check_managed_namespaces_visible(scope, &observed)?;
-
-        // An agent may not create pods, so it cannot try one.
-        if !scope.is_agent() {
-            let outdated_nodes = scope
-                .managed_nodes()
-                .filter(|node| observed.pod(node).is_some_and(|pod| pod.is_outdated))
-                .map(|node| &node.key);
-            self.cluster
-                .add_restart_refusals(
-                    outdated_nodes,
-                    &apply_inputs.manifests,
-                    &mut inventory.objects,
-                )
-                .await?;
-        }
 
         // A signature only counts if it is valid for the channel's current configuration.
         inventory.signatures.retain(|signature| {
