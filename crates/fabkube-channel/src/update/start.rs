@@ -7,7 +7,7 @@ use super::edit::with_settings_from;
 use super::parts::{EditablePart, consenter_identities, texts_by_subject, value_subject};
 use super::setting_key::{SettingKey, SettingPart};
 use crate::config::block::unsigned_update_transaction;
-use crate::config::consensus::is_bft;
+use crate::config::consensus::{consensus_type_of, is_bft};
 use crate::config::delta;
 use crate::config::orgs::{msp_id_of, org_section_paths};
 use fabkube_diagnostics::Problems;
@@ -81,9 +81,12 @@ impl ChannelStart {
         else {
             return true;
         };
-        differing_subjects(&target.root_group, desired_config.root_group())
-            .keys()
-            .any(|subject| is_anchor_peers_key(subject) || subject.ends_with(" ConsensusType"))
+        let is_in_maintenance =
+            consensus_type_of(&genesis.root_group).is_some_and(|consensus| consensus.state != 0);
+        is_in_maintenance
+            || differing_subjects(&target.root_group, desired_config.root_group())
+                .keys()
+                .any(|subject| is_anchor_peers_key(subject))
     }
 
     /// The transactions that set the first anchor peers of each org of a BFT channel, by MSP ID.
