@@ -425,3 +425,23 @@ pub(crate) struct Event {
     pub message: String,
     pub last_timestamp: Option<String>,
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sidecar_and_an_overlay_change_neither_the_image_nor_the_checksum() {
+        let workload = serde_json::json!({
+            "metadata": {"annotations": {(names::MANIFEST_CHECKSUM): "1"}},
+            "spec": {"template": {"spec": {"containers": [
+                {"name": "proxy", "image": "proxy:9.1"},
+                {"name": "peer", "image": "peer:2.5", "env": [{"name": "ADDED", "value": "x"}]},
+            ]}}},
+        });
+        let workload: Workload = serde_json::from_value(workload).unwrap();
+        let container = workload.spec.template.spec.main_container().unwrap();
+        assert_eq!(container.image, "peer:2.5");
+        assert_eq!(workload.manifest_checksum(), "1");
+    }
+}

@@ -593,18 +593,4 @@ mod tests {
             PodState::Starting
         );
     }
-
-    #[test]
-    fn a_sidecar_and_an_overlay_change_neither_the_image_nor_the_checksum() {
-        let workload = json!({
-            "metadata": {"annotations": {(names::MANIFEST_CHECKSUM): "1"}},
-            "spec": {"template": {"spec": {"containers": [
-                {"name": "proxy", "image": "proxy:9.1"},
-                {"name": "peer", "image": "peer:2.5", "env": [{"name": "ADDED", "value": "x"}]},
-            ]}}},
-        });
-        let observed = to_observed_workload(&serde_json::from_value(workload).unwrap(), Vec::new());
-        assert_eq!(observed.image, "peer:2.5");
-        assert_eq!(observed.manifest_checksum, "1");
-    }
 }

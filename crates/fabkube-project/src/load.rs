@@ -353,7 +353,7 @@ fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValu
         }
     }
 
-    // The other names of orgs are only known once Fabric's files are read, which needs these values.
+    // Fabric's files have the other names of orgs, but reading those files needs these values.
     Ok(LoadedValues {
         values: sources.merge(&|_| None, problems)?,
         sources,

@@ -21,7 +21,7 @@ pub(crate) fn is_none(value: &Value) -> Result<bool, Error> {
 
 /// Writes a token for a value. The output of macros and blocks is written unchanged.
 pub(crate) fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
-    // This is the result of `a if b` without `else`: minijinja refuses other undefined values itself.
+    // Only `a if b` without `else` gives this value: minijinja refuses other undefined ones.
     if value.is_undefined() {
         return Ok(());
     }

@@ -72,8 +72,8 @@ impl ChannelStart {
         }
     }
 
-    /// Whether `genesis` has anchor peers or a state of maintenance that the files lack, and that no
-    /// update to the files would remove.
+    /// Whether `genesis` has anchor peers or a state of maintenance that the files lack, and that
+    /// no update to the files would remove.
     pub fn keeps_foreign_settings(genesis: &RunningConfig, desired_config: &DesiredConfig) -> bool {
         let Ok(target) = desired_config
             .clone()

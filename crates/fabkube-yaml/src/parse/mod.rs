@@ -373,7 +373,7 @@ impl<'a> TreeBuilder<'a> {
                 .help(help);
         }
 
-        // Go's parser accepts the first five of these, so Fabric's tools have never objected to them.
+        // Go's parser accepts the first five of these, so Fabric's tools never objected to them.
         let mut lines_from_error = self.file_text.lines().skip(line.saturating_sub(1));
         let line_text = lines_from_error.next().unwrap_or_default().trim_start();
         let next_line = lines_from_error.next().unwrap_or_default().trim_start();
@@ -404,7 +404,7 @@ impl<'a> TreeBuilder<'a> {
             .help(help)
     }
 
-    /// Whether the text up to the end of the line before `line` has more opening than closing brackets.
+    /// Whether the lines before `line` have more opening than closing brackets.
     fn has_open_bracket_before(&self, line: usize) -> bool {
         let count = |brackets: [char; 2]| -> usize {
             let lines = self.file_text.lines().take(line.saturating_sub(1));

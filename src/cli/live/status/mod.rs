@@ -196,8 +196,8 @@ impl Monitor {
         }
     }
 
-    /// Adds the warnings that were skipped to the last status of a wait that has failed. A peer that
-    /// is cut off can be the cause.
+    /// Adds the warnings that were skipped to the last status of a wait that has failed. A peer
+    /// that is cut off can be the cause.
     async fn complete_after_failed_wait(&self, mut status: Status) -> Status {
         let _ = timeout(LAST_LOOK, async {
             if let Ok(observed) = self.live.observe_without_nodes().await {
