@@ -22,7 +22,8 @@ impl Page {
             let line = step.place.rsplit(':').next().unwrap().parse().unwrap();
             let above: Vec<&str> = text.lines().take(line).collect();
             let last = |start| above.iter().rposition(|line| line.starts_with(start));
-            if last("<!--") <= last("-->") {
+            let last_comment_end = above.iter().rposition(|line| line.contains("-->"));
+            if last("<!--") <= last_comment_end {
                 let heading = above[last("##").unwrap_or(0)].trim_start_matches(['#', ' ']);
                 steps.push((heading.to_owned(), step));
             }
