@@ -9,7 +9,6 @@ use fabkube_fs::key_detection;
 use fabkube_project::memo::Memo;
 use fabkube_yaml::{Mapping, Value};
 use sha2::{Digest, Sha256};
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 /// Redacts the objects of one network. It caches the descriptions of public files, because most
@@ -41,21 +40,36 @@ impl Redactor {
     }
 }
 
-/// The key and the text with which each built-in script appears in a ConfigMap.
-static BUILT_IN_SCRIPTS: LazyLock<BTreeSet<(String, String)>> = LazyLock::new(|| {
+/// A built-in script, as it appears in a ConfigMap.
+struct BuiltInScript {
+    /// A part of the name of each ConfigMap that can have it, because the scripts of peers and
+    /// orderers have the same key.
+    name_part: String,
+    key: String,
+    text: String,
+}
+
+static BUILT_IN_SCRIPTS: LazyLock<Vec<BuiltInScript>> = LazyLock::new(|| {
     let templates = Templates::built_in();
     let entry = |script: &Template| match script.name.split_once("/_")? {
-        ("job", file) => Some((format!("_{file}"), script.code().to_owned())),
-        (_, file) => Some((
-            file.to_owned(),
-            format!("{}\n", script_text(script, &templates).trim()),
-        )),
+        ("job", file) => Some(BuiltInScript {
+            name_part: "-scripts".to_owned(),
+            key: format!("_{file}"),
+            text: script.code().to_owned(),
+        }),
+        (folder, file) => Some(BuiltInScript {
+            name_part: format!("-{folder}-scripts"),
+            key: file.to_owned(),
+            text: format!("{}\n", script_text(script, &templates).trim()),
+        }),
     };
-    templates
+    let mut scripts: Vec<_> = templates
         .iter()
         .filter(|file| file.is_script())
         .filter_map(entry)
-        .collect()
+        .collect();
+    scripts.sort_by(|left, right| left.key.cmp(&right.key));
+    scripts
 });
 
 /// Replaces each unchanged built-in script of a ConfigMap by its digest, which is invalid base64.
@@ -67,10 +81,16 @@ fn redact_built_in_scripts(config_map: &mut Value) {
         .as_mapping()
         .cloned()
         .unwrap_or_default();
-    for (key, script) in BUILT_IN_SCRIPTS.iter() {
-        if files.get(key).is_some_and(|text| text == script) {
+    let name = config_map["metadata"]["name"].as_str().unwrap_or_default();
+    for BuiltInScript {
+        name_part,
+        key,
+        text,
+    } in BUILT_IN_SCRIPTS.iter()
+    {
+        if name.contains(name_part) && files.get(key).is_some_and(|file| file == text) {
             files.shift_remove(key);
-            let digest = hex::encode(Sha256::digest(script));
+            let digest = hex::encode(Sha256::digest(text));
             digests.insert(
                 key.as_str().into(),
                 format!("built-in script, sha256:{digest}").into(),

@@ -164,6 +164,13 @@ fn reviewers_read_only_the_scripts_that_were_changed() {
     project.append("templates/job/_main.sh", "echo changed\n");
     assert_contains!(review(), "echo changed");
     assert_eq!(review().matches(".sh: |").count(), 1);
+
+    project.ok("templates eject orderer/_start.sh");
+    project.write(
+        "templates/peer/_start.sh",
+        &project.read("templates/orderer/_start.sh"),
+    );
+    assert_contains!(review(), "check_block_folder");
 }
 
 #[test]
