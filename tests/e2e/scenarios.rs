@@ -259,7 +259,11 @@ fn missing_orderer(network: &mut Network) {
     assert_eq!(network.definition()["version"], "1.2");
 
     network.release_pod("orderer-orderer0");
-    assert_eq!(settings(network)[0], "150ms");
+    // The answer comes from that orderer, which first has to fetch the blocks that it has missed.
+    within(60, || match &settings(network)[0] {
+        timeout if timeout == "150ms" => Ok(()),
+        timeout => Err(format!("the orderer still has {timeout}")),
+    });
     network.obey("fabkube status --wait").unwrap();
     network.green();
 }
