@@ -66,8 +66,8 @@ pub(crate) const FORMS: &[(&str, &str)] = &[
     (".consenters", "consenters: [{ipBlock: {cidr: 10.0.0.0/8}}]"),
 ];
 
-/// Keys that most Helm charts have, separated by spaces, with the help to show where fabkube does
-/// not know them. `KEY` in the help stands for the key that was found.
+/// Keys that most Helm charts or those for Fabric have, separated by spaces, with the help to show
+/// where fabkube does not know them. `KEY` in the help stands for the key that was found.
 pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
     (
         "affinity nodeSelector podAnnotations podLabels podSecurityContext priorityClassName \
@@ -121,6 +121,10 @@ pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
         "repository tag",
         "move it to a component, such as `peer.image.KEY`; `fabric.version` selects all of Fabric's \
          images",
+    ),
+    (
+        "nodes orderer0 orderers peer0 peers",
+        "use `peer` or `orderer` for all nodes, or `orgs.<Domain>.nodes.<Hostname>` for one",
     ),
     (
         "autoscaling replicaCount replicas",
