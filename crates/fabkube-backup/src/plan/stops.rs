@@ -13,7 +13,7 @@ use std::time::Duration;
 /// How long a backup waits for a pod whose state shows why it cannot run.
 const FAILED_POD_WAIT: Duration = Duration::from_secs(60);
 
-/// How long a backup waits for a pod that runs without being ready, unless it has stopped it.
+/// How long a backup waits for a pod that is missing or not ready, unless it has stopped it.
 const UNREADY_POD_WAIT: Duration = Duration::from_secs(180);
 
 /// The number of restarts after which a crashing pod is not expected to start.
@@ -168,9 +168,11 @@ impl<'a> StopSequence<'a> {
             let Some(failure) = self.describe_failure(workload, observed) else {
                 continue;
             };
-            let may_still_return =
-                pods(workload, observed).all(|pod| waited < self.wait_limit(workload, pod));
-            if may_still_return {
+            let wait_limit = pods(workload, observed)
+                .map(|pod| self.wait_limit(workload, pod))
+                .min()
+                .unwrap_or_else(|| self.wait_limit_without_pod(workload));
+            if waited < wait_limit {
                 return Some(failure);
             }
             is_any_node_overdue = true;
@@ -216,6 +218,15 @@ impl<'a> StopSequence<'a> {
             PodState::Ready | PodState::Starting | PodState::Stopping => Duration::MAX,
             PodState::NotReady => UNREADY_POD_WAIT,
             _ => FAILED_POD_WAIT,
+        }
+    }
+
+    /// How long a StatefulSet without a pod is worth waiting for. The cluster may refuse its pods.
+    fn wait_limit_without_pod(&self, workload: &DesiredWorkload) -> Duration {
+        if self.stopped_nodes.contains(&workload.key) {
+            Duration::MAX
+        } else {
+            UNREADY_POD_WAIT
         }
     }
 

@@ -140,6 +140,21 @@ fn a_backup_waits_longer_for_a_machine_if_it_has_stopped_the_node() {
 }
 
 #[test]
+fn a_backup_gives_up_on_a_node_without_a_pod_unless_it_has_stopped_it() {
+    let (mut case, _) = saved();
+    let workload = &case.input.desired.workloads[0];
+    let found = case.observed.workloads.get_mut(&workload.key).unwrap();
+    found.pods.clear();
+
+    let mut stops = StopSequence::new(case.input.scope());
+    let (soon, later) = (Duration::from_secs(90), Duration::from_secs(240));
+    assert!(stops.reason_to_wait(&case.observed, soon).is_some());
+    assert_eq!(stops.reason_to_wait(&case.observed, later), None);
+    stops.record_stopped(workload);
+    assert!(stops.reason_to_wait(&case.observed, later).is_some());
+}
+
+#[test]
 fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
     let (mut case, mut index) = saved();
     index.volumes.retain(|volume| volume.owner != "a/a1-0");
