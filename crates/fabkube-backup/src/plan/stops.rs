@@ -169,9 +169,9 @@ impl<'a> StopSequence<'a> {
                 continue;
             };
             let wait_limit = pods(workload, observed)
-                .map(|pod| self.wait_limit(workload, pod))
+                .map(|pod| self.wait_limit(workload, Some(pod)))
                 .min()
-                .unwrap_or_else(|| self.wait_limit_without_pod(workload));
+                .unwrap_or_else(|| self.wait_limit(workload, None));
             if waited < wait_limit {
                 return Some(failure);
             }
@@ -205,28 +205,21 @@ impl<'a> StopSequence<'a> {
         failures
     }
 
-    /// How long a pod is worth waiting for, within the run's timeout.
-    fn wait_limit(&self, workload: &DesiredWorkload, pod: &ObservedPod) -> Duration {
-        match pod.state {
-            PodState::Crashing { .. } | PodState::OutOfMemory { .. }
-                if pod.restarts >= CRASH_LOOP_RESTARTS =>
+    /// How long a pod is worth waiting for, within the run's timeout. `pod` is `None` if the
+    /// StatefulSet has none, which can mean that the cluster refuses its pods.
+    fn wait_limit(&self, workload: &DesiredWorkload, pod: Option<&ObservedPod>) -> Duration {
+        let restarts = pod.map_or(0, |pod| pod.restarts);
+        match pod.map(|pod| &pod.state) {
+            Some(PodState::Crashing { .. } | PodState::OutOfMemory { .. })
+                if restarts >= CRASH_LOOP_RESTARTS =>
             {
                 FAILED_POD_WAIT
             }
             // A node that has just worked may only be waiting for a new machine.
             _ if self.stopped_nodes.contains(&workload.key) => Duration::MAX,
-            PodState::Ready | PodState::Starting | PodState::Stopping => Duration::MAX,
-            PodState::NotReady => UNREADY_POD_WAIT,
-            _ => FAILED_POD_WAIT,
-        }
-    }
-
-    /// How long a StatefulSet without a pod is worth waiting for. The cluster may refuse its pods.
-    fn wait_limit_without_pod(&self, workload: &DesiredWorkload) -> Duration {
-        if self.stopped_nodes.contains(&workload.key) {
-            Duration::MAX
-        } else {
-            UNREADY_POD_WAIT
+            Some(PodState::Ready | PodState::Starting | PodState::Stopping) => Duration::MAX,
+            Some(PodState::NotReady) | None => UNREADY_POD_WAIT,
+            Some(_) => FAILED_POD_WAIT,
         }
     }
 
