@@ -28,6 +28,7 @@ use fabkube_diagnostics::{advice, command};
 use fabkube_pipeline::desired::{Desired, DesiredNode, ObjectKey, ProjectFacts};
 use findings::Findings;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use time::OffsetDateTime;
 
 /// The state of a network. Unknown values are `None`.
@@ -140,7 +141,8 @@ impl Status {
         status
     }
 
-    /// Adds one warning for the objects that `apply` would delete, if there are any.
+    /// Adds one warning for the objects that `apply` would delete, if there are any. It names
+    /// their namespace, unless that is the network's only one.
     pub fn warn_of_leftovers(&mut self, objects: &[ObjectKey]) {
         // With the files of another network or an earlier time, `apply` is the wrong advice.
         let has_wrong_files = self
@@ -150,12 +152,28 @@ impl Status {
         if objects.is_empty() || has_wrong_files {
             return;
         }
-        let names: Vec<_> = objects
-            .iter()
-            .map(|object| format!("{}/{}", object.kind, object.key.name))
-            .collect();
-        // The report cuts long lines.
-        let lines: Vec<_> = names.chunks(6).map(|names| names.join(", ")).collect();
+        let mut names_by_namespace = BTreeMap::<&str, Vec<String>>::new();
+        for object in objects {
+            names_by_namespace
+                .entry(&object.key.namespace)
+                .or_default()
+                .push(format!("{}/{}", object.kind, object.key.name));
+        }
+        let mut lines = Vec::new();
+        for (namespace, names) in names_by_namespace {
+            let needs_no_namespace = namespace.is_empty() || self.namespaces == [namespace];
+            let prefix = if needs_no_namespace {
+                String::new()
+            } else {
+                format!("in `{namespace}`: ")
+            };
+            // The report cuts long lines.
+            lines.extend(
+                names
+                    .chunks(6)
+                    .map(|names| format!("{prefix}{}", names.join(", "))),
+            );
+        }
         let message = "the cluster has objects that your files no longer have";
         let help = advice!(
             "kubectl does not delete them, but {} does",

@@ -81,3 +81,15 @@ fn leftover_objects_are_one_warning() {
     assert_eq!(status.problems[0].details, ["Service/old, Ingress/old"]);
     assert_eq!(status.problems[0].severity, FindingSeverity::Warning);
 }
+
+#[test]
+fn leftover_objects_in_a_former_namespace_name_it() {
+    let mut status = status_of(&healthy());
+    status.warn_of_leftovers(
+        &["fabric", "former"].map(|namespace| desired::ObjectKey::new("Service", namespace, "old")),
+    );
+    assert_eq!(
+        status.problems[0].details,
+        ["Service/old", "in `former`: Service/old"]
+    );
+}
