@@ -1,12 +1,14 @@
-//! How templates write values, and their own functions, filters and tests.
+//! The functions, filters and tests of templates. A text that minijinja calls "safe" is YAML: it is
+//! written into the manifest as it is, and not as a value.
 
-use crate::engine::expressions::{Expressions, ParseError, scalar_text};
+use crate::engine::expressions::{Expression, Rendering};
 use crate::overlay::overlay;
 use crate::{Template, Templates};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_network::EnvVar;
-use minijinja::value::{Kwargs, Rest, Value};
-use minijinja::{Error, ErrorKind, Output, State};
+use minijinja::value::{Kwargs, StringInput, Value};
+use minijinja::{Error, ErrorKind, State};
+use serde_json::json;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
@@ -19,59 +21,42 @@ pub(crate) fn is_none(value: &Value) -> Result<bool, Error> {
     }
 }
 
-/// Writes a token for a value. The output of macros and blocks is written unchanged.
-pub(crate) fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
-    // Only `a if b` without `else` gives this value: minijinja refuses other undefined ones.
-    if value.is_undefined() {
-        return Ok(());
-    }
-    let is_already_yaml = value.is_safe();
-    if is_already_yaml {
-        return Ok(out.write_str(value.as_str().unwrap_or_default())?);
-    }
-    let data = to_data(state, value)?;
-    Ok(out.write_str(&Expressions::add(state, data, None))?)
-}
-
-fn to_data(state: &State, value: &Value) -> Result<fabkube_yaml::Value, Error> {
+/// A value as data whose keys are all text. Fails for an undefined value.
+pub(crate) fn to_data(value: &Value) -> Result<fabkube_yaml::Value, Error> {
     if value.is_undefined() {
         return Err(Error::from(ErrorKind::UndefinedError));
     }
-    Expressions::of(state)
-        .to_data(value)
-        .map_err(invalid_operation)
+    let mut data = fabkube_yaml::to_value(value).map_err(invalid_operation)?;
+    fabkube_yaml::normalize(&mut data).map_err(invalid_operation)?;
+    Ok(data)
 }
 
-fn to_text(state: &State, value: &Value) -> Result<String, Error> {
-    scalar_text(&to_data(state, value)?).map_err(invalid_operation)
+/// `value | string`: a text as it is, and any other value as JSON.
+pub(crate) fn to_text(value: &Value) -> Result<String, Error> {
+    match value.as_str() {
+        Some(text) => Ok(text.to_owned()),
+        None => Ok(escape_for_yaml(&json!(to_data(value)?).to_string())),
+    }
 }
 
-/// Gives a filter of Jinja the values of a captured block, where its tokens would lead to a wrong
-/// result without an error.
-pub(crate) fn with_values(
-    filter: Value,
-) -> impl Fn(&mut State, Rest<Value>) -> Result<Value, Error> {
-    move |state, Rest(mut arguments)| {
-        for argument in &mut arguments {
-            if argument.as_str().is_some() {
-                *argument = to_text(state, argument)?.into();
-            }
+/// Escapes the characters of JSON strings that YAML refuses, or reads as line breaks.
+fn escape_for_yaml(json: &str) -> String {
+    let mut escaped = String::with_capacity(json.len());
+    for c in json.chars() {
+        if c == '\n' || fabkube_yaml::is_printable(c) {
+            escaped.push(c);
+        } else {
+            escaped.push_str(&format!("\\u{:04x}", u32::from(c)));
         }
-        filter.call(state, &arguments)
     }
+    escaped
 }
 
-/// `value | string`: a value as text. A captured block gets its values, so that any filter can
-/// follow.
-pub(crate) fn string(state: &State, value: &Value) -> Result<String, Error> {
-    match to_data(state, value)? {
-        fabkube_yaml::Value::String(text) => Ok(text),
-        other => Ok(serde_json::json!(other).to_string()),
-    }
-}
+/// The texts that `tojson` has returned in one run of a template, each with its value. Written
+/// directly, such a text becomes a token, so that it also fits between quotes.
+pub(crate) type JsonTexts = BTreeMap<String, Expression>;
 
-/// `value | tojson`: JSON inside text, with line breaks if an `indent` is given. As a whole
-/// unquoted value, it is the value itself, as YAML would read that JSON.
+/// `value | tojson`: JSON that is also YAML, with line breaks if an `indent` is given.
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
 pub(crate) fn tojson(
     state: &mut State,
@@ -81,36 +66,89 @@ pub(crate) fn tojson(
 ) -> Result<Value, Error> {
     let indent = indent.or(options.get("indent")?);
     options.assert_all_used()?;
-    let data = to_data(state, value)?;
-    let json = serde_json::json!(data);
+    let value = to_data(value)?;
     let text = if indent.is_some_and(|indent| indent.is_true()) {
-        format!("{json:#}")
+        format!("{:#}", json!(value))
     } else {
-        json.to_string()
+        json!(value).to_string()
     };
-    Ok(Value::from_safe_string(Expressions::add(
-        state,
-        data,
-        Some(text),
-    )))
+
+    let yaml = escape_for_yaml(&text);
+    let json = Some(text);
+    let texts = state.get_or_insert_extension_with(JsonTexts::default);
+    texts.insert(yaml.clone(), Expression { value, json });
+    Ok(Value::from_safe_string(yaml))
 }
 
-/// `text | sha256`: the hex digest of a text, or of a captured block with its values.
-pub(crate) fn sha256(state: &State, text: &str) -> Result<String, Error> {
-    let text = Expressions::of(state)
-        .to_hashable_text(text)
-        .map_err(invalid_operation)?;
-    Ok(hex::encode(Sha256::digest(text)))
+/// `value | quote`: a value as text in double quotes, as in Helm.
+pub(crate) fn quote(state: &mut State, value: &Value) -> Result<Value, Error> {
+    state.apply_filter("tojson", &[to_text(value)?.into()])
+}
+
+/// `text | indent(width=4, first=false, blank=false)`, as in Jinja2. minijinja's own filter knows
+/// only `\n`, so a text could leave its block scalar after another of YAML's line breaks.
+#[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
+pub(crate) fn indent(
+    text: &str,
+    width: Option<u8>,
+    first: Option<bool>,
+    blank: Option<bool>,
+    options: Kwargs,
+) -> Result<Value, Error> {
+    // These are the line breaks of Python's `str.splitlines`, which include all of YAML's.
+    const LINE_BREAKS: &str = "\n\r\u{b}\u{c}\u{1c}\u{1d}\u{1e}\u{85}\u{2028}\u{2029}";
+
+    let spaces = " ".repeat(width.or(options.get("width")?).unwrap_or(4).into());
+    let first = first.or(options.get("first")?).unwrap_or(false);
+    let blank = blank.or(options.get("blank")?).unwrap_or(false);
+    options.assert_all_used()?;
+
+    let text = format!("{text}\n").replace("\r\n", "\n");
+    let mut lines = Vec::new();
+    for line in text.split_terminator(|c| LINE_BREAKS.contains(c)) {
+        let is_first = lines.is_empty();
+        let is_indented = (is_first && first) || (!is_first && (blank || !line.is_empty()));
+        lines.push([if is_indented { &spaces } else { "" }, line].concat());
+    }
+    Ok(Value::from_safe_string(lines.join("\n")))
+}
+
+/// `text | replace(old, new, count)`. Unlike with minijinja's own filter, a value stays a value if
+/// `new` comes from a macro.
+#[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
+pub(crate) fn replace(text: StringInput, old: String, new: String, count: Option<usize>) -> Value {
+    let count = count.unwrap_or(usize::MAX);
+    text.preserve_safety(text.as_str().replacen(&old, &new, count))
+}
+
+/// `list | join(separator)`. The result is YAML only if all items are, so that a value cannot
+/// change the structure because it is joined with the text of a macro.
+pub(crate) fn join(
+    state: &mut State,
+    list: &Value,
+    separator: Option<StringInput>,
+    options: Kwargs,
+) -> Result<Value, Error> {
+    let text = minijinja::filters::join(state, list, separator, None, options)?;
+    if list.try_iter()?.all(|item| item.is_safe()) {
+        return Ok(text);
+    }
+    Ok(text.to_string().into())
+}
+
+/// `text | sha256`: the hex digest of a text.
+pub(crate) fn sha256(text: &str) -> String {
+    hex::encode(Sha256::digest(text))
 }
 
 /// `text | b64encode`: a text in standard base64.
-pub(crate) fn b64encode(state: &State, text: &Value) -> Result<String, Error> {
-    Ok(BASE64_STANDARD.encode(to_text(state, text)?))
+pub(crate) fn b64encode(text: &Value) -> Result<String, Error> {
+    Ok(BASE64_STANDARD.encode(to_text(text)?))
 }
 
 /// `text | literal`: escapes `$` for a container's `env`, `command` or `args`.
-pub(crate) fn literal(state: &State, text: &Value) -> Result<String, Error> {
-    Ok(EnvVar::escape(&to_text(state, text)?))
+pub(crate) fn literal(text: &Value) -> Result<String, Error> {
+    Ok(EnvVar::escape(&to_text(text)?))
 }
 
 /// Creates the template function and filter `script(name)`, which returns the text of a script
@@ -166,27 +204,24 @@ fn without_comments(script: &str) -> String {
 }
 
 /// `text | canonical`: formats YAML text in its canonical form, without comments.
-pub(crate) fn canonical(state: &State, text: &str) -> Result<String, Error> {
-    parse_single_document(state, text, "canonical").map(|document| fabkube_yaml::to_text(&document))
+pub(crate) fn canonical(text: &str) -> Result<String, Error> {
+    parse_single_document(text, "canonical").map(|document| fabkube_yaml::to_text(&document))
 }
 
 /// `text | overlaid(map)`: merges a map into YAML text, and formats the result in its canonical
 /// form.
-pub(crate) fn overlaid(state: &State, text: &str, overrides: &Value) -> Result<String, Error> {
-    let overrides = Expressions::of(state)
-        .to_data(overrides)
-        .map_err(|reason| invalid_operation(format!("`overlaid` needs a map: {reason}")))?;
-    let mut document = parse_single_document(state, text, "overlaid")?;
-    overlay(&mut document, overrides);
+pub(crate) fn overlaid(text: &str, overrides: &Value) -> Result<String, Error> {
+    let mut document = parse_single_document(text, "overlaid")?;
+    overlay(&mut document, to_data(overrides)?);
     Ok(fabkube_yaml::to_text(&document))
 }
 
 /// `map | properties`: the content of a Java properties file (`java.util.Properties.load`).
-pub(crate) fn properties(state: &State, map: &Value) -> Result<String, Error> {
+pub(crate) fn properties(map: &Value) -> Result<String, Error> {
     let mut file = String::new();
     for key in map.try_iter()? {
-        let value = escape_property(&string(state, &map.get_item(&key)?)?, &[]);
-        let key = escape_property(&string(state, &key)?, &[' ', '=', ':', '#', '!']);
+        let value = escape_property(&to_text(&map.get_item(&key)?)?, &[]);
+        let key = escape_property(&to_text(&key)?, &[' ', '=', ':', '#', '!']);
         file.push_str(&format!("{key}={value}\n"));
     }
     Ok(file)
@@ -215,16 +250,13 @@ fn escape_property(text: &str, special_chars: &[char]) -> String {
 }
 
 /// Parses a text with exactly one YAML document.
-fn parse_single_document(
-    state: &State,
-    text: &str,
-    filter: &str,
-) -> Result<fabkube_yaml::Value, Error> {
-    let reason = match Expressions::of(state).parse(text) {
+fn parse_single_document(text: &str, filter: &str) -> Result<fabkube_yaml::Value, Error> {
+    let mut rendering = Rendering::default();
+    rendering.text += text;
+    let reason = match rendering.parse() {
         Ok(mut documents) if documents.len() == 1 => return Ok(documents.remove(0)),
         Ok(_) => "the text must contain exactly one document".to_owned(),
-        Err(ParseError::Value(reason)) => reason,
-        Err(ParseError::Yaml { line, reason }) => format!("line {line}: {reason}"),
+        Err(problem) => problem.message,
     };
     Err(invalid_operation(format!(
         "`{filter}` needs valid YAML: {reason}"

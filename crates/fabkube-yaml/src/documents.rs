@@ -76,8 +76,8 @@ fn line_and_message(error: &serde_yaml::Error) -> LineAndMessage {
     (line, error.to_string())
 }
 
-/// Turns keys into strings, and refuses what Kubernetes' objects cannot have.
-fn normalize(value: &mut Value) -> Result<(), String> {
+/// Turns keys into strings, and fails with a message for what Kubernetes' objects cannot have.
+pub fn normalize(value: &mut Value) -> Result<(), String> {
     match value {
         Value::Sequence(items) => items.iter_mut().try_for_each(normalize),
         Value::Mapping(map) => {

@@ -32,7 +32,9 @@ mod text;
 
 pub use assign::{Assignment, SetKind, parse_assignments};
 pub use choice::{VariantName, Variants};
-pub use documents::{parse_documents, parse_handwritten_document, parse_handwritten_documents};
+pub use documents::{
+    normalize, parse_documents, parse_handwritten_document, parse_handwritten_documents,
+};
 pub use edit::PathStep;
 pub use free::{FreeForm, FreeMap};
 pub use literal::is_printable;

@@ -6,17 +6,17 @@ mod helm;
 #[cfg(test)]
 mod tests;
 
-use crate::filters::{self, canonical, is_none, overlaid, properties, script_lookup, write_value};
+use crate::filters::{self, canonical, is_none, overlaid, properties, script_lookup};
 use crate::patches::Patches;
 use crate::{Object, Scope, Template, Templates, gitops, metadata, openshift};
-use expressions::{Expressions, ParseError};
+use expressions::{Rendering, write_value};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, Problems, SourceText, Stop, advice, command};
 use fabkube_project::memo::Memo;
-use minijinja::filters as jinja;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
-use minijinja::{AutoEscape, Environment, Error, ErrorKind, State, UndefinedBehavior};
+use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
+use minijinja_contrib::pycompat;
 use std::ops::Range;
 
 /// Renders the templates of scopes.
@@ -56,27 +56,16 @@ impl<'a> Engine<'a> {
         environment.add_filter("properties", properties);
         environment.add_filter("sha256", filters::sha256);
         environment.add_filter("b64encode", filters::b64encode);
-        environment.add_filter("string", filters::string);
+        environment.add_filter("string", filters::to_text);
         environment.add_filter("tojson", filters::tojson);
-        environment.add_filter("quote", filters::string);
-        for (name, filter) in [
-            ("capitalize", Value::from_function(jinja::capitalize)),
-            ("count", Value::from_function(jinja::length)),
-            ("first", Value::from_function(jinja::first)),
-            ("float", Value::from_function(jinja::float)),
-            ("int", Value::from_function(jinja::int)),
-            ("last", Value::from_function(jinja::last)),
-            ("length", Value::from_function(jinja::length)),
-            ("lines", Value::from_function(jinja::lines)),
-            ("lower", Value::from_function(jinja::lower)),
-            ("replace", Value::from_function(jinja::replace)),
-            ("reverse", Value::from_function(jinja::reverse)),
-            ("split", Value::from_function(jinja::split)),
-            ("title", Value::from_function(jinja::title)),
-            ("upper", Value::from_function(jinja::upper)),
-        ] {
-            environment.add_filter(name, filters::with_values(filter));
-        }
+        environment.add_filter("quote", filters::quote);
+        environment.add_filter("indent", filters::indent);
+        environment.add_filter("replace", filters::replace);
+        environment.add_filter("join", filters::join);
+        // With our formatter, these would escape nothing.
+        environment.remove_filter("e");
+        environment.remove_filter("escape");
+        environment.set_unknown_method_callback(pycompat::unknown_method_callback);
 
         let loader_templates = templates.clone();
         // A plain manifest may be a Secret that git ignores, so no template can include one.
@@ -163,58 +152,33 @@ impl<'a> Engine<'a> {
         scope: &Scope,
         variables: &Value,
     ) -> Result<Vec<fabkube_yaml::Value>, Problem> {
-        if template.is_plain_manifest() {
-            return fabkube_yaml::parse_handwritten_documents(&template.text).map_err(
-                |(line, reason)| invalid_yaml_problem(template, scope, "", line, &reason),
-            );
-        }
+        let documents = if template.is_plain_manifest() {
+            fabkube_yaml::parse_handwritten_documents(&template.text).map_err(|(line, reason)| {
+                let help = "correct it; to use variables, write Jinja in a file that ends with \
+                            `.yaml.j2` (`fabkube explain templates`)";
+                Problem::new(Code::InvalidRenderedYaml, reason)
+                    .at(&template.place().with_line(line))
+                    .help(help)
+            })
+        } else {
+            let mut rendering = Rendering::default();
+            self.environment
+                .get_template(&template.name)
+                .and_then(|compiled| compiled.render_captured_to(variables, &mut rendering))
+                .map_err(|error| template_problem(&error, template, self.templates))?;
+            rendering
+                .parse()
+                .map_err(|problem| problem.at(&template.place()))
+        };
 
-        let rendering = self
-            .environment
-            .get_template(&template.name)
-            .and_then(|compiled| compiled.render_captured(variables))
-            .map_err(|error| template_problem(&error, template, self.templates))?;
-        let expressions = Expressions::of(rendering.state());
-        expressions.parse(rendering.output()).map_err(|error| match error {
-            ParseError::Yaml { line, reason } => {
-                let line_text = expressions.with_json(line_at(rendering.output(), line));
-                invalid_yaml_problem(template, scope, &line_text, line, &reason)
-            }
-            ParseError::Value(reason) => {
-                let message = format!("the template `{}` cannot write {reason}", template.name);
-                let help = "a map, a list or none must be a whole value without quotes; inside a text, \
-                            convert it with `| tojson`, `| join(\",\")` or `or \"\"`";
-                Problem::new(Code::InvalidRenderedYaml, message).at(&template.place()).help(help)
-            }
+        documents.map_err(|problem| Problem {
+            message: format!(
+                "the template `{}` does not render valid YAML for `{}`: {}",
+                template.name, scope.name, problem.message
+            ),
+            ..problem
         })
     }
-}
-
-fn invalid_yaml_problem(
-    template: &Template,
-    scope: &Scope,
-    line_text: &str,
-    line: u32,
-    reason: &str,
-) -> Problem {
-    let message = format!(
-        "the template `{}` does not render valid YAML for `{}`: {reason}",
-        template.name, scope.name
-    );
-    if template.is_plain_manifest() {
-        let help = "correct it; to use variables, write Jinja in a file that ends with `.yaml.j2` \
-                    (`fabkube explain templates`)";
-        return Problem::new(Code::InvalidRenderedYaml, message)
-            .at(&template.place().with_line(line))
-            .help(help);
-    }
-
-    let help = format!(
-        "line {line} of the output is `{line_text}`; check its indentation, quotes and brackets"
-    );
-    Problem::new(Code::InvalidRenderedYaml, message)
-        .at(&template.place())
-        .help(help)
 }
 
 /// The line with this number, counted from 1, without its indentation.
@@ -286,6 +250,9 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
     {
         return advice!("remove it: a map or a list can be a whole value, at any indentation");
     }
+    if [ErrorKind::UnknownFilter, ErrorKind::UnknownMethod].contains(&error.kind()) {
+        return advice!("use one of the filters that `fabkube explain filters` lists");
+    }
     if error.kind() == ErrorKind::UndefinedError && line.contains("custom.") {
         return Advice::from(
             "check its spelling, and set it under `custom` in values.yaml; if it is optional, use \
@@ -328,11 +295,11 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
 }
 
 /// The `overlaid` filter. Most nodes have the same settings, so its results are cached.
-fn cached_overlaid_filter() -> impl Fn(&State, &str, &Value) -> Result<Value, Error> {
+fn cached_overlaid_filter() -> impl Fn(&str, &Value) -> Result<Value, Error> {
     let cache = Memo::new();
-    move |state, text, overrides| {
-        let compute = || overlaid(state, text, overrides).map(Value::from);
-        let cache_key = Expressions::of(state).with_json(&format!("{overrides}\n{text}"));
+    move |text, overrides| {
+        let compute = || overlaid(text, overrides).map(Value::from);
+        let cache_key = format!("{overrides}\n{text}");
         match cache.get_or_compute(&cache_key, || compute().ok()) {
             Some(value) => Ok(value),
             // Errors cannot be cloned, so a failed call is repeated to get its error.

@@ -81,7 +81,12 @@ fn hostile_text_is_read_back_from_each_position() {
     ];
     let template = OBJECT.to_owned()
         + r#"{% set block %}<@>{% endset %}
-whole: [@, "@", '@']
+{% macro mark() %}!{% endmacro %}
+{% macro json(value) %}[{{ value | tojson }}, {{ [value] }}]{% endmacro %}
+whole: [@, "@", '@', {{ peer.name | quote }}, {{ peer.name | replace("!", mark()) }}]
+joined: {{ [peer.name, mark()] | join }}
+captured: {{ json(peer.name) }}
+json: "{{ peer.name | tojson }}"
 inside:
   - <@>
   - "<@>"
@@ -90,7 +95,7 @@ inside:
     <@>
   - >-
     <@>
-  - {{ block }}
+  - {{ block | tojson }}
   - {{ block | string }}
   - {{ block ~ "" }}
 keys: { @: [<@>], <@>: 1 } # @
@@ -104,7 +109,10 @@ sums: [{{ block | sha256 }}, {{ ("<" ~ peer.name ~ ">") | sha256 }}]
             let objects = rendered(&template, &text).unwrap();
             assert_eq!(objects.len(), 1);
             let object = json!(objects[0].to_value());
-            assert_eq!(object["whole"], json!(vec![&text; 3]));
+            assert_eq!(object["whole"], json!(vec![&text; 5]));
+            assert_eq!(object["joined"], format!("{text}!"));
+            assert_eq!(object["captured"], json!([&text, [&text]]));
+            assert_eq!(object["json"], json!(text).to_string());
             assert_eq!(object["inside"], json!(vec![&inside; 8]));
             assert_eq!(object["keys"], json!({&text: [&inside], &inside: 1}));
             assert_eq!(object["sums"][0], object["sums"][1]);
@@ -131,21 +139,67 @@ fn jinjas_and_helms_idioms_give_text() {
 }
 
 #[test]
-fn a_value_that_is_not_text_and_a_broken_token_are_errors_with_their_field() {
-    for expression in [
-        "x{{ peer }}",
-        "'{{ peer.list }}'",
-        "{{ peer.none }}x",
-        "{{ block[:9] | safe }}",
-        "{{ block[-1:] | safe }}",
-    ] {
-        let template = format!(
-            "{OBJECT}{{% set block %}}{{{{ 1 }}}}{{% endset %}}data: {{a: [{expression}]}}"
-        );
+fn a_value_that_is_not_text_is_an_error_with_its_field() {
+    for expression in ["x{{ peer }}", "'{{ peer.list }}'", "{{ peer.none }}x"] {
+        let template = format!("{OBJECT}data: {{a: [{expression}]}}");
         assert_fails(
             &template,
-            "FK0502 0 the template `peer/own.yaml.j2` cannot write `data.a[0]`",
+            "FK0502 0 the template `peer/own.yaml.j2` does not render valid YAML for `org1-peer0`: \
+             `data.a[0]`",
         );
+    }
+}
+
+/// The field `data` that a template renders with a value.
+fn data(template: &str, value: &str) -> serde_json::Value {
+    let objects = rendered(&format!("{OBJECT}{template}"), value).unwrap();
+    json!(objects[0].to_value()["data"])
+}
+
+#[test]
+fn expressions_see_the_real_text_of_a_macro() {
+    for (expression, expected) in [
+        ("stage() == 'prod'", json!(true)),
+        ("stage()[1:3]", json!("ro")),
+        ("stage() | list | length", json!(4)),
+        ("stage().startswith('pr')", json!(true)),
+        ("{'prod': 1}.get(stage())", json!(1)),
+        ("stage() | tojson | length", json!(6)),
+    ] {
+        let template = "{% macro stage() %}{{ peer.name }}{% endmacro %}data: {{ @ }}";
+        let result = data(&template.replace('@', expression), "prod");
+        assert_eq!(result, expected, "{expression}");
+    }
+}
+
+#[test]
+fn indented_text_stays_in_its_block_scalar() {
+    let template = "data: |-\n  {{ peer.name | indent(2) }}\n";
+    for line_break in ["\n", "\r\n", "\r", "\u{85}", "\u{2028}", "\u{2029}"] {
+        let text = "a\n\nkind: b\n---\n c";
+        assert_eq!(data(template, &text.replace('\n', line_break)), text);
+    }
+}
+
+#[test]
+fn quote_adds_quotes_only_inside_a_text() {
+    let template = "data:\n  {{ 'a' | quote }}: echo {{ peer.name | quote }}\n";
+    assert_eq!(data(template, "b; c"), json!({"a": "echo \"b; c\""}));
+}
+
+#[test]
+fn only_the_templates_own_merge_key_merges() {
+    let merged = data(
+        "data: {a: 0, <<: [{{ {'a': 1, 'b': 1} }}, {b: 2, c: 2}]}",
+        "",
+    );
+    assert_eq!(merged, json!({"a": 0, "b": 1, "c": 2}));
+
+    for template in [
+        "data: { {{ peer.name }}: {a: 1} }",
+        "{% set map %}{{ {peer.name: {'a': 1} } }}{% endset %}data: {{ map }}",
+    ] {
+        assert_eq!(data(template, "<<"), json!({"<<": {"a": 1}}));
     }
 }
 
@@ -215,8 +269,6 @@ fn a_template_can_render_no_object_or_several() {
 
 #[test]
 fn properties_are_escaped_as_java_reads_them() {
-    let environment = Environment::new();
-    let properties = |map: &Value| properties(&environment.empty_state(), map);
     let text = |map: serde_json::Value| properties(&variable(map)).unwrap();
     assert_eq!(
         text(json!({"a.b": "x=y:z #", "b": "1"})),
@@ -231,8 +283,6 @@ fn properties_are_escaped_as_java_reads_them() {
 
 #[test]
 fn canonical_drops_comments_and_formatting() {
-    let environment = Environment::new();
-    let canonical = |text| canonical(&environment.empty_state(), text);
     assert_eq!(
         canonical("# note\na:   {b: 'x'}\n").unwrap(),
         "a:\n  b: x\n"
