@@ -265,7 +265,6 @@ pub struct ChaincodeTls {
     /// Where the key pair is mounted in the server's container.
     pub path: &'static str,
     /// Every host name by which peers reach the server.
-    #[serde(rename = "dialled")]
     pub dialled_hosts: Vec<String>,
     /// The names in a generated certificate.
     pub sans: Vec<String>,

@@ -57,12 +57,10 @@ pub struct K8sBuilder {
     pub namespace: String,
     /// The name of the peers' Role in `namespace`, and of the chaincodes' ServiceAccount:
     /// `<org>-chaincode`.
-    #[serde(rename = "name")]
     pub account_name: String,
     pub labels: Labels,
     /// The image pull Secrets of the chaincodes' ServiceAccount.
     pub pull_secrets: Vec<String>,
     /// The prefix of the Jobs' names.
-    #[serde(rename = "prefix")]
     pub job_prefix: String,
 }

@@ -20,7 +20,6 @@ pub struct Channel {
     pub name: String,
     /// Its profile in configtx.yaml.
     pub profile: String,
-    #[serde(rename = "begins_with")]
     pub created_by: CreatedBy,
     /// The local peer orgs whose peers join.
     pub members: Vec<OrgId>,

@@ -10,10 +10,8 @@ pub struct Address {
     /// The address as the user wrote it in configtx.yaml.
     pub written: HostPort,
     /// The address inside the cluster.
-    #[serde(rename = "inside")]
     pub in_cluster: HostPort,
     /// The external address of the node, if it is declared.
-    #[serde(rename = "outside")]
     pub external: Option<HostPort>,
     /// The node at this address; `None` if it does not belong to this network.
     pub node: Option<NodeId>,

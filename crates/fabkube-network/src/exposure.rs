@@ -16,7 +16,6 @@ pub struct Exposure {
     /// Selects the pods of its own Service.
     pub selector: Labels,
     /// The kind of object that exposes it, with the settings of that kind.
-    #[serde(rename = "by")]
     pub exposed_by: ExposedBy,
     /// The external host; `None` if it is not declared.
     pub host: Option<String>,
@@ -35,14 +34,12 @@ pub struct Exposure {
 pub enum ExposedBy {
     /// A Service with a port on every machine.
     NodePort {
-        #[serde(rename = "behind")]
         selected_pods: SelectedPods,
         session_affinity: Option<SessionAffinity>,
         traffic_policy: Option<TrafficPolicy>,
     },
     /// A Service with a load balancer in front of the cluster.
     LoadBalancer {
-        #[serde(rename = "behind")]
         selected_pods: SelectedPods,
         session_affinity: Option<SessionAffinity>,
         traffic_policy: Option<TrafficPolicy>,
@@ -90,7 +87,6 @@ pub struct RouteParent {
 /// A listener that is reached from outside.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ExposedPort {
-    #[serde(rename = "name")]
     pub listener: Listener,
     /// The port of the Service in the cluster.
     pub service_port: u16,

@@ -20,7 +20,6 @@ pub struct FabricCa {
     /// How it is reached from outside the cluster.
     pub exposure: Option<Exposure>,
     /// Every host name that clients use to reach the server.
-    #[serde(rename = "dialled")]
     pub dialled_hosts: Vec<String>,
     /// The names in a generated TLS certificate.
     pub sans: Vec<String>,

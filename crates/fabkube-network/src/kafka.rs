@@ -10,10 +10,8 @@ use std::collections::BTreeMap;
 pub struct Kafka {
     pub pods: PodSet,
     /// The name of the Service for all brokers, if channels name it instead of the brokers.
-    #[serde(rename = "service")]
     pub shared_service: Option<String>,
     /// A Service for each broker, if channels name the brokers.
-    #[serde(rename = "services")]
     pub broker_services: Vec<BrokerService>,
     /// The port that the brokers listen on, and that channels name.
     pub port: u16,
@@ -63,7 +61,6 @@ pub struct PodSet {
     #[serde(flatten)]
     pub workload: Workload,
     /// The Service that gives each pod its name.
-    #[serde(rename = "headless")]
     pub headless_service: String,
     pub replicas: usize,
     /// The heap size of the JVM, as in `-Xmx`.

@@ -543,7 +543,6 @@ pub struct Namespace {
     pub genesis: Option<GenesisSecret>,
     /// The labels of the ConfigMap with the hosts of nodes, if the cluster's DNS does not resolve
     /// them.
-    #[serde(rename = "hosts")]
     pub hosts_config_map_labels: Option<Labels>,
     /// The LimitRange with default resources for containers without their own; `None` unless the
     /// namespace is for chaincodes that run as Jobs.

@@ -9,7 +9,6 @@ pub struct Monitoring {
     /// Label matchers for this network's time series: `network="fabric", namespace="fabric"`.
     pub matchers: String,
     /// Label matchers for other time series in its namespaces: `namespace="fabric"`.
-    #[serde(rename = "namespaces")]
     pub namespace_matcher: String,
     pub rule: Option<NetworkRule>,
     pub dashboard: Option<Dashboard>,
@@ -34,10 +33,8 @@ pub struct NetworkRule {
 pub struct MonitoredQuorum {
     pub channel: String,
     /// A regular expression for the names of the orderers.
-    #[serde(rename = "nodes")]
     pub node_pattern: String,
     /// How many of these orderers must run, if those of other companies do. At least one.
-    #[serde(rename = "needed")]
     pub quorum_size: usize,
 }
 

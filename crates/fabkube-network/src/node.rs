@@ -50,7 +50,6 @@ pub struct Node {
     pub address: String,
     /// Every host name by which the node is reached, in the cluster and in channel configurations;
     /// `host` is the first.
-    #[serde(rename = "dialled")]
     pub dialled_hosts: Vec<String>,
     /// The names in a generated TLS server certificate: cryptogen's first, then the Service's.
     /// They include IP addresses.
@@ -59,11 +58,9 @@ pub struct Node {
     #[serde(skip)]
     pub configured_sans: Vec<String>,
     /// The host names of the org's shared Service (the gateway), which only clients dial.
-    #[serde(rename = "client_names")]
     pub shared_service_hosts: Vec<String>,
     pub secrets: NodeSecrets,
     /// Whether the private key of its identity is in an HSM, and not in a file.
-    #[serde(rename = "hsm")]
     pub uses_hsm: bool,
     /// How it is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
@@ -97,7 +94,6 @@ pub struct Node {
     /// The folders in a peer's data that must have content before the peer is ready for clients.
     /// They are filled once it has joined a channel and has a chaincode. Empty for orderers, and
     /// for peers that join no channel.
-    #[serde(rename = "awaited")]
     pub awaited_folders: Vec<&'static str>,
     pub operations: OperationsPort,
     /// A peer's state database; `None` for an orderer.

@@ -62,7 +62,6 @@ pub struct Org {
     /// How the org's shared `service` is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
     /// The servers of chaincodes that it runs for its peers.
-    #[serde(rename = "chaincodes")]
     pub chaincode_servers: Vec<ChaincodeServer>,
     /// The Docker that its peers share, if they share one.
     pub docker: Option<DockerServer>,
@@ -221,7 +220,6 @@ pub struct User {
     /// `User1@org1.example.com`: the common name and the folder.
     pub common_name: String,
     /// Whether this is the user `Admin`, as whom fabkube acts.
-    #[serde(rename = "admin")]
     pub is_default_admin: bool,
     /// Whether a node asks this user for a TLS client certificate: with mutual TLS, or, for
     /// `Admin`, at the admin port of an orderer or at an operations port with TLS.

@@ -1,6 +1,6 @@
 //! The user's additions to a pod, and the names that fabkube reserves.
 
-use crate::Labels;
+use crate::{Labels, Toleration};
 use fabkube_diagnostics::Place;
 use fabkube_yaml::{Spanned, Value};
 use serde::Serialize;
@@ -41,7 +41,11 @@ pub struct PodOptions {
     /// The user's annotations for the pod, without those that templates add.
     pub annotations: BTreeMap<String, String>,
     pub service_account_annotations: BTreeMap<String, String>,
+    /// The names of the Secrets with which the pod's images are pulled.
+    pub pull_secrets: Vec<String>,
     pub priority_class: Option<String>,
+    pub node_selector: Labels,
+    pub tolerations: Vec<Toleration>,
     /// Kubernetes' `affinity`, as far as the user wrote it.
     pub affinity: Value,
     /// The anti-affinity that fabkube adds; `None` if the user wants none, or replaces it with
@@ -84,7 +88,6 @@ pub struct AntiAffinity {
     /// Selects all pods that should be separate, including this one.
     pub selector: Labels,
     /// The namespaces in which `selector` looks for pods.
-    #[serde(rename = "reach")]
     pub namespaces: AffinityNamespaces,
 }
 

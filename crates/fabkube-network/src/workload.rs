@@ -1,9 +1,8 @@
 //! The common fields of all kinds of pods. Each kind embeds them, so templates see them as its own
 //! fields.
 
-use crate::{Image, Labels, PodOptions, Resources, Toleration};
+use crate::{Image, Labels, PodOptions, Resources};
 use serde::Serialize;
-use std::collections::BTreeMap;
 
 /// The pods of a StatefulSet or a Deployment.
 #[derive(Clone, Debug, Serialize)]
@@ -25,11 +24,8 @@ pub struct PodTemplate {
     pub labels: Labels,
     /// The image of the pod's main container.
     pub image: Image,
-    pub pull_secrets: Vec<String>,
     /// The requests and limits of the pod's main container.
     pub resources: Resources,
-    pub node_selector: BTreeMap<String, String>,
-    pub tolerations: Vec<Toleration>,
     /// The user's additions to the pod, such as annotations, affinity and extra containers.
     pub pod: PodOptions,
 }

@@ -9,85 +9,63 @@ use serde::Serialize;
 pub struct Features {
     /// orderer.yaml has `GenesisMethod` and `LedgerType`, as before Fabric 2.0
     /// (`orderer/common/localconfig/config.go`).
-    #[serde(rename = "genesis_method")]
     pub has_genesis_method: bool,
     /// Orderers may have a system channel, and start with its genesis block (removed in Fabric
     /// 3.0).
-    #[serde(rename = "system_channel")]
     pub supports_system_channel: bool,
     /// Orderers have an admin port for joining channels.
-    #[serde(rename = "channel_participation")]
     pub has_channel_participation: bool,
     /// Sizes of messages can be set (`MaxRecvMsgSize`; in every patch since 2.4.0).
-    #[serde(rename = "message_sizes")]
     pub has_message_size_settings: bool,
     /// Orderers support `General.Backoff` and `General.Throttling`.
-    #[serde(rename = "backoff")]
     pub has_backoff_settings: bool,
     /// Orderers that reach each other at their gRPC port present that port's certificate by
     /// default (2.2.2 and 2.3; `initializeClusterClientConfig` in
     /// `orderer/common/server/main.go`).
-    #[serde(rename = "cluster_shows_server_certificate")]
     pub cluster_client_defaults_to_server_cert: bool,
     /// Orderers identify Raft consenters by their public key; earlier releases compare every byte
     /// of the TLS certificate (1.4.9 and 2.2.1; `detectSelfID` in
     /// `orderer/consensus/etcdraft/consenter.go`).
-    #[serde(rename = "raft_knows_keys")]
     pub raft_matches_by_public_key: bool,
     /// Orderers identify BFT consenters by their public key; earlier releases compare every byte of
     /// the signing certificate (3.1.2; `orderer/consensus/smartbft/consenter.go`).
-    #[serde(rename = "bft_knows_keys")]
     pub bft_matches_by_public_key: bool,
     /// Orderers discard a half-written last record of their Raft log. Since 2.5.16 and 3.1.5, etcd
     /// wraps the error that they look for (`createOrReadWAL` in
     /// `orderer/consensus/etcdraft/storage.go`).
     pub repairs_raft_log: bool,
     /// Peers support the chaincode lifecycle with approvals (`_lifecycle`), and external builders.
-    #[serde(rename = "lifecycle")]
     pub has_v2_lifecycle: bool,
     /// Peers can list the chaincodes that Fabric 1.4 has instantiated (`lscc`, removed in Fabric
     /// 3.0).
-    #[serde(rename = "lists_instantiated")]
     pub can_list_instantiated_chaincodes: bool,
     /// The peer's image has the builder of chaincode as a service (`images/peer/Dockerfile`,
     /// 2.4.1).
-    #[serde(rename = "ccaas_builder")]
     pub has_ccaas_builder: bool,
     /// Every peer fetches blocks from orderers itself; earlier, an elected peer of each org passed
     /// them on (`core.yaml`, 2.2.0).
-    #[serde(rename = "own_deliveries")]
     pub every_peer_pulls_blocks: bool,
     /// Peers limit the requests to each service, and can distribute implicit collections (2.1; in
     /// 2.0 only `qscc` has a limit).
-    #[serde(rename = "limits")]
     pub has_concurrency_limits: bool,
     /// Peers say which package their org has approved (`queryapproved`, 2.2).
-    #[serde(rename = "query_approved")]
     pub can_query_approved: bool,
     /// Ledgers have snapshots.
-    #[serde(rename = "snapshots")]
     pub has_snapshots: bool,
     /// A stopped peer can leave a channel (`peer node unjoin`, 2.4).
-    #[serde(rename = "unjoin")]
     pub can_unjoin: bool,
     /// `peer node rebuild-dbs` also empties CouchDB.
-    #[serde(rename = "empties_couchdb")]
     pub rebuild_empties_couchdb: bool,
     /// Peers have the gateway service.
-    #[serde(rename = "gateway")]
     pub has_gateway: bool,
     /// Private data can be purged.
-    #[serde(rename = "purge")]
     pub can_purge_private_data: bool,
     /// Peers can choose how they fetch blocks (`peer.deliveryclient.policy`), and check the time
     /// of proposals (`TimeWindowCheck`).
-    #[serde(rename = "delivery_policy")]
     pub has_delivery_policy: bool,
     /// Chaincodes read and write in batches (`chaincode.runtimeParams`).
-    #[serde(rename = "runtime_parameters")]
     pub has_runtime_parameters: bool,
     /// The image `fabric-tools` with all of Fabric's programs is published (until Fabric 3.0).
-    #[serde(rename = "tools_image")]
     pub has_tools_image: bool,
     /// A peer's `/healthz` always checks Docker (`peer/node/start.go` before 2.0).
     pub needs_docker_for_health: bool,

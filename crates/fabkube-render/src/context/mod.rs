@@ -416,8 +416,7 @@ impl<'a> ScopeBuilder<'a> {
         let has_admin_endpoint = node.role == Role::Orderer && features.has_channel_participation;
         if has_admin_endpoint {
             let admin_tls_certs = self.material.public().org(org.id).admin_tls_pem_bundle(org);
-            identity.restart_checksum =
-                self.checksum([identity.restart_checksum.as_bytes(), &admin_tls_certs]);
+            identity.checksum = self.checksum([identity.checksum.as_bytes(), &admin_tls_certs]);
             identity.tls.data.insert(
                 "admins.crt".to_owned(),
                 self.encode_public_file(&admin_tls_certs),
@@ -447,8 +446,8 @@ impl<'a> ScopeBuilder<'a> {
             fabkube_crypto::derive_password(certificate, key, &format!("couchdb {}", peer.name));
 
         // The peer must restart when its login changes.
-        identity.restart_checksum = self.checksum([
-            identity.restart_checksum.as_bytes(),
+        identity.checksum = self.checksum([
+            identity.checksum.as_bytes(),
             user.as_bytes(),
             password.digest().as_bytes(),
         ]);
@@ -515,8 +514,8 @@ impl<'a> ScopeBuilder<'a> {
             // Peers read overrides only at startup, so restart them when the override of a current
             // address changes. Former addresses need no restart: a running peer does not dial them.
             if is_current_address {
-                identity.restart_checksum = self.checksum([
-                    identity.restart_checksum.as_bytes(),
+                identity.checksum = self.checksum([
+                    identity.checksum.as_bytes(),
                     redirect.to.as_bytes(),
                     tls_roots,
                 ]);

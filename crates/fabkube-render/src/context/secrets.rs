@@ -41,8 +41,7 @@ pub(super) struct Identity {
     pub tls: SecretVolume,
     /// A checksum that changes with the content of either Secret. It is computed only from public
     /// parts.
-    #[serde(rename = "checksum")]
-    pub restart_checksum: String,
+    pub checksum: String,
 }
 
 /// The files of a TLS Secret.
@@ -133,7 +132,7 @@ impl ScopeBuilder<'_> {
         Identity {
             msp,
             tls,
-            restart_checksum: self.checksum(checksum_inputs),
+            checksum: self.checksum(checksum_inputs),
         }
     }
 

@@ -95,10 +95,7 @@ pub(super) fn template(
         pod,
         labels: managed_parts.labels,
         image: managed_parts.image,
-        pull_secrets: settings::pull_secrets(cx),
         resources: settings::resources(cx, &node_settings.resources),
-        node_selector: labels::checked_labels(cx, &node_settings.node_selector),
-        tolerations: tolerations::resolve(cx, &node_settings.tolerations),
     }
 }
 
@@ -131,7 +128,10 @@ fn pod_options(
             cx,
             &node_settings.service_account.annotations,
         ),
+        pull_secrets: settings::pull_secrets(cx),
         priority_class: settings::priority_class(cx, &node_settings.priority_class_name),
+        node_selector: labels::checked_labels(cx, &node_settings.node_selector),
+        tolerations: tolerations::resolve(cx, &node_settings.tolerations),
         affinity: node_settings.affinity.to_value(),
         anti_affinity: anti_affinity(cx, node_settings, managed_parts.siblings.as_ref()),
         topology_spread_constraints: spread_constraints(node_settings, managed_parts),
