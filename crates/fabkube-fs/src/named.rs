@@ -43,6 +43,13 @@ pub fn real_path_unless_linked(path: &UserPath) -> Option<PathBuf> {
         .then_some(resolved_path.real_path)
 }
 
+/// Whether two paths lead to the same file.
+pub fn is_same_file(path: &UserPath, other: &UserPath) -> bool {
+    other
+        .resolve()
+        .is_ok_and(|other| leads_to(path, &other.real_path))
+}
+
 /// Whether a path leads to the file with this real path.
 pub fn leads_to(path: &UserPath, real_path: &Path) -> bool {
     path.resolve()

@@ -11,6 +11,7 @@ use crate::{
     yaml_file,
 };
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_fs::UserPath;
 use fabkube_yaml::{
     Dialect, KeyMatching, OnUnknownKey, Rules, SetKind, Spanned, Typing, YamlContent, YamlNode,
 };
@@ -371,6 +372,7 @@ fn read_values_files(
     let optional_files = project.default_values_files();
     let requested_files = &project.extra_values_files;
     let mut trees = Vec::new();
+    let mut patch_files = Vec::new();
 
     for file in optional_files.iter().chain(requested_files) {
         let bytes = match project.piped_values.get(file) {
@@ -402,6 +404,7 @@ fn read_values_files(
 
         let mut file_tree = file_tree.apply_merges(Dialect::Strict, problems);
         remove_extension_keys(&mut file_tree);
+        remove_repeated_patches(&mut file_tree, project.user_path(file), &mut patch_files);
         pivt::remove_unsupported_keys(&mut file_tree, problems);
         network_overrides.files.push(NetworkValues {
             tree: pivt::take_network_keys(&mut file_tree),
@@ -417,6 +420,24 @@ fn read_values_files(
         }
     }
     Ok(trees)
+}
+
+/// Removes the patches of a file that is read again, as with `-f values.yaml`. `patch_files` collects
+/// the files whose patches apply so far.
+fn remove_repeated_patches(tree: &mut YamlNode, file: UserPath, patch_files: &mut Vec<UserPath>) {
+    let Some(patches) = tree.get_mut("patches") else {
+        return;
+    };
+    if patches.is_null() {
+        patch_files.clear();
+    } else if patch_files
+        .iter()
+        .any(|earlier| fabkube_fs::named::is_same_file(earlier, &file))
+    {
+        patches.content = YamlContent::Sequence(Vec::new());
+    } else {
+        patch_files.push(file);
+    }
 }
 
 /// The problem of one of Fabric's files after `-f`, which is how PIVT's charts get them.

@@ -25,7 +25,7 @@ orgs: {Org2: {peer: {extraEnv: []}, nodes: {peer0: {extraEnv: [{name: ONE, value
 }
 
 #[test]
-fn patches_add_up_and_equal_ones_count_once() {
+fn patches_add_up_and_each_file_counts_once() {
     let patch = |name: &str| {
         format!(
             "{{target: {{kind: statefulset}}, patch: [{{op: add, path: /spec/template/spec/volumes/-, \
@@ -37,22 +37,21 @@ fn patches_add_up_and_equal_ones_count_once() {
         patch("own-a"),
         patch("own-b")
     ));
-    project.write(
-        "more",
-        &format!("patches: [{}, {}]", patch("'own-b'"), patch("own-c")),
-    );
+    project.write("more", &format!("patches: [{}]", patch("own-c")));
     let count = |options: &str| {
         project
             .stdout(&format!("{PEER} {options}"))
             .matches("name: own-")
             .count()
     };
-    assert_eq!(count("-f more"), 3);
+    assert_eq!(count("-f more -f ./own.yaml -f more"), 3);
+    project.write("none", "patches: null");
+    assert_eq!(count("-f none -f own.yaml"), 2);
     assert_eq!(count("--set patches=null"), 0);
 }
 
 #[test]
-fn a_repeated_patch_does_not_undo_a_later_one() {
+fn a_patch_applies_although_it_equals_an_earlier_one() {
     let patch = |value| {
         format!(
             "{{target: {{kind: StatefulSet}}, patch: {{metadata: {{annotations: {{own: {value}}}}}}}}}"
@@ -64,7 +63,21 @@ fn a_repeated_patch_does_not_undo_a_later_one() {
         patch("second")
     ));
     project.write("more", &format!("patches: [{}]", patch("first")));
-    assert_contains!(project.stdout(&format!("{PEER} -f more")), "own: second");
+    assert_contains!(project.stdout(&format!("{PEER} -f more")), "own: first");
+}
+
+#[test]
+fn a_json_patch_keeps_the_order_of_other_fields() {
+    let project = Project::sample_with_stores();
+    let render = |patch: &str| {
+        let values = format!("patches: [{{target: {{kind: StatefulSet}}, patch: {patch}}}]");
+        project.write("own.yaml", &values);
+        project.stdout(PEER)
+    };
+    assert_eq!(
+        render("[{op: remove, path: /spec/template/spec/enableServiceLinks}]"),
+        render("{spec: {template: {spec: {enableServiceLinks: null}}}}")
+    );
 }
 
 #[test]

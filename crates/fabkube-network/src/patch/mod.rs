@@ -33,7 +33,7 @@ pub struct Patch {
     pub place: Place,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 enum Body {
     /// A strategic merge patch, without the fields that only name the object.
     StrategicMerge(Value),
@@ -104,11 +104,6 @@ impl Patch {
             may_set_images,
             place: place.clone(),
         })
-    }
-
-    /// Whether two patches have the same target and content, however they are written.
-    pub(crate) fn has_same_effect(&self, other: &Self) -> bool {
-        self.target == other.target && self.body == other.body
     }
 
     /// Whether the patch's target selects an object.
@@ -215,6 +210,7 @@ impl Patch {
 
         let mut json = serde_json::to_value(object).map_err(|error| error.to_string())?;
         for operation in operations {
+            move_removed_field_last(&mut json, operation);
             // `patch_unsafe` only omits the rollback on failure, when `json` is discarded anyway.
             json_patch::patch_unsafe(&mut json, std::slice::from_ref(operation))
                 .map_err(|error| format!("`{}`: {}", error.path, error.kind))?;
@@ -264,6 +260,22 @@ impl Patch {
                     capabilities: {drop: [ALL]}}`, and the pod no other privileges";
         problems.report_at(Code::PodSecurityLevel, &self.place, message, help);
         Some(new_level)
+    }
+}
+
+/// Makes the field that an operation removes the last of its map. json-patch fills the gap with the
+/// last field, which would show in the diff of the manifests.
+fn move_removed_field_last(object: &mut serde_json::Value, operation: &PatchOperation) {
+    let path = match operation {
+        PatchOperation::Remove(operation) => &operation.path,
+        PatchOperation::Move(operation) => &operation.from,
+        _ => return,
+    };
+    if let Some((parent, key)) = path.split_back()
+        && let Some(serde_json::Value::Object(fields)) = object.pointer_mut(parent.as_str())
+        && let Some((key, field)) = fields.shift_remove_entry(&*key.decoded())
+    {
+        fields.insert(key, field);
     }
 }
 

@@ -15,7 +15,7 @@ pub(super) struct PatchTarget {
 }
 
 /// A part of a selector, such as `org in (org1, org2)`.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 struct Requirement {
     key: String,
     /// The values that the key may have; `None` accepts any value.
@@ -46,25 +46,6 @@ fn identifying_fields(object: &Value) -> IdentifyingFields<&str> {
         kind,
         name,
         namespace,
-    }
-}
-
-impl PartialEq for PatchTarget {
-    fn eq(&self, other: &Self) -> bool {
-        let patterns = |target: &Self| {
-            let IdentifyingFields {
-                group,
-                version,
-                kind,
-                name,
-                namespace,
-            } = &target.patterns;
-            [group, version, kind, name, namespace]
-                .map(|pattern| Some(pattern.as_ref()?.as_str().to_lowercase()))
-        };
-        patterns(self) == patterns(other)
-            && self.labels == other.labels
-            && self.annotations == other.annotations
     }
 }
 

@@ -104,11 +104,6 @@ fn parse_patches(cx: &Context<'_>) -> Vec<Patch> {
     let mut patches: Vec<Patch> = Vec::new();
     for settings in &cx.inputs.values.settings.patches {
         match Patch::new(settings, cx.managed_variables.borrow().clone(), cx.version) {
-            // A repeated patch keeps its first position, or it would undo the patches after it.
-            Ok(patch)
-                if patches
-                    .iter()
-                    .any(|earlier| earlier.has_same_effect(&patch)) => {}
             Ok(patch) => patches.push(patch),
             Err(problem) => cx.report(problem),
         }
