@@ -58,6 +58,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::KeptCertificateLifetime, "needs a rendered draft"),
     (Code::KeysInOutputFile, "needs a file as stdout"),
     (Code::TrialPodRefused, "needs a cluster"),
+    (Code::LeftoverObject, "needs a cluster"),
     (Code::LinkInSources, "needs a symlink to a folder"),
     (Code::ImportConflict, "needs two files from other parties"),
     (Code::UnsealedKeys, "needs keys that were sealed"),

@@ -42,6 +42,7 @@ mod leak;
 mod mutual;
 mod obedient;
 mod operations;
+mod own_objects;
 mod pages;
 mod partner;
 mod scenarios;
@@ -84,6 +85,7 @@ fn main() -> ExitCode {
         trial(mutual::long_companies_follow_each_other),
         trial(obedient::long_advice_loses_no_data),
         trial(operations::apply_new_keys_and_restore),
+        trial(own_objects::long_removed_or_named),
         trial(pages::apply::long_apply_and_teardown),
         trial(pages::backup::long_an_empty_network_keeps_the_real_backup),
         trial(pages::backup::long_backup),

@@ -37,6 +37,7 @@ pub async fn plan(
         }
         target.announce_ca_stage(user);
         show_warnings(&plan.warnings, user);
+        target.warn_of_leftovers(user).await;
         return Ok(plan);
     }
 }
@@ -106,6 +107,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             }
         }
 
+        self.target.warn_of_leftovers(self.user).await;
         self.report_outcome(foreign_rights_problems)
     }
 

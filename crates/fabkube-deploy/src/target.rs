@@ -2,7 +2,7 @@
 
 use crate::controller::{ApplyInputs, NetworkClient};
 use crate::prepare::{DeployOptions, Prepared};
-use crate::{Error, UserInterface};
+use crate::{Error, Message, UserInterface};
 use fabkube_chaincode::image;
 use fabkube_channel::KeptBlock;
 use fabkube_crypto::EntryRole;
@@ -37,6 +37,8 @@ pub struct DeployTarget {
     pub(crate) kept_blocks: Vec<KeptBlock>,
     /// The stage of each org's CA replacement for which this target was built.
     pub(crate) ca_rotations: Replacements,
+    /// The kinds of objects that the user's templates have ever added.
+    user_kinds: BTreeSet<String>,
 }
 
 impl DeployTarget {
@@ -56,6 +58,7 @@ impl DeployTarget {
             kept_blocks,
             network: generated.network,
             ca_rotations: generated.stores.old_lock.ca_rotations.clone(),
+            user_kinds: generated.stores.new_lock.user_kinds.clone(),
             unsaved_stores: Some(generated.stores),
             live: Rc::new(NetworkClient::for_plans(&input, wallets, cluster)),
             input,
@@ -111,6 +114,16 @@ impl DeployTarget {
             ));
         }
         Ok((plan, chaincodes_to_build))
+    }
+
+    /// Names the user's objects that have left the files, and that no plan deletes. Only a run that
+    /// applies all manifests is responsible for them.
+    pub(crate) async fn warn_of_leftovers(&self, user: &impl UserInterface) {
+        if self.live.scope().applies_manifests() && self.options.org.is_none() {
+            let wanted = self.apply_inputs.manifests.keys();
+            let warnings = self.live.leftover_warnings(&self.user_kinds, &wanted).await;
+            user.show(Message::Warnings(&warnings));
+        }
     }
 
     /// The problem to report if a certificate is not valid yet by the cluster's clock. It names the

@@ -405,6 +405,7 @@ codes! {
     FK1118 Warning TrialPodRefused
     FK1119 Note UnusedGenesisBlock
     FK1120 Warning RemovedOrgIsMember
+    FK1121 Warning LeftoverObject
 }
 
 impl fmt::Display for Code {

@@ -3,10 +3,10 @@
 use crate::claims::label_changes;
 use crate::labels::{
     BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, PART_OF_LABEL,
-    field_managers, is_kubectl_apply, label_value, last_writer, name_of,
+    any_network_selector, field_managers, is_kubectl_apply, label_value, last_writer, name_of,
 };
 use crate::manifests::{ESSENTIAL_KINDS, EXTERNAL_SECRET, Manifests, PRUNED_KINDS, resource_api};
-use crate::tools::{self, AppliedManifest, HELM};
+use crate::tools::{self, AppliedManifest};
 use crate::write::WriteMode;
 use crate::{Cluster, Error, diff, objects, run_concurrently, secrets};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -207,9 +207,7 @@ impl Cluster {
         network: &str,
         namespaces: &SearchedNamespaces<'_>,
     ) -> Result<FoundObjects<Value>, Error> {
-        let any_network_selector =
-            format!("{MANAGED_BY_LABEL} in ({MANAGER_NAME},{HELM}),{PART_OF_LABEL}");
-        let list_params = &ListParams::default().labels(&any_network_selector);
+        let list_params = &ListParams::default().labels(&any_network_selector());
         let requests = namespaces
             .searched
             .iter()
@@ -240,7 +238,7 @@ impl Cluster {
                 if kind == "ConfigMap" && tools::is_in_helm_release(&item, network) {
                     inventory.helm_release_object = Some(key.clone());
                 }
-                if !tools::is_deletable(&item, network) {
+                if !tools::is_deletable(&item, network) || tools::is_derived(&item) {
                     continue;
                 }
                 if tools::is_manual_copy(&item) {

@@ -1,5 +1,6 @@
 //! How fabkube recognizes its objects.
 
+use crate::tools::HELM;
 use serde_json::Value;
 
 /// fabkube's name as a field manager, and as the value of the label [`MANAGED_BY_LABEL`].
@@ -26,6 +27,11 @@ pub(crate) const BOOKKEEPING_COMPONENT: &str = fabkube_network::names::RECORD;
 /// Argo CD can replace [`NETWORK_LABEL`].
 pub(crate) fn network_selector(network: &str) -> String {
     format!("{MANAGED_BY_LABEL}={MANAGER_NAME},{NETWORK_LABEL}={network}")
+}
+
+/// The label selector for the objects of all networks, whichever tool has applied them.
+pub(crate) fn any_network_selector() -> String {
+    format!("{MANAGED_BY_LABEL} in ({MANAGER_NAME},{HELM}),{PART_OF_LABEL}")
 }
 
 /// The value of an object's label; empty if the object does not have that label.

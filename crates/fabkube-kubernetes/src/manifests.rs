@@ -209,15 +209,25 @@ fn unmount_crls(volumes: &mut Value) {
     }
 }
 
+/// The path of an API version, such as `/api/v1` or `/apis/apps/v1`.
+pub(crate) fn api_path(api_version: &str) -> String {
+    let root = if api_version.contains('/') {
+        "apis"
+    } else {
+        "api"
+    };
+    format!("/{root}/{api_version}")
+}
+
 /// A request builder for the objects of a kind in a namespace. `namespace` is empty for
 /// cluster-wide kinds.
 pub(crate) fn resource_api(api_version: &str, kind: &str, namespace: &str) -> Request {
     let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
     let plural = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind)).plural;
-    let root = if group.is_empty() { "api" } else { "apis" };
+    let api = api_path(api_version);
     Request::new(match namespace {
-        "" => format!("/{root}/{api_version}/{plural}"),
-        _ => format!("/{root}/{api_version}/namespaces/{namespace}/{plural}"),
+        "" => format!("{api}/{plural}"),
+        _ => format!("{api}/namespaces/{namespace}/{plural}"),
     })
 }
 

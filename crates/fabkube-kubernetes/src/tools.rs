@@ -57,6 +57,16 @@ pub(crate) fn is_deletable(live: &Value, network: &str) -> bool {
     }
 }
 
+/// Whether a controller has copied an object's labels from a user's custom resource, as some do for
+/// the Secrets of a database. Built-in objects have a component, and others were applied from a
+/// manifest.
+pub(crate) fn is_derived(live: &Value) -> bool {
+    label_value(live, names::COMPONENT_LABEL).is_empty()
+        && manifest_checksum(live).is_none()
+        && !field_managers(live)
+            .any(|entry| entry["manager"] == MANAGER_NAME || is_kubectl_apply(entry))
+}
+
 /// Whether `helm uninstall` would delete this object of a network.
 pub(crate) fn is_in_helm_release(live: &Value, network: &str) -> bool {
     label_value(live, MANAGED_BY_LABEL) == HELM
@@ -172,7 +182,8 @@ fn applied_overlay(manifest: &Value, live: &Value) -> Option<AppliedManifest> {
     }
 }
 
-fn manifest_checksum(object: &Value) -> Option<&str> {
+/// The annotation [`names::MANIFEST_CHECKSUM`] of an object.
+pub(crate) fn manifest_checksum(object: &Value) -> Option<&str> {
     object["metadata"]["annotations"][names::MANIFEST_CHECKSUM].as_str()
 }
 

@@ -326,9 +326,9 @@ fn is_permanent_claim_failure(event: &Event) -> bool {
         && !TIMEOUT_WORDS.iter().any(|word| message.contains(word))
 }
 
+/// Whether a workload's pods are fabkube's. A user's workload has the label only on itself.
 fn is_managed_by_fabkube(workload: &objects::Workload) -> bool {
-    workload.metadata.label(MANAGED_BY_LABEL) == MANAGER_NAME
-        || workload.spec.template.metadata.label(MANAGED_BY_LABEL) == MANAGER_NAME
+    workload.spec.template.metadata.label(MANAGED_BY_LABEL) == MANAGER_NAME
 }
 
 fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) -> ObservedWorkload {

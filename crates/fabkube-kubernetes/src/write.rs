@@ -1,7 +1,8 @@
 //! Changes and deletes objects.
 
 use crate::labels::{
-    CLAIM_OWNER_LABEL, MANAGER_NAME, NETWORK_LABEL, is_kubectl_apply, label_value, network_selector,
+    CLAIM_OWNER_LABEL, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, is_kubectl_apply,
+    label_value, network_selector,
 };
 use crate::manifests::{Manifests, resource_api, with_last_applied_annotation};
 use crate::tools::with_autoscaled_replicas;
@@ -171,7 +172,12 @@ impl Cluster {
         else {
             return Ok(());
         };
-        let network = label_value(&live_stateful_set["spec"]["template"], NETWORK_LABEL);
+        let pod = &live_stateful_set["spec"]["template"];
+        // The claims of a user's StatefulSet do not belong to the network.
+        if label_value(pod, MANAGED_BY_LABEL) != MANAGER_NAME {
+            return Ok(());
+        }
+        let network = label_value(pod, NETWORK_LABEL);
         let patch = json!({"metadata": {"labels": {CLAIM_OWNER_LABEL: network}}});
         let claim_api = resource_api("v1", "PersistentVolumeClaim", namespace);
 
@@ -226,9 +232,11 @@ impl Cluster {
         network: &str,
         namespaces: &BTreeSet<&str>,
     ) -> Result<(), Error> {
+        // fabkube gives no component to those of a user's templates.
+        let built_in_selector = format!("{},{}", network_selector(network), names::COMPONENT_LABEL);
         for namespace in namespaces {
             let job_selectors = [
-                network_selector(network),
+                built_in_selector.clone(),
                 // Other tools may replace the standard labels, so Jobs also have their own.
                 format!("{}={network}", names::JOB_LABEL),
             ];
@@ -239,7 +247,7 @@ impl Cluster {
 
             let workflows = resource_api("argoproj.io/v1alpha1", "Workflow", namespace);
             match self
-                .delete_by_selector(workflows, network_selector(network))
+                .delete_by_selector(workflows, built_in_selector.clone())
                 .await
             {
                 // Argo Workflows is optional. If a Workflow survives, its pods are reported later.

@@ -1,5 +1,5 @@
 //! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the
-//! output of all templates, including the user's, before it becomes text.
+//! output of templates before it becomes text.
 
 use crate::metadata::annotate;
 use fabkube_network::names;

@@ -16,6 +16,7 @@ mod mounts;
 mod object;
 mod openshift;
 mod overlay;
+mod ownership;
 mod patches;
 mod print;
 mod redact;
@@ -48,6 +49,7 @@ use fabkube_crypto::Material;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
 use fabkube_fs::key_detection;
 use fabkube_network::Network;
+use fabkube_yaml::Value;
 use patches::Patches;
 use std::collections::BTreeMap;
 
@@ -58,6 +60,9 @@ pub(crate) const REDACTED_PREFIX: &str = "redacted:";
 pub struct Renderer<'a> {
     pub scope_builder: ScopeBuilder<'a>,
     engine: Engine<'a>,
+    patches: Patches<'a>,
+    /// The salt for the digests that replace private values in redacted Secrets.
+    salt: &'a [u8],
 }
 
 impl<'a> Renderer<'a> {
@@ -66,11 +71,11 @@ impl<'a> Renderer<'a> {
         material: &'a Material,
         templates: &'a Templates,
     ) -> Result<Self, Stop> {
-        let mut engine = Engine::new(templates, material.public().salt())?;
-        engine.patches = Patches::new(&network.patches);
         Ok(Self {
             scope_builder: ScopeBuilder::new(network, material, templates, Masking::ForRendering),
-            engine,
+            engine: Engine::new(templates)?,
+            patches: Patches::new(&network.patches),
+            salt: material.public().salt(),
         })
     }
 
@@ -78,7 +83,7 @@ impl<'a> Renderer<'a> {
     /// namespaces for patched pods, and reports unused patches and duplicate objects.
     pub fn finish(&self, objects: &mut [Object], problems: &mut Problems) {
         patches::relax_pod_security(self.scope_builder.network, objects);
-        self.engine.patches.warn_of_unmatched(problems);
+        self.patches.warn_of_unmatched(problems);
         check_unique(objects, problems);
     }
 
@@ -118,14 +123,67 @@ impl<'a> Renderer<'a> {
 
     /// Renders the templates of one scope. Reports template errors, and keys outside of Secrets.
     pub fn render_scope(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
-        let objects = self.engine.render(scope, problems);
-        problems.extend(
-            objects
-                .iter()
-                .filter_map(|object| misplaced_key_problem(object, scope)),
-        );
+        let variables = scope.variables.clone().into();
+        let mut objects = Vec::new();
+        for template in self.engine.templates.for_scope(scope.kind) {
+            match self.engine.render_documents(template, scope, &variables) {
+                Ok(documents) => {
+                    for document in documents {
+                        objects.extend(self.complete(document, template, scope, problems));
+                    }
+                }
+                Err(problem) => problems.push(problem),
+            }
+        }
         objects
     }
+
+    /// Gives a rendered document its metadata and its patches. Reports it if it is not an object.
+    fn complete(
+        &self,
+        mut document: Value,
+        template: &Template,
+        scope: &Scope,
+        problems: &mut Problems,
+    ) -> Option<Object> {
+        let network = self.scope_builder.network;
+        metadata::add_namespace(&mut document, &scope.namespace);
+        let mut user_kind = None;
+        if ownership::is_user_object(&document, template, network) {
+            user_kind = ownership::adopt(&mut document, scope, network);
+        } else {
+            gitops::add_sync_annotations(&mut document, &template.name);
+        }
+        metadata::add_common_labels_and_annotations(&mut document, network);
+        if network.openshift {
+            openshift::remove_user_and_group_ids(&mut document);
+        }
+        let required_pod_security = self.patches.apply(&mut document, problems);
+        gitops::disable_flux_substitution(&mut document);
+
+        match Object::new(document, template, &scope.supplied_values, self.salt) {
+            Ok(object) => {
+                problems.extend(misplaced_key_problem(&object, scope));
+                Some(Object {
+                    user_kind,
+                    required_pod_security,
+                    ..object
+                })
+            }
+            Err(reason) => {
+                problems.push(not_an_object_problem(template, scope, &reason));
+                None
+            }
+        }
+    }
+}
+
+fn not_an_object_problem(template: &Template, scope: &Scope, reason: &str) -> Problem {
+    let message = format!(
+        "the output of the template `{}` for `{}` is not a Kubernetes object: {reason}",
+        template.name, scope.name
+    );
+    Problem::new(Code::NotAnObject, message).at(&template.place())
 }
 
 /// Finds a key outside of the data of a Secret: pasted into a setting or a template, or as a
@@ -187,6 +245,6 @@ fn duplicate_object_problem(object: &Manifest, earlier_object: &Manifest) -> Pro
 /// Compiles the user's templates without a network, to find syntax errors before keys are
 /// generated. Stops if `problems` has an error afterwards.
 pub fn check_templates(templates: &Templates, problems: &mut Problems) -> Result<(), Stop> {
-    Engine::new(templates, &[])?.check(problems);
+    Engine::new(templates)?.check(problems);
     problems.stop_on_errors()
 }

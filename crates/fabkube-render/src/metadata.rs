@@ -2,7 +2,7 @@
 //! Only the object's own `metadata` changes: selectors and claim templates are immutable, and a
 //! change to a pod template would restart the pods.
 
-use crate::Scope;
+use fabkube_network::Network;
 use fabkube_yaml::{Mapping, Value};
 
 /// Kubernetes' kinds without a namespace, besides those whose names begin with `Cluster`.
@@ -46,17 +46,18 @@ pub(crate) fn add_namespace(object: &mut Value, namespace: &str) {
 }
 
 /// Adds `commonLabels` and `commonAnnotations` to an object. The object's own entries win.
-pub(crate) fn add_common_labels_and_annotations(object: &mut Value, scope: &Scope) {
-    for (field, variable) in [
-        ("labels", "common_labels"),
-        ("annotations", "common_annotations"),
-    ] {
-        let entries = scope.network_setting(variable);
-        for key in entries.try_iter().into_iter().flatten() {
-            let text = entries.get_item(&key).unwrap_or_default();
-            insert_if_absent(object, field, &key.to_string(), &text.to_string());
-        }
+pub(crate) fn add_common_labels_and_annotations(object: &mut Value, network: &Network) {
+    for (key, text) in &network.common_labels {
+        label(object, key, text);
     }
+    for (key, text) in &network.common_annotations {
+        annotate(object, key, text);
+    }
+}
+
+/// Adds a label, unless the object has it.
+pub(crate) fn label(object: &mut Value, key: &str, text: &str) {
+    insert_if_absent(object, "labels", key, text);
 }
 
 /// Adds an annotation, unless the object has it.

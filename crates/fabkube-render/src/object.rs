@@ -17,6 +17,8 @@ pub struct Object {
     pub checksum: String,
     /// Whether only Jobs and flows need the object. `apply` does their work, and leaves it out.
     pub is_for_jobs: bool,
+    /// `API_VERSION/KIND`, if the user has added this object to the network.
+    pub user_kind: Option<String>,
     /// The data that was taken out of a Secret. Empty for other kinds.
     pub(crate) secret_data: SecretData,
     /// The keys of a ConfigMap whose values fabkube has supplied, such as the files of a Job.
@@ -72,6 +74,7 @@ impl Object {
             checksum: checksum(&manifest),
             manifest,
             is_for_jobs: false,
+            user_kind: None,
             secret_data,
             supplied_files,
             omitted_when_redacted,

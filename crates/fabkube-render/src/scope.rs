@@ -104,13 +104,3 @@ pub struct Scope {
     /// The public values and secret placeholders in the variables.
     pub(crate) supplied_values: SuppliedValues,
 }
-
-impl Scope {
-    /// The field `name` of the scope's variable `network`; undefined if there is no such field.
-    pub(crate) fn network_setting(&self, name: &str) -> Variable {
-        self.variables
-            .get("network")
-            .and_then(|network| network.get_attr(name).ok())
-            .unwrap_or_default()
-    }
-}

@@ -55,6 +55,11 @@ impl Template {
         Place::cli_option(&self.origin.to_string())
     }
 
+    /// Whether this is a built-in template, or the user's replacement of one.
+    pub(crate) fn has_built_in_name(&self) -> bool {
+        EMBEDDED_TEMPLATES.contains(&self.name)
+    }
+
     /// Whether the file name begins with `_`. Such a partial renders no object of its own.
     pub fn is_partial(&self) -> bool {
         is_partial(&self.name)

@@ -1,6 +1,6 @@
 //! The user's own objects in `templates/`.
 
-use crate::support::Project;
+use crate::support::{Project, read, root, unlines};
 
 const OWN: &str = "render --deny-warnings -s */mine";
 
@@ -87,4 +87,76 @@ fn a_pull_request_cannot_print_a_plain_manifest_that_git_ignores() {
         project.write("templates/network/copy.yaml.j2", text);
         assert_contains!(project.refusal("render --secrets redact"), "FK0501");
     }
+}
+
+const OWNER_LABEL: &str = "app.kubernetes.io/managed-by: fabkube";
+const KEEP_ANNOTATION: &str = "helm.sh/resource-policy";
+
+#[test]
+fn an_own_object_belongs_to_the_network_and_may_be_pruned() {
+    let project = Project::sample_with_stores();
+    let labelled = object("Tenant", &format!(", labels: {{{OWNER_LABEL}}}"));
+    let objects = [
+        object("Deployment", "") + "spec: {template: {metadata: {}}}\n",
+        labelled,
+    ];
+    project.write("templates/mine.yaml", &objects.join("---\n"));
+    let rendered = project.stdout(OWN);
+    assert_count!(rendered, OWNER_LABEL, 2);
+    assert_lacks!(rendered, KEEP_ANNOTATION);
+
+    project.ok("render");
+    project.remove("templates");
+    project.ok("render");
+    assert_contains!(project.read("fabkube.lock"), "v1/Tenant");
+}
+
+#[test]
+fn objects_with_data_or_another_owner_get_no_labels() {
+    let project = Project::sample_with_stores();
+    let objects = [
+        object("PersistentVolumeClaim", ""),
+        object("Namespace", ""),
+        object("Secret", ""),
+        object("ExternalSecret", ""),
+        object("Pod", ""),
+        object("ClusterRole", ""),
+        object("ConfigMap", ", namespace: other"),
+        object("Service", ", labels: {app.kubernetes.io/part-of: shop}"),
+    ];
+    project.write("templates/mine.yaml", &objects.join("---\n"));
+    let rendered = project.stdout(OWN);
+    assert_lacks!(rendered, OWNER_LABEL);
+    assert_count!(rendered, KEEP_ANNOTATION, 3);
+}
+
+#[test]
+fn templates_have_each_variable_that_the_guide_promises() {
+    let guide = read(&root().join("docs/guides/templates.md"));
+    let (_, table) = guide.split_once("| in folder |").unwrap();
+    let names = |cell: &str| cell.replace(['`', ','], "");
+    let project = Project::sample_with_stores();
+    for (number, row) in table
+        .lines()
+        .skip(2)
+        .take_while(|row| !row.is_empty())
+        .enumerate()
+    {
+        let cells: Vec<_> = row.split('|').collect();
+        let folders = names(cells[1])
+            .replace("all", "network/ org/")
+            .replace("peer/", "peer/ orderer/");
+        for folder in folders.split_whitespace() {
+            let variables = names(cells[2]).replace("peer.", &folder.replace('/', "."));
+            let comments = variables
+                .split_whitespace()
+                .map(|name| format!("# {{{{ {name} }}}}"));
+            project.write(
+                &format!("templates/{folder}{number}.yaml.j2"),
+                &unlines(comments),
+            );
+        }
+    }
+    assert!(project.tree("templates").len() > 10);
+    project.ok("render --deny-warnings");
 }

@@ -1,6 +1,7 @@
 //! Tests that try every setting in the schema of values.yaml, so that they cover new settings too.
 //! `modes.yaml` lists the networks on which they do so.
 
+mod captured;
 mod effects;
 mod junk;
 
@@ -133,7 +134,12 @@ fn read_data<T: DeserializeOwned>(name: &str) -> T {
 
 /// Writes `values` to [`TRIED_FILE`], one key per line, and returns the project that reads them.
 fn with_values(folder: &Project, values: &Value) -> fabkube_project::Project {
-    folder.write(TRIED_FILE, &format!("{values:#}"));
+    let mut yaml = format!("{values:#}");
+    // JSON can have these characters as they are, but YAML cannot.
+    for c in ['\u{7f}', '\u{85}', '\u{2028}'] {
+        yaml = yaml.replace(c, &format!("\\u{:04x}", u32::from(c)));
+    }
+    folder.write(TRIED_FILE, &yaml);
     let mut project = fabkube_project::Project::in_dir(folder.path());
     project.extra_values_files = vec![folder.join(TRIED_FILE)];
     project

@@ -117,7 +117,7 @@ impl NetworkClient {
         // Skip other companies' namespaces, where this project has only redirecting Services.
         let mut ownable_namespaces = scope.project_namespaces();
         ownable_namespaces.retain(|namespace| self.project.can_own_namespace(desired, namespace));
-        self.add_claims(&ownable_namespaces, inventory, &mut teardown)
+        self.add_claims(&ownable_namespaces, &observed, &mut teardown)
             .await?;
 
         teardown.namespaces = self.used_namespaces(&teardown, inventory);
@@ -151,17 +151,19 @@ impl NetworkClient {
     async fn add_claims(
         &self,
         namespaces: &BTreeSet<&str>,
-        inventory: &Inventory,
+        observed: &Observed,
         teardown: &mut Teardown,
     ) -> Result<(), Error> {
         let workloads: BTreeSet<_> = teardown
             .objects
             .iter()
-            .filter(|object| object.is_workload())
+            // A user's workloads are not observed, so their claims stay.
+            .filter(|object| object.is_workload() && observed.workloads.contains_key(&object.key))
             .map(|object| &object.key)
             .chain(self.desired.workloads.iter().map(|workload| &workload.key))
             .collect();
-        let recorded_nodes: BTreeSet<_> = inventory
+        let recorded_nodes: BTreeSet<_> = observed
+            .inventory
             .records
             .values()
             .flat_map(|record| &record.nodes)

@@ -10,6 +10,7 @@ mod cluster_driver;
 mod execute;
 mod journal;
 mod ledger;
+mod leftovers;
 mod metrics;
 mod node_failure;
 pub mod observe;

@@ -69,6 +69,14 @@ pub fn locked_namespaces(
     Ok(lock.namespaces().map(str::to_owned).collect())
 }
 
+/// The [`Lock::user_kinds`] of a project, for commands that render nothing.
+pub fn locked_user_kinds(
+    project: &Project,
+    problems: &mut Problems,
+) -> Result<BTreeSet<String>, Stop> {
+    Ok(load(project, problems)?.user_kinds)
+}
+
 /// Warns about each org whose CA replacement is unfinished in the lock file. Only `plan` and
 /// `apply` can see whether the cluster is in the same stage.
 pub(crate) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {

@@ -42,6 +42,10 @@ pub struct Lock {
     /// folder.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub files: BTreeSet<String>,
+    /// The kinds of all objects that the user's templates have ever added, as `API_VERSION/KIND`.
+    /// `apply` and `destroy` look for leftovers of these kinds, but only to name them.
+    #[serde(rename = "ownKinds", skip_serializing_if = "BTreeSet::is_empty")]
+    pub user_kinds: BTreeSet<String>,
     /// The key fingerprints of each org, by its folder in `crypto-config`:
     /// `peerOrganizations/org1.example.com`.
     pub orgs: BTreeMap<String, OrgLock>,

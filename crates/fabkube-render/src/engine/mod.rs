@@ -7,8 +7,7 @@ mod helm;
 mod tests;
 
 use crate::filters::{self, canonical, is_none, overlaid, properties, script_lookup};
-use crate::patches::Patches;
-use crate::{Object, Scope, Template, Templates, gitops, metadata, openshift};
+use crate::{Scope, Template, Templates};
 use expressions::{Rendering, write_value};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, Problems, SourceText, Stop, advice, command};
@@ -22,16 +21,12 @@ use std::ops::Range;
 /// Renders the templates of scopes.
 pub(crate) struct Engine<'a> {
     environment: Environment<'static>,
-    templates: &'a Templates,
-    /// The salt for the digests that replace private values in redacted Secrets.
-    salt: &'a [u8],
-    /// The user's patches for rendered objects. Empty until `Renderer::new` sets them.
-    pub patches: Patches<'a>,
+    pub templates: &'a Templates,
 }
 
 impl<'a> Engine<'a> {
-    /// Creates an engine without patches. Each template is compiled when it is first used.
-    pub(crate) fn new(templates: &'a Templates, salt: &'a [u8]) -> Result<Self, Stop> {
+    /// Creates an engine. Each template is compiled when it is first used.
+    pub(crate) fn new(templates: &'a Templates) -> Result<Self, Stop> {
         let mut environment = Environment::new();
         let syntax = SyntaxConfig::builder()
             .trim_blocks(true)
@@ -79,8 +74,6 @@ impl<'a> Engine<'a> {
         Ok(Self {
             environment,
             templates,
-            salt,
-            patches: Patches::default(),
         })
     }
 
@@ -97,56 +90,8 @@ impl<'a> Engine<'a> {
         }
     }
 
-    /// Renders all templates of a scope into objects. A template that fails is reported and
-    /// skipped.
-    pub(crate) fn render(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
-        let variables = Value::from(scope.variables.clone());
-        let mut objects = Vec::new();
-        for template in self.templates.for_scope(scope.kind) {
-            objects.extend(self.render_objects(template, scope, &variables, problems));
-        }
-
-        objects
-    }
-
-    /// The objects that a template renders in a scope. Empty if the output is empty.
-    fn render_objects(
-        &self,
-        template: &Template,
-        scope: &Scope,
-        variables: &Value,
-        problems: &mut Problems,
-    ) -> Vec<Object> {
-        let documents = match self.render_documents(template, scope, variables) {
-            Ok(documents) => documents,
-            Err(problem) => {
-                problems.push(problem);
-                return Vec::new();
-            }
-        };
-
-        let mut objects = Vec::new();
-        for mut document in documents {
-            metadata::add_namespace(&mut document, &scope.namespace);
-            gitops::add_sync_annotations(&mut document, &template.name);
-            metadata::add_common_labels_and_annotations(&mut document, scope);
-            if scope.network_setting("openshift").is_true() {
-                openshift::remove_user_and_group_ids(&mut document);
-            }
-            let required_pod_security = self.patches.apply(&mut document, problems);
-            gitops::disable_flux_substitution(&mut document);
-            match Object::new(document, template, &scope.supplied_values, self.salt) {
-                Ok(object) => objects.push(Object {
-                    required_pod_security,
-                    ..object
-                }),
-                Err(reason) => problems.push(not_an_object_problem(template, scope, &reason)),
-            }
-        }
-        objects
-    }
-
-    fn render_documents(
+    /// The documents that a template renders with the `variables` of a scope, without empty ones.
+    pub(crate) fn render_documents(
         &self,
         template: &Template,
         scope: &Scope,
@@ -187,14 +132,6 @@ fn line_at(text: &str, line: u32) -> &str {
         .nth(line.saturating_sub(1) as usize)
         .unwrap_or_default()
         .trim()
-}
-
-fn not_an_object_problem(template: &Template, scope: &Scope, reason: &str) -> Problem {
-    let message = format!(
-        "the output of the template `{}` for `{}` is not a Kubernetes object: {reason}",
-        template.name, scope.name
-    );
-    Problem::new(Code::NotAnObject, message).at(&template.place())
 }
 
 /// Reports an error at its line, which may be in an included template.

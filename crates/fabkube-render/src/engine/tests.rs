@@ -28,25 +28,24 @@ fn peer(value: serde_json::Value) -> Scope {
 fn rendered(text: &str, value: &str) -> Result<Vec<Manifest>, String> {
     let templates = with_own(text);
     let mut problems = Problems::new();
-    let first = |problems: &Problems| {
-        let problem = problems.iter().next().unwrap();
+    let describe = |problem: &Problem| {
         let line = problem.places[0].line().unwrap_or_default();
         format!("{} {line} {}", problem.code, problem.message)
     };
-    let engine = Engine::new(&templates, &[]).unwrap();
+    let engine = Engine::new(&templates).unwrap();
     engine.check(&mut problems);
-    if !problems.is_empty() {
-        return Err(first(&problems));
+    if let Some(problem) = problems.iter().next() {
+        return Err(describe(problem));
     }
     let scope = peer(json!({ "name": value, "list": ["a", null], "none": null }));
     let template = templates.get("peer/own.yaml.j2").unwrap();
     let variables = Value::from(scope.variables.clone());
-    let objects = engine.render_objects(template, &scope, &variables, &mut problems);
-    if problems.is_empty() {
-        Ok(objects.into_iter().map(|object| object.manifest).collect())
-    } else {
-        Err(first(&problems))
-    }
+    engine
+        .render_documents(template, &scope, &variables)
+        .map_err(|problem| describe(&problem))?
+        .iter()
+        .map(|document| Manifest::new(document, template.name.clone(), template.place()))
+        .collect()
 }
 
 #[track_caller]
@@ -262,8 +261,6 @@ fn a_template_can_render_no_object_or_several() {
     );
     let two = format!("{OBJECT}---\n{}", OBJECT.replace("name: x", "name: y"));
     assert_eq!(rendered(&two, "n").unwrap().len(), 2);
-    assert_fails("kind: ConfigMap\n", "FK0503");
-    assert_fails("- a\n", "FK0503");
     assert_fails("a: [\n", "FK0502");
 }
 

@@ -75,6 +75,9 @@ impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
+        let user_kinds = project_args.run_without_warnings(|problems| {
+            fabkube_pipeline::locked_user_kinds(&project_args.project(), problems)
+        })?;
         self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
@@ -85,7 +88,10 @@ impl Args {
                     cluster,
                 );
                 report::line(live.heading());
-                self.destroy(&live, project_args).await
+                self.destroy(&live, project_args).await?;
+                let leftovers = live.leftover_warnings(&user_kinds, &[]).await;
+                project_args.reporter.print_problems(&leftovers);
+                Ok(())
             })
     }
 

@@ -397,15 +397,20 @@ pub fn network_wide_labels(network: &str, name: &str, component: &str) -> Labels
     labels(network, name, component, None)
 }
 
-/// The labels of everything that belongs to the network.
-pub fn labels(network: &str, app_name: &str, component: &str, org: Option<&str>) -> Labels {
-    let mut labels = labels_from([
-        ("app.kubernetes.io/name", app_name),
+/// The labels by which fabkube finds the objects of a network.
+pub fn owner_labels(network: &str) -> Labels {
+    labels_from([
         ("app.kubernetes.io/instance", network),
-        ("app.kubernetes.io/component", component),
         ("app.kubernetes.io/part-of", network),
         ("app.kubernetes.io/managed-by", "fabkube"),
-    ]);
+    ])
+}
+
+/// The labels of all built-in objects of a network.
+pub fn labels(network: &str, app_name: &str, component: &str, org: Option<&str>) -> Labels {
+    let mut labels = owner_labels(network);
+    labels.insert("app.kubernetes.io/name".to_owned(), app_name.to_owned());
+    labels.insert(COMPONENT_LABEL.to_owned(), component.to_owned());
     if let Some(org) = org {
         labels.insert("org".to_owned(), org.to_owned());
     }

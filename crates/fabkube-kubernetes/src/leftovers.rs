@@ -1,0 +1,108 @@
+//! Finds the user's objects of kinds that fabkube never deletes, because they can hold data.
+
+use crate::labels::{any_network_selector, array_items, label_value, name_of};
+use crate::manifests::{PRUNED_KINDS, api_path};
+use crate::{Cluster, Error, tools};
+use fabkube_network::names;
+use fabkube_pipeline::desired::ObjectKey;
+use kube::api::ListParams;
+use kube::core::Request;
+use serde_json::Value;
+
+/// An object of a network that only the user deletes.
+pub struct UnprunedObject {
+    pub object: ObjectKey,
+    /// The name of its kind for kubectl, such as `certificates.cert-manager.io`.
+    pub resource: String,
+}
+
+impl Cluster {
+    /// The objects of one `API_VERSION/KIND` in a namespace that were rendered for a network. Empty
+    /// if fabkube deletes that kind. Fails with `NotFound` if the cluster lacks that API version.
+    pub async fn unpruned_objects(
+        &self,
+        network: &str,
+        namespace: &str,
+        versioned_kind: &str,
+    ) -> Result<Vec<UnprunedObject>, Error> {
+        let Some((api_version, kind)) = parse_unpruned_kind(versioned_kind) else {
+            return Ok(Vec::new());
+        };
+        let api = api_path(api_version);
+        let discovery: Value = self
+            .send(Request::new(&api).list(&ListParams::default()))
+            .await?;
+        let Some(plural) = array_items(&discovery["resources"])
+            .filter(|resource| resource["kind"] == kind)
+            .filter_map(|resource| resource["name"].as_str())
+            .find(|name| !name.contains('/'))
+        else {
+            return Ok(Vec::new());
+        };
+
+        let path = format!("{api}/namespaces/{namespace}/{plural}");
+        let list_params = ListParams::default().labels(&any_network_selector());
+        let items: Vec<Value> = self.list(path, &list_params).await?;
+        Ok(items
+            .iter()
+            .filter(|item| is_user_object(item, network))
+            .map(|item| UnprunedObject {
+                object: ObjectKey::new(kind, namespace, name_of(item)),
+                resource: match group(api_version) {
+                    Some(group) => format!("{plural}.{group}"),
+                    None => plural.to_owned(),
+                },
+            })
+            .collect())
+    }
+}
+
+fn group(api_version: &str) -> Option<&str> {
+    api_version.split_once('/').map(|(group, _)| group)
+}
+
+/// Splits `API_VERSION/KIND`; `None` if fabkube deletes that kind, or if the text could lead to
+/// another path of the API. A pull request can edit the lock file that it comes from.
+fn parse_unpruned_kind(text: &str) -> Option<(&str, &str)> {
+    let (api_version, kind) = text.rsplit_once('/')?;
+    let is_name = |part: &str| {
+        part.starts_with(|c: char| c.is_ascii_alphanumeric())
+            && part
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || ".-".contains(c))
+    };
+    let is_pruned = PRUNED_KINDS
+        .iter()
+        .any(|(name, version)| *name == kind && group(version) == group(api_version));
+    (api_version.splitn(2, '/').all(is_name) && !is_pruned).then_some((api_version, kind))
+}
+
+/// Whether an object comes from a user's template. Controllers copy labels to what they derive,
+/// such as Endpoints, but those objects have an owner or lack the checksum.
+fn is_user_object(live: &Value, network: &str) -> bool {
+    tools::is_deletable(live, network)
+        && tools::manifest_checksum(live).is_some()
+        && !tools::is_manual_copy(live)
+        && label_value(live, names::COMPONENT_LABEL) != names::FLOW
+        && live["metadata"]["ownerReferences"].is_null()
+        && live["metadata"]["deletionTimestamp"].is_null()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pruned_kinds_and_other_paths_are_not_searched() {
+        for text in [
+            "v1/Service",
+            "v1/namespaces/a/Pod",
+            "../v1/Pod",
+            "v1?watch=1/Pod",
+            "Pod",
+        ] {
+            assert_eq!(parse_unpruned_kind(text), None, "{text}");
+        }
+        assert!(parse_unpruned_kind("serving.knative.dev/v1/Service").is_some());
+    }
+}
