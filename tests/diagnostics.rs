@@ -48,6 +48,9 @@ const ELSEWHERE: &[(Code, &str)] = &[
         Code::ExpiresSoon,
         "needs a certificate that is about to expire",
     ),
+    (Code::HarmfulEdit, "needs an earlier render"),
+    (Code::OrgKeepsName, "needs an earlier render"),
+    (Code::KeptBlockMissing, "needs a replaced draft"),
     (Code::DraftReplaced, "needs a rendered draft"),
     (Code::ExportOfReplacedDraft, "needs a replaced draft"),
     (

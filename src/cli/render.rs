@@ -262,6 +262,10 @@ impl Args {
         }
 
         if self.is_preview() {
+            // A block reaches nodes only through the Job.
+            if !objects.iter().any(Manifest::belongs_to_job) {
+                stores.keep_old_drafts();
+            }
             stores.treat_as_preview();
         }
         stores.save(problems)
@@ -332,11 +336,11 @@ impl Args {
                 report_inferred_version(&network);
             }
             // A preview records no edits, and so leaves their notes to the next render.
-            problems.extend(
-                edit_notes
-                    .into_iter()
-                    .filter(|note| !self.is_preview() || note.code == Code::DraftReplaced),
-            );
+            problems.extend(edit_notes.into_iter().filter(|note| {
+                !self.is_preview()
+                    || (note.code == Code::DraftReplaced
+                        && !saved.additions.replaced_blocks.is_empty())
+            }));
             next_steps.extend(fabkube_pipeline::commit_advice(project, &saved, problems)?);
         }
 
@@ -446,8 +450,8 @@ impl Args {
     }
 }
 
-/// Adds the warnings about genesis blocks to `problems`. Returns the notes about the user's edits,
-/// which are only true once the build is saved.
+/// Adds the problems of genesis blocks that need action to `problems`. Returns the other notes about
+/// the user's edits, which are only true once the build is saved.
 fn report_block_warnings(build: &Build, problems: &mut Problems) -> Vec<Problem> {
     let block_problems = build.block_problems();
     // The note about removals asks for `apply`, which the Job or one of these problems also does.
@@ -456,7 +460,7 @@ fn report_block_warnings(build: &Build, problems: &mut Problems) -> Vec<Problem>
     }
     let (notes, warnings): (Vec<_>, Vec<_>) = block_problems
         .into_iter()
-        .partition(|problem| problem.severity == Severity::Note);
+        .partition(|problem| !needs_action(problem));
     problems.extend(warnings);
     notes
 }
@@ -468,6 +472,8 @@ fn needs_action(problem: &Problem) -> bool {
             problem.code,
             Code::CertificateLacksSan
                 | Code::CouchDbWithoutClass
+                | Code::HarmfulEdit
+                | Code::OrgKeepsName
                 | Code::OrphanedKeys
                 | Code::LargeObject
                 | Code::KeysEndWithJob

@@ -63,7 +63,22 @@ of $newer since: get the newest files, or undo the \`git revert\`, and run \`fab
   [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
   [[ -n $edits ]] || return 0
   is_recorded || has channel.is_followed || stop_for_genesis_block "$edits"
-  refuse "your files change $edits, which this Job cannot do"
+  stop "your files change $edits, which this Job cannot do: $(remedy_for_edits)"
+}
+
+# Prints how a running network can get the edits that this Job refuses.
+remedy_for_edits() {
+  local doubts
+  doubts=$(for_each_channel print_doubt)
+  if [[ $doubts == *true* ]]; then
+    echo "check with \`fabkube plan\` whether an update can make this edit, or else undo it"
+  else
+    echo "run \`fabkube apply\`"
+  fi
+}
+
+print_doubt() {
+  fetch_record | get 'channel | is_doubtful($found[0] // first_record)' --slurpfile found /dev/stdin
 }
 
 # Stops for edits that a new channel would need. Usage: stop_for_genesis_block EDITS
@@ -74,7 +89,7 @@ stop_for_genesis_block() {
     remedy="run \`fabkube destroy --delete-volumes\`, and $remedy"
   fi
   stop "your files change $1 since the genesis block, which this Job cannot do: if the network has \
-never run, $remedy; otherwise, run \`fabkube apply\`"
+never run, $remedy; otherwise, $(remedy_for_edits)"
 }
 
 # Refreshes this Job's copy of the record, and stops if others have deployed different files. They can

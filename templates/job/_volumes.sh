@@ -26,8 +26,8 @@ check_owner() {
     stop_for_other_network "the volume $foreign has the ledgers"
   fi
   [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if replacedBlocks in \
-fabkube.lock lists it, commit your files, run \`cp $copy channel-artifacts/\` in the folder of fabkube.lock, and \
-deploy again; to change the running network, run \`fabkube apply\` with the newest files; $start_again"
+fabkube.lock lists it, undo the edit, commit your files, run \`cp $copy channel-artifacts/\` in the folder of \
+fabkube.lock, and deploy again; to change the running network, get the newest files, and $(remedy_for_edits); $start_again"
   [[ -z $doubtful ]] || stop "the volume $doubtful has other genesis blocks than your files, maybe of another \
 network (FK0920): run \`fabkube apply\`, which compares the ledgers; $start_again"
 }

@@ -9,12 +9,12 @@ while :; do
   missing=
   {
     cat /etc/hosts
-    while read -r host service; do
+    while read -r host service former; do
       if answer=$(getent hosts "$service"); then
         echo "$answer" | { read -r address _; echo "$address $host"; }
       else
-        # If DNS is down, keep the old address.
-        grep -s " $host\$" hosts || missing="$missing $host"
+        # If DNS is down, keep the old address. The Service of a former orderer may be gone.
+        grep -s " $host\$" hosts || [ "$former" ] || missing="$missing $host"
       fi
     done </names/names
   } >new

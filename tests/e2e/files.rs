@@ -34,6 +34,8 @@ pub struct Files {
     /// The entry of `assets` in network.yaml.
     pub chaincode: Value,
     pub values: Value,
+    /// Texts to replace in the written files, for edits that have no field here.
+    pub replacements: Vec<(&'static str, &'static str)>,
 }
 
 impl Default for Files {
@@ -59,6 +61,7 @@ impl Default for Files {
                 "channels": [{"name": "trade"}], "collections": [],
             }),
             values: json!({"peer": {"stateDatabase": "leveldb"}}),
+            replacements: Vec::new(),
         }
     }
 }
@@ -115,7 +118,11 @@ impl Files {
             ("crypto-config.yaml", self.crypto_config()),
             ("configtx.yaml", json!({"Profiles": profiles})),
         ] {
-            std::fs::write(folder.join(file), serde_yaml::to_string(&content).unwrap()).unwrap();
+            let mut text = serde_yaml::to_string(&content).unwrap();
+            for (old, new) in &self.replacements {
+                text = text.replace(old, new);
+            }
+            std::fs::write(folder.join(file), text).unwrap();
         }
     }
 

@@ -45,6 +45,7 @@ mod operations;
 mod own_objects;
 mod pages;
 mod partner;
+mod refused;
 mod scenarios;
 mod seeds;
 mod sequences;
@@ -112,6 +113,9 @@ fn main() -> ExitCode {
         trial(pages::traefik::long_transaction_through_tls_routes),
         trial(pages::upgrade::long_from_solo_to_bft),
         trial(partner::joins_and_signs),
+        trial(refused::long_apply_finishes_edits_of_orderers),
+        trial(refused::long_edits_with_domains_and_policies),
+        trial(refused::long_edits_with_services),
         trial(scenarios::long_bft),
         trial(scenarios::long_fabric_3_1),
         trial(scenarios::long_from_each_way_to_each_other),

@@ -56,7 +56,9 @@ pub use stored::genesis::{
     without_peer_metadata,
 };
 pub use stored::history::{StoredChannels, read_stored_channels, stored_system_channel};
-pub use stored::kept::{KeptBlock, kept_blocks, replace_genesis_block};
+pub use stored::kept::{
+    KeptBlock, kept_blocks, replace_genesis_block, warn_of_missing_kept_blocks,
+};
 pub use stored::migration::{check_migration, migration_count};
 pub use stored::overrides::OrdererHistory;
 pub use stored::ownership::SAME_MSP_ID_HELP;
@@ -73,4 +75,4 @@ pub use update::proposal::{ProposalState, Review};
 pub use update::setting_key::{SettingKey, SettingPart};
 pub use update::settings::{ChannelSettings, Comparison, Setting, SettingHazard};
 pub use update::signing::SignableUpdate;
-pub use update::start::ChannelStart;
+pub use update::start::{ChannelStart, RenamedOrg};

@@ -22,7 +22,7 @@ pub async fn plan(
     user: &impl UserInterface,
 ) -> Result<Plan, Error> {
     target.adopt_cluster_ca_stages().await?;
-    target.take_back_running_blocks().await?;
+    target.take_back_running_blocks(user).await?;
     for proposal in received_proposals {
         let observed = target.observe_own_network().await?;
         let handler = ProposalHandler::new(&target.live, &target.apply_inputs, &observed);
@@ -73,7 +73,7 @@ struct ApplyRun<'a, U> {
 impl<U: UserInterface> ApplyRun<'_, U> {
     async fn run(&mut self, received_proposals: Vec<SignableUpdate>) -> Result<(), Error> {
         self.target.adopt_cluster_ca_stages().await?;
-        self.target.take_back_running_blocks().await?;
+        self.target.take_back_running_blocks(self.user).await?;
         self.target.suggest_pinning_kube_context(self.user).await;
         for proposal in received_proposals {
             self.review_and_sign(proposal).await?;

@@ -2,7 +2,8 @@
 
 use crate::controller::NetworkClient;
 use crate::{
-    DeployOptions, DeployTarget, Error, discarding_warnings, prepare, prepare_despite_faults,
+    DeployOptions, DeployTarget, Error, Message, UserInterface, discarding_warnings, prepare,
+    prepare_despite_faults,
 };
 use fabkube_channel::KeptBlock;
 use fabkube_diagnostics::{Code, Problem, command};
@@ -41,10 +42,19 @@ impl DeployTarget {
 
     /// Like [`Self::adopt_running_blocks`], for a run that saves and deploys the result. Fails if
     /// the files have errors with these blocks, or if the project must not change.
-    pub(crate) async fn take_back_running_blocks(&mut self) -> Result<(), Error> {
+    pub(crate) async fn take_back_running_blocks(
+        &mut self,
+        user: &impl UserInterface,
+    ) -> Result<(), Error> {
         if let Some(options) = self.options_with_running_blocks().await? {
             check_blocks_can_be_saved(&options)?;
-            let prepared = discarding_warnings(|problems| prepare(options, problems))?;
+            let prepared = discarding_warnings(|problems| {
+                let prepared = prepare(options, problems)?;
+                // The draft had the new names, so these notes were not shown yet.
+                problems.retain(|problem| problem.code == Code::OrgKeepsName);
+                user.show(Message::Warnings(problems));
+                Ok(prepared)
+            })?;
             *self = Self::new(prepared, self.live.cluster.clone());
         }
         Ok(())

@@ -406,6 +406,9 @@ codes! {
     FK1119 Note UnusedGenesisBlock
     FK1120 Warning RemovedOrgIsMember
     FK1121 Warning LeftoverObject
+    FK1122 Note HarmfulEdit
+    FK1123 Note OrgKeepsName
+    FK1124 Warning KeptBlockMissing
 }
 
 impl fmt::Display for Code {

@@ -20,6 +20,7 @@ mod external_node;
 mod external_secrets;
 mod fabric;
 mod fabric_ca;
+mod former_hosts;
 mod forward;
 mod host_port;
 mod ids;
@@ -97,6 +98,7 @@ pub(crate) use monitoring::{Monitoring, OrgMonitoring};
 pub(crate) use network_policy::{AllowedClients, Ingress, NetworkPolicy, PodSource};
 pub use node::{Node, Paths, Role};
 pub(crate) use node::{NodeSecrets, Probe, Probes};
+pub use node_changes::{PreviousNode, previous_nodes};
 pub(crate) use operations::{MetricsConfig, OperationsPort, OperationsTls};
 pub(crate) use org::{
     AdminSecrets, CertificateAuthority, DisruptionBudget, OrgSecrets, SharedService, Subject,

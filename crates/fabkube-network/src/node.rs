@@ -115,7 +115,7 @@ embeds!(Node, workload: Workload);
 
 impl Node {
     /// Whether `host` is the node's external host, and not also its host inside the cluster.
-    pub(crate) fn is_external_host(&self, host: &str) -> bool {
+    pub fn is_external_host(&self, host: &str) -> bool {
         let external_host = self
             .exposure
             .as_ref()

@@ -13,16 +13,28 @@ fn namespaced_name(node: &Node) -> NamespacedName<'_> {
 }
 
 /// A node that was rendered before.
-struct PreviousNode<'l> {
-    namespace: &'l str,
+pub struct PreviousNode<'l> {
+    pub namespace: &'l str,
     /// The org's name in the names of its objects.
     org_name: &'l str,
-    deployed_org: &'l DeployedOrg,
-    common_name: &'l str,
-    name: String,
+    pub deployed_org: &'l DeployedOrg,
+    pub common_name: &'l str,
+    /// The name of its StatefulSet and its Service.
+    pub name: String,
 }
 
 impl PreviousNode<'_> {
+    pub fn is_orderer(&self) -> bool {
+        self.deployed_org
+            .org_dir
+            .starts_with("ordererOrganizations/")
+    }
+
+    /// Whether a node has the Service and the volumes of this one.
+    pub fn is_same_workload(&self, node: &Node) -> bool {
+        self.namespaced_name() == namespaced_name(node)
+    }
+
     fn namespaced_name(&self) -> NamespacedName<'_> {
         (self.namespace, &self.name)
     }
@@ -105,7 +117,7 @@ impl Network {
 }
 
 /// The nodes that were rendered before.
-fn previous_nodes(lock: &Lock) -> Vec<PreviousNode<'_>> {
+pub fn previous_nodes(lock: &Lock) -> Vec<PreviousNode<'_>> {
     let mut nodes = Vec::new();
     for (qualified_org_name, org) in &lock.deployed {
         let Some((namespace, org_name)) = qualified_org_name.split_once('/') else {

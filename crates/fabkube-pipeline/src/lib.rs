@@ -55,8 +55,5 @@ pub use load::load_network;
 pub use options::{BuildMode, BuildOptions, DraftPolicy};
 pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_gitignored_files};
-pub use save::lock_file::{
-    locked_genesis_fingerprints, locked_namespaces, locked_user_kinds, pin_blocks,
-    save_ca_rotations,
-};
+pub use save::lock_file::{load as load_lock, pin_blocks, save_ca_rotations};
 pub use save::{Additions, Saved, Stores};

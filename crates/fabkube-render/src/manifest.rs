@@ -21,7 +21,7 @@ pub struct Manifest {
 
 impl Manifest {
     /// Whether the object comes from a template in `job/`: a Job, or one of its ConfigMaps.
-    pub(crate) fn belongs_to_job(&self) -> bool {
+    pub fn belongs_to_job(&self) -> bool {
         self.template.starts_with("job/")
     }
 

@@ -11,6 +11,7 @@ use fabkube_kubernetes::Cluster;
 use fabkube_network::Network;
 use fabkube_pipeline::commands::{self, CallerOptions};
 use fabkube_pipeline::desired::{Desired, ProjectFacts};
+use fabkube_project::lock::Lock;
 use fabric_client::Error;
 use std::rc::Rc;
 
@@ -41,11 +42,14 @@ pub(super) fn desired_network(
     network: &Network,
     wallets: &[Wallet],
 ) -> anyhow::Result<Desired> {
-    let project = project_args.project();
-    let genesis_blocks = project_args.run_without_warnings(|problems| {
-        fabkube_pipeline::locked_genesis_fingerprints(&project, problems)
-    })?;
+    let genesis_blocks = load_lock(project_args)?.genesis_fingerprints();
     Ok(Desired::new(network, wallets, genesis_blocks))
+}
+
+/// Reads the project's lock file, for commands that build nothing. Prints only errors.
+pub(super) fn load_lock(project_args: &ProjectArgs) -> anyhow::Result<Lock> {
+    let project = project_args.project();
+    project_args.run_without_warnings(|problems| fabkube_pipeline::load_lock(&project, problems))
 }
 
 impl ClusterArgs {

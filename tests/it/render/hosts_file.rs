@@ -21,9 +21,11 @@ fn hosts_file_lists_every_host_and_survives_a_dns_outage() {
         .replace("/names/names", &at("names"))
         .replace("cd /hosts", &format!("cd {}", pod.path().display()));
     pod.write("own", "127.0.0.1 localhost\n");
-    pod.write("names", names);
+    pod.write("names", &format!("{names}old.example.com gone. former\n"));
     let runs = |getent: &str| {
-        let script = format!("getent() {{ {getent}; }}\n{script}");
+        let script = format!(
+            "getent() {{ [ $2 != gone. ] && {getent}; }}; trap 'exit 1' USR1; sleep() {{ kill -USR1 $$; }}\n{script}"
+        );
         let status = Command::new("sh")
             .args(["-c", &script, "sh", "once"])
             .status();

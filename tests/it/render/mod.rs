@@ -35,6 +35,7 @@ mod pods;
 mod previews;
 mod quoting;
 mod redaction;
+mod refused;
 mod samples;
 pub mod scripts;
 mod second_render;

@@ -5,6 +5,7 @@ use crate::config::{addresses, block};
 use fabkube_network::{HostPort, check_channel_name};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::configuration::Capabilities;
 use sha2::{Digest, Sha256};
 use std::path::PathBuf;
 
@@ -42,6 +43,21 @@ pub struct BlockContent {
     pub(super) sequence: u64,
     /// The root group of the block's configuration: `/Channel`.
     pub(super) group: ConfigGroup,
+}
+
+impl BlockContent {
+    /// The addresses at which peers and consenters dial the orderers.
+    pub fn orderer_addresses(&self) -> Vec<HostPort> {
+        addresses::orderer_addresses(&self.group)
+    }
+
+    /// The names of the capabilities of the channel and of its sections, such as `V2_5`.
+    pub fn capabilities(&self) -> impl Iterator<Item = String> {
+        std::iter::once(&self.group)
+            .chain(self.group.groups.values())
+            .filter_map(|group| group.value::<Capabilities>("Capabilities"))
+            .flat_map(|value| value.capabilities.into_keys())
+    }
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.

@@ -95,9 +95,15 @@ impl StoredChannels {
         for (channel, genesis) in network.channels_with_block().zip(&self.genesis_per_channel) {
             let Some(genesis) = genesis else { continue };
             let hash = sha256(&genesis.bytes);
-            let is_expected = lock.channels.get_mut(&channel.name).is_some_and(|entry| {
-                entry.pending_hash.take().as_ref() == Some(&hash) || entry.block_hash == hash
-            });
+            let entry = lock.channels.entry(channel.name.clone()).or_default();
+            let pending_hash = entry.pending_hash.take();
+            let is_expected = pending_hash.as_ref() == Some(&hash) || entry.block_hash == hash;
+            // A killed run has listed its new block too, but may not have written it.
+            let is_pending = |replaced: &String| Some(replaced) == pending_hash.as_ref();
+            if let Some(index) = lock.replaced_blocks.iter().rposition(is_pending) {
+                lock.replaced_blocks.remove(index);
+            }
+
             lock.switch_block(&channel.name, &hash);
             if !is_expected {
                 lock.pin_blocks();

@@ -2,7 +2,7 @@
 //! a network has started with one of them.
 
 use super::genesis::{BlockContent, read_genesis_block, sha256, without_peer_metadata};
-use fabkube_diagnostics::Stop;
+use fabkube_diagnostics::{Code, Problems, Stop};
 use fabkube_fs::{Dir, FileMode};
 use fabkube_network::{Channel, Network};
 use fabkube_project::lock::Lock;
@@ -34,9 +34,7 @@ pub fn kept_blocks(network: &Network, store: &Store, lock: &Lock) -> Result<Vec<
         return Ok(blocks);
     }
 
-    let mut folders = store.list(Dir::itself())?;
-    folders.retain(|name| name.starts_with(FOLDER_PREFIX));
-    for folder in folders {
+    for folder in kept_folders(store)? {
         for channel in network.channels_with_block() {
             let file = Path::new(&folder).join(channel.artifact_file());
             if let Some(bytes) = store.read(&file)?.map(without_peer_metadata)
@@ -65,6 +63,55 @@ pub fn kept_blocks(network: &Network, store: &Store, lock: &Lock) -> Result<Vec<
     Ok(blocks)
 }
 
+fn kept_folders(store: &Store) -> Result<Vec<String>, Stop> {
+    let mut folders = store.list(Dir::itself())?;
+    folders.retain(|name| name.starts_with(FOLDER_PREFIX));
+    Ok(folders)
+}
+
+fn folder_for(fingerprint: &str) -> String {
+    let mut hash = fingerprint.replace("sha256:", "");
+    hash.retain(|c| c.is_ascii_hexdigit());
+    format!("{FOLDER_PREFIX}{hash:.12}")
+}
+
+/// Warns of each replaced block that the lock file lists and the store lacks, as after
+/// `git commit -a`.
+pub fn warn_of_missing_kept_blocks(
+    store: &Store,
+    lock: &Lock,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let mut missing = lock.kept_fingerprints();
+    for folder in kept_folders(store)? {
+        for name in store.list(Path::new(&folder)).unwrap_or_default() {
+            if let Ok(Some(bytes)) = store.read(&Path::new(&folder).join(name)) {
+                missing.remove(&sha256(&without_peer_metadata(bytes)));
+            }
+        }
+    }
+
+    for fingerprint in missing {
+        let folder = store.path(folder_for(&fingerprint).as_ref());
+        let message = format!(
+            "the replaced genesis block in `{}` is missing, but a network may run with it",
+            folder.display()
+        );
+        let help = format!(
+            "commit that folder on the computer that has it, or restore it from git (`fabkube explain FK1124`)\n\
+             if no network has started with it, remove `{}` from `replacedBlocks`",
+            fingerprint.escape_debug()
+        );
+        problems.report_at(
+            Code::KeptBlockMissing,
+            &fabkube_project::lock::place(),
+            message,
+            help,
+        );
+    }
+    Ok(())
+}
+
 /// Makes `bytes` the genesis block of a channel in the store and the lock file, and keeps the old
 /// block. Returns the full path of that copy; `None` if the store had no other block.
 pub fn replace_genesis_block(
@@ -90,8 +137,7 @@ pub fn replace_genesis_block(
 /// Copies a block to a folder that is named after its hash. So a Job can tell the path from the
 /// mark of a volume, and two branches keep the same block in the same place.
 fn keep(block: &[u8], file: &Path, store: &Store) -> Result<PathBuf, Stop> {
-    let hash = sha256(block).replace("sha256:", "");
-    let folder = format!("{FOLDER_PREFIX}{hash:.12}");
+    let folder = folder_for(&sha256(block));
     let mut copy = Path::new(&folder).join(file);
     match store.read(&copy)? {
         Some(existing) if existing == block => return Ok(store.path(&copy)),

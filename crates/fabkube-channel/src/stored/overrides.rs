@@ -5,15 +5,12 @@ use crate::config::addresses::addresses_in_value;
 use crate::config::orgs::{msp_of, orgs_in};
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_network::{HostPort, Network, addresses};
-use fabkube_project::lock::{Lock, OrdererStates};
+use fabkube_project::lock::{Lock, OrdererStates, REMOVED_STATE};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::pem;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-/// The state of an address that has left a channel. All other states are [`TlsRoots::id`]s.
-const REMOVED_STATE: &str = "removed";
 
 /// The CAs with which peers verify an orderer.
 #[derive(Clone, Debug)]

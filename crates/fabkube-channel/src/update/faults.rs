@@ -24,6 +24,11 @@ pub struct Faults {
 }
 
 impl Faults {
+    /// Whether the channel could not work with the configuration in the files.
+    pub fn is_fatal(&self) -> bool {
+        self.objections.fatal_reason.is_some()
+    }
+
     /// Why changing the setting `key` to match the files may harm the channel; `None` if no fault
     /// concerns it.
     pub fn risk_of_changing(&self, key: &SettingKey) -> Option<&String> {

@@ -22,9 +22,9 @@ pub struct ChannelStart {
     /// The subjects in which a newly created channel differs from the files: the
     /// text that the channel has for each, by name. `None` if it lacks the subject.
     pub differences: BTreeMap<String, Option<String>>,
-    /// The paths of the orgs that the files give another `Name` than the block. An update keeps
+    /// The orgs that the files give another `Name` than the block. An update keeps
     /// the block's names, but the scripts would take these orgs for new ones.
-    pub renamed_orgs: Vec<String>,
+    pub renamed_orgs: Vec<RenamedOrg>,
     /// The [`consenter_identities`] in the channel's block. Empty if a transaction creates the
     /// channel.
     pub consenter_identities: BTreeMap<String, String>,
@@ -33,6 +33,12 @@ pub struct ChannelStart {
     /// The unsigned transaction that gives each org its first anchor peers, by MSP ID. Empty unless
     /// the channel uses BFT.
     pub anchor_transactions: BTreeMap<String, Vec<u8>>,
+}
+
+/// An org with the same MSP ID, but another `Name`, in a genesis block and in the files.
+pub struct RenamedOrg {
+    pub old_name: String,
+    pub new_name: String,
 }
 
 impl ChannelStart {
@@ -155,19 +161,26 @@ impl ChannelStart {
     }
 }
 
-/// The paths of the orgs that `desired` has, and that `target` has under another name.
-fn renamed_orgs(desired: &ConfigGroup, target: &ConfigGroup) -> Vec<String> {
-    let mut paths = Vec::new();
+/// The orgs that `desired` has, and that `target` has under another name.
+fn renamed_orgs(desired: &ConfigGroup, target: &ConfigGroup) -> Vec<RenamedOrg> {
+    let mut renamed = Vec::new();
     for section in org_section_paths(desired) {
         let section: Vec<_> = section.iter().map(String::as_str).collect();
-        for name in desired.subgroups_at(&section).keys() {
-            let path = [&section[..], &[name]].concat();
-            if target.group_at(&path).is_none() {
-                paths.push(SettingKey::new(&path, SettingPart::Group).to_string());
+        let old_orgs = target.subgroups_at(&section);
+        for (new_name, org) in desired.subgroups_at(&section) {
+            if !old_orgs.contains_key(new_name)
+                && let Some((old_name, _)) = old_orgs
+                    .iter()
+                    .find(|(_, old)| msp_id_of(old) == msp_id_of(org))
+            {
+                renamed.push(RenamedOrg {
+                    old_name: old_name.clone(),
+                    new_name: new_name.clone(),
+                });
             }
         }
     }
-    paths
+    renamed
 }
 
 /// The differences of our members that the block of a followed channel lacks. The others add them

@@ -14,6 +14,13 @@ pub struct FabricVersion {
 }
 
 impl FabricVersion {
+    /// Whether only later releases have a capability, such as `V3_0`.
+    pub fn predates_capability(self, capability: &str) -> bool {
+        CAPABILITIES
+            .iter()
+            .any(|(_, name, since)| *name == capability && (self.major, self.minor) < *since)
+    }
+
     pub const fn new(major: u32, minor: u32, patch: u32) -> Self {
         Self {
             major,

@@ -6,7 +6,7 @@ use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
 use crate::desired::{digest, sanitize_subject};
 use crate::{Generated, Stores};
-use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
+use fabkube_channel::{Comparison, Faults, RenamedOrg, RunningConfig, Setting};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command, help_with_new_network_hint};
@@ -64,6 +64,30 @@ pub(crate) fn find_edits_by_channel(
         }
     }
     edits_by_channel
+}
+
+/// A note for each org whose new `Name` no update gives to its channels.
+pub(super) fn renamed_org_notes(channels: &[PreparedChannel<'_>]) -> Vec<Problem> {
+    let mut notes = BTreeMap::new();
+    for PreparedChannel { channel, edits, .. } in channels {
+        for RenamedOrg { old_name, new_name } in edits.renamed_orgs() {
+            let message = format!(
+                "`Name: {new_name}` has no effect: `{}` keeps the name `{old_name}`",
+                channel.name
+            );
+            let place = channel
+                .config
+                .orgs()
+                .find(|(_, org)| org.name == *new_name)
+                .map_or(&channel.place, |(_, org)| &org.place);
+            let help = help_with_new_network_hint(format!("write `Name: {old_name}` again"));
+            let note = Problem::new(Code::OrgKeepsName, message)
+                .at(place)
+                .help(help);
+            notes.entry(new_name).or_insert(note);
+        }
+    }
+    notes.into_values().collect()
 }
 
 /// Combines the digests of all edited subjects that have the same [`part_name`].

@@ -6,12 +6,14 @@
 //! - `descriptions` describes channels and chaincodes in ConfigMaps, for the diffs of manifests.
 //! - `genesis_edits` notices edits since a genesis block that `kubectl apply` cannot deploy.
 //! - `jobs` renders the Jobs, with their scripts and files.
+//! - `outages` notices edits whose manifests would stop a running network.
 //! - `removals` notices the nodes, channels and chaincodes that have left the files.
 
 pub(crate) mod bundle;
 mod descriptions;
 mod genesis_edits;
 pub(crate) mod jobs;
+mod outages;
 mod removals;
 
 use crate::desired::{Bundle, ManifestChecksums, ObjectKey, digest};
@@ -23,6 +25,7 @@ use fabkube_crypto::Wallet;
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop};
 use fabkube_network::Network;
 use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
+use outages::Outage;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The keys, blocks and rendered objects of a network, in memory: the result of [`build`]. To keep
@@ -35,6 +38,8 @@ pub struct Build {
     pub(crate) content: BundleContent,
     /// All rendered objects, including those that only Jobs need.
     pub(crate) objects: Vec<Object>,
+    /// Why these objects would stop the network of the last render. Only [`build`] looks for that.
+    outage: Option<Outage>,
 }
 
 /// Builds the keys, the blocks, the lock file and all objects of a network. Reports all problems,
@@ -78,6 +83,7 @@ pub fn build(
     fabkube_crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
     fabkube_crypto::note_orphaned_folders(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;
+    build.outage = Outage::find(&build.generated, &kept_blocks);
     Ok(build)
 }
 
@@ -161,6 +167,7 @@ pub fn build_without_deploy_checks(
     renderer.finish(&mut objects, problems);
     problems.stop_on_errors()?;
 
+    problems.extend(genesis_edits::renamed_org_notes(&channels));
     let edits = genesis_edits::find_edits_by_channel(&channels, &generated.stores.old_lock);
     generated.stores.new_lock.edits_since_genesis = edits;
     let user_kinds = objects.iter().filter_map(|object| object.user_kind.clone());
@@ -171,6 +178,7 @@ pub fn build_without_deploy_checks(
         faults,
         content,
         objects,
+        outage: None,
     })
 }
 
@@ -193,7 +201,7 @@ fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
 impl Build {
     /// The problems of genesis blocks that the files no longer match: a note for a replaced draft,
     /// a warning for a draft that cannot be replaced or is being pinned, and a note for a new edit
-    /// of a pinned block.
+    /// of a pinned block. Another note says if the manifests would stop a running network.
     pub fn block_problems(&self) -> Vec<Problem> {
         let generated = &self.generated;
         let mut problems = genesis_edits::corrected_fault_notes(generated, &self.faults);
@@ -205,6 +213,14 @@ impl Build {
             for problem in &mut problems {
                 problem.severity = Severity::Warning;
             }
+        }
+
+        if let Some(outage) = &self.outage {
+            if !outage.can_be_applied {
+                // These notes would advise `apply`.
+                problems.retain(|problem| problem.severity != Severity::Note);
+            }
+            problems.push(outage.note());
         }
 
         let reason = if generated.stores.new_lock.has_drafts() {

@@ -29,6 +29,8 @@ pub fn check(
         network, stores, ..
     } = generated;
 
+    fabkube_channel::warn_of_missing_kept_blocks(&stores.blocks, &stores.new_lock, problems)?;
+
     // A deployment with `--frozen` does not copy certificates into MSP folders, so the copies that
     // this build has staged count as unsaved.
     let certificate_copies = stores

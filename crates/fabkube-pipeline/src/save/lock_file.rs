@@ -11,10 +11,9 @@ use fabkube_network::{Addressing, CreatedBy, Network};
 use fabkube_project::Project;
 use fabkube_project::lock::{Lock, LockPolicy, Replacements};
 use fabkube_project::store::Store;
-use std::collections::BTreeSet;
 
 /// The lock file of a project; empty if it has none.
-pub(crate) fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
+pub fn load(project: &Project, problems: &mut Problems) -> Result<Lock, Stop> {
     Lock::load(&project.lock_file(), LockPolicy::RejectConflicts, problems)
 }
 
@@ -48,33 +47,6 @@ pub fn pin_blocks(project: &Project, problems: &mut Problems) -> Result<(), Stop
     let mut lock = load(project, problems)?;
     lock.pin_blocks();
     lock.save(&file)
-}
-
-/// The fingerprints of the present and former genesis blocks in the lock file, for commands that do
-/// not read the blocks.
-pub fn locked_genesis_fingerprints(
-    project: &Project,
-    problems: &mut Problems,
-) -> Result<BTreeSet<String>, Stop> {
-    Ok(load(project, problems)?.genesis_fingerprints())
-}
-
-/// The namespaces that nodes were rendered for, according to the lock file. They are only for
-/// messages, because an edit of the lock file must not widen what a command changes.
-pub fn locked_namespaces(
-    project: &Project,
-    problems: &mut Problems,
-) -> Result<BTreeSet<String>, Stop> {
-    let lock = load(project, problems)?;
-    Ok(lock.namespaces().map(str::to_owned).collect())
-}
-
-/// The [`Lock::user_kinds`] of a project, for commands that render nothing.
-pub fn locked_user_kinds(
-    project: &Project,
-    problems: &mut Problems,
-) -> Result<BTreeSet<String>, Stop> {
-    Ok(load(project, problems)?.user_kinds)
 }
 
 /// Warns about each org whose CA replacement is unfinished in the lock file. Only `plan` and

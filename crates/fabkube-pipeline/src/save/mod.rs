@@ -134,7 +134,12 @@ impl Stores {
     ) -> Result<StoredChannels, Stop> {
         let stored =
             fabkube_channel::read_stored_channels(network, &self.blocks, &self.new_lock, problems)?;
+        let listed_blocks = self.new_lock.replaced_blocks.clone();
         stored.record_in_lock(network, &mut self.new_lock);
+        // A block that the user has overwritten, as by copying the running one back, is not kept.
+        self.new_lock
+            .replaced_blocks
+            .retain(|hash| listed_blocks.contains(hash));
         Ok(stored)
     }
 
@@ -149,6 +154,18 @@ impl Stores {
         fabkube_channel::kept_blocks(network, &self.blocks, &self.new_lock)
     }
 
+    /// Undoes the replacement of drafts, so that it has happened only in memory.
+    pub fn keep_old_drafts(&mut self) {
+        for (channel, kept_path) in std::mem::take(&mut self.additions.replaced_blocks) {
+            // The kept copy has the same file name as the block.
+            self.blocks
+                .unstage_files_named(kept_path.file_name().unwrap_or_default());
+            if let Some(entry) = self.old_lock.channels.get(&channel) {
+                self.new_lock.channels.insert(channel, entry.clone());
+            }
+        }
+    }
+
     /// Undoes all changes of the new lock file except new keys, blocks and node ports, because a
     /// preview is not deployed.
     pub fn treat_as_preview(&mut self) {
@@ -159,6 +176,8 @@ impl Stores {
         for (name, entry) in &preview_lock.channels {
             lock.switch_block(name, &entry.block_hash);
         }
+        lock.replaced_blocks
+            .retain(|hash| preview_lock.replaced_blocks.contains(hash));
         lock.channels = preview_lock.channels;
         lock.drafts_span_namespaces = preview_lock.drafts_span_namespaces;
 
@@ -170,6 +189,12 @@ impl Stores {
         }
         if is_first_run || !self.additions.is_empty() {
             lock.orgs = preview_lock.orgs;
+            // The next render must still notice a new MSP ID.
+            for (dir, org) in &mut lock.orgs {
+                if let Some(old_org) = self.old_lock.orgs.get(dir) {
+                    org.msp_id.clone_from(&old_org.msp_id);
+                }
+            }
             lock.node_ports = preview_lock.node_ports;
         }
     }

@@ -35,6 +35,19 @@ impl Lock {
             .collect()
     }
 
+    /// The fingerprints of the replaced genesis blocks that no channel has taken back.
+    pub fn kept_fingerprints(&self) -> BTreeSet<String> {
+        self.replaced_blocks
+            .iter()
+            .filter(|hash| {
+                self.channels
+                    .values()
+                    .all(|channel| channel.block_hash != **hash)
+            })
+            .cloned()
+            .collect()
+    }
+
     /// Whether the project has committed to its genesis blocks. One pinned block pins them all.
     pub fn is_pinned(&self) -> bool {
         self.channels.values().any(|channel| !channel.is_draft)

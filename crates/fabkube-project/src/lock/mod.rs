@@ -93,6 +93,10 @@ pub struct Lock {
     /// a replaced block by its fingerprint. Channels without such changes have no entry.
     #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_history: BTreeMap<String, OrdererStates>,
+    /// With `addressing: domain`, the Service (`NAMESPACE/NAME`) of each host that an orderer has or
+    /// has had. The common names in `deployed` are left out.
+    #[serde(rename = "ordererHosts", skip_serializing_if = "BTreeMap::is_empty")]
+    pub orderer_hosts: BTreeMap<String, String>,
     /// The edits since each genesis block that the Job's scripts cannot make, by channel name.
     /// `render` reports an edit only when it first records it here.
     #[serde(
@@ -129,6 +133,9 @@ pub struct Lock {
 /// The states that each orderer address has had after the genesis block: a digest for each set of
 /// TLS CAs, and `removed`. Entries are only added, because old blocks never change.
 pub type OrdererStates = BTreeMap<String, BTreeSet<String>>;
+
+/// The state in [`OrdererStates`] of an address that has left its channel.
+pub const REMOVED_STATE: &str = "removed";
 
 /// For each edited part of a channel, such as `/Channel/Application Capabilities`, a digest of its
 /// value in the files.
@@ -314,6 +321,11 @@ const HEADER: &str = "# Written by fabkube: public data about the keys and block
 const END_MARKER: &str = "# The end.";
 
 impl Lock {
+    /// Whether the network was last rendered with `addressing: domain`.
+    pub fn has_domain_addressing(&self) -> bool {
+        self.addressing == "domain"
+    }
+
     /// Whether no org, node port, external node or imported channel is recorded. No run writes such
     /// a file.
     pub fn is_empty(&self) -> bool {

@@ -4,6 +4,7 @@ use super::Store;
 use fabkube_fs::{FileMode, IfExists, NewFile, SecretBytes};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -163,6 +164,19 @@ impl Store {
         self.staged()
             .map(|staged| staged.hidden.clone())
             .unwrap_or_default()
+    }
+
+    /// Drops the staged writes of all files with this name, in any folder.
+    pub fn unstage_files_named(&self, name: &OsStr) {
+        let stays = |path: &Path| path.file_name() != Some(name);
+        if let Some(mut staged) = self.staged_mut() {
+            staged.files.retain(|path, _| stays(path));
+            staged.original_contents.retain(|path, _| stays(path));
+            staged.changes.retain(|change| match change {
+                Change::Write(file, _) => stays(&file.path),
+                Change::AddFolder(..) | Change::Remove(_) => true,
+            });
+        }
     }
 
     pub(super) fn stage_file(

@@ -1,6 +1,6 @@
 //! Jobs, other runs of fabkube, and pods that the files do not describe.
 
-use super::findings::advises_new_genesis_blocks;
+use super::findings::{advises_new_genesis_blocks, doubts_update};
 use super::{Cause, Diagnosis};
 use crate::Observed;
 use crate::history::{HistoryEntry, RunOutcome};
@@ -173,10 +173,32 @@ impl<'a> Diagnosis<'a> {
     /// Whether a Job has failed because it came from another network's manifests.
     fn is_failure_of_other_network(&self, reason: &str) -> bool {
         let has_rejected_volumes = reason.contains(&Code::OtherNetwork.to_string());
-        has_rejected_volumes && self.observed.volume_owner(self.desired) == VolumeOwner::ThisNetwork
+        has_rejected_volumes
+            && !self.names_kept_block(reason)
+            && self.observed.volume_owner(self.desired) == VolumeOwner::ThisNetwork
+    }
+
+    /// Whether a Job has found that the network runs with a block that the project has replaced.
+    fn names_kept_block(&self, reason: &str) -> bool {
+        self.project
+            .kept_blocks
+            .iter()
+            .any(|fingerprint| reason.contains(fingerprint))
     }
 
     fn failed_job_help(&self, namespace: &str, job_name: &str, job_message: &str) -> Advice {
+        if doubts_update(job_message) {
+            return advice!(
+                "undo the edit, and deploy again, unless {} shows a way to make it",
+                command::on_cluster("plan")
+            );
+        }
+        if self.names_kept_block(job_message) {
+            return advice!(
+                "to make the edit, run {}; to drop it, undo it, and run the Job's `cp` command",
+                command::apply()
+            );
+        }
         if advises_new_genesis_blocks(job_message) {
             let advises_deleting_volumes = job_message.contains("--delete-volumes");
             let recreate_help = if advises_deleting_volumes {

@@ -1,5 +1,6 @@
 //! Problems of a running network, with their causes and remedies.
 
+use fabkube_diagnostics::Code;
 use fabkube_diagnostics::advice::Advice;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -164,6 +165,10 @@ impl Finding {
                 .any(|line| advises_new_genesis_blocks(line))
     }
 
+    pub(super) fn advises_apply(&self) -> bool {
+        self.help.text_without_options().contains("fabkube apply")
+    }
+
     pub(super) fn with_details(self, details: &[String]) -> Self {
         Self {
             details: details.to_vec(),
@@ -183,6 +188,13 @@ impl Finding {
 /// Whether the last line of a failed Job advises new genesis blocks.
 pub(super) fn advises_new_genesis_blocks(line: &str) -> bool {
     line.contains("genesis block") && line.contains("render --new-network")
+}
+
+/// Whether the last line of a failed Job says that `apply` refuses the edit too, or may do so.
+pub(super) fn doubts_update(line: &str) -> bool {
+    let refusals = [Code::OrderersRefuse, Code::UpgradeSkipsStage];
+    line.contains("whether an update can make this edit")
+        || refusals.iter().any(|code| line.contains(&code.to_string()))
 }
 
 /// The findings that a status has collected so far.

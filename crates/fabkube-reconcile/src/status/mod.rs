@@ -181,6 +181,7 @@ impl Status {
         );
         let finding = Cause::Leftovers.finding(message, help).with_details(&lines);
         self.add_warning(vec![self.network.clone()], finding);
+        drop_misleading_help(&mut self.problems);
     }
 
     fn add_warning(&mut self, subjects: Vec<String>, finding: Finding) {
@@ -261,15 +262,26 @@ fn drop_misleading_help(problems: &mut Vec<Finding>) {
         }
     }
 
+    // If `apply` may refuse an edit, its symptoms get the remedy of the Job.
+    let doubtful_job = problems.iter().find(|problem| {
+        problem.cause == Cause::JobFailed
+            && problem
+                .details
+                .iter()
+                .any(|line| findings::doubts_update(line))
+    });
+    if let Some(help) = doubtful_job.map(|job| job.help.clone()) {
+        for problem in problems
+            .iter_mut()
+            .filter(|problem| problem.advises_apply())
+        {
+            problem.help.clone_from(&help);
+        }
+    }
+
     // With a wrong genesis block, `apply` may refuse to run, and the problems that advise it are
     // only symptoms.
     if problems.iter().any(Finding::blames_genesis_block) {
-        problems.retain(|problem| {
-            let advises_apply = problem
-                .help
-                .text_without_options()
-                .contains("fabkube apply");
-            problem.blames_genesis_block() || !advises_apply
-        });
+        problems.retain(|problem| problem.blames_genesis_block() || !problem.advises_apply());
     }
 }

@@ -21,6 +21,9 @@ impl ScopeBuilder<'_> {
                 // The dot at the end prevents DNS from searching other domains.
                 host_lines.push_str(&format!("{host} {}.\n", self.network.service_fqdn(node)));
             }
+            for (host, service) in &artifacts.former_hosts {
+                host_lines.push_str(&format!("{host} {service}. former\n"));
+            }
             variables.push(("hosts", variable(host_lines)));
         }
 

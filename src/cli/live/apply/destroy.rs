@@ -13,6 +13,8 @@ use fabkube_deploy::controller::{NetworkClient, Teardown, VolumeFate};
 use fabkube_diagnostics::words::{count, list_all};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_pipeline::desired::ProjectFacts;
+use fabkube_project::lock::Lock;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -36,15 +38,9 @@ pub(crate) struct Args {
 
 /// Warns of each namespace in the lock file that the project no longer names, because the network
 /// may still run there.
-fn warn_of_other_rendered_namespaces(
-    live: &NetworkClient,
-    teardown: &Teardown,
-    project_args: &ProjectArgs,
-) -> anyhow::Result<()> {
-    let project = project_args.project();
+fn warn_of_other_rendered_namespaces(live: &NetworkClient, teardown: &Teardown, lock: &Lock) {
     let current_namespaces = live.scope().project_namespaces();
-    let rendered_namespaces = project_args
-        .run_without_warnings(|problems| fabkube_pipeline::locked_namespaces(&project, problems))?;
+    let rendered_namespaces: BTreeSet<_> = lock.namespaces().map(str::to_owned).collect();
 
     for namespace in rendered_namespaces {
         if current_namespaces.contains(namespace.as_str())
@@ -60,7 +56,6 @@ fn warn_of_other_rendered_namespaces(
              several"
         ));
     }
-    Ok(())
 }
 
 fn remove_ledger_cache(live: &NetworkClient) {
@@ -75,9 +70,8 @@ impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
-        let user_kinds = project_args.run_without_warnings(|problems| {
-            fabkube_pipeline::locked_user_kinds(&project_args.project(), problems)
-        })?;
+        // It is only for messages, because an edit of the lock file must not widen what is deleted.
+        let lock = live_args::load_lock(project_args)?;
         self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
@@ -88,8 +82,8 @@ impl Args {
                     cluster,
                 );
                 report::line(live.heading());
-                self.destroy(&live, project_args).await?;
-                let leftovers = live.leftover_warnings(&user_kinds, &[]).await;
+                self.destroy(&live, &lock, project_args).await?;
+                let leftovers = live.leftover_warnings(&lock.user_kinds, &[]).await;
                 project_args.reporter.print_problems(&leftovers);
                 Ok(())
             })
@@ -98,6 +92,7 @@ impl Args {
     async fn destroy(
         &self,
         live: &NetworkClient,
+        lock: &Lock,
         project_args: &ProjectArgs,
     ) -> anyhow::Result<()> {
         let network_name = &live.desired.name;
@@ -111,7 +106,7 @@ impl Args {
             .await?
             .map_err(|refusal| fail_with_problems(project_args, &[refusal]))?;
         self.print_warnings(&teardown, network_name, &project_args.reporter);
-        warn_of_other_rendered_namespaces(live, &teardown, project_args)?;
+        warn_of_other_rendered_namespaces(live, &teardown, lock);
         let objects = count(teardown.objects.len(), "object");
         let volumes = count(teardown.claims.len(), "volume");
 

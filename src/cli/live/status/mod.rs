@@ -100,7 +100,10 @@ impl Args {
                 let monitor = Monitor {
                     live: NetworkClient::new(
                         desired,
-                        ProjectFacts::new(&network, &wallets),
+                        ProjectFacts {
+                            kept_blocks: live_args::load_lock(project_args)?.kept_fingerprints(),
+                            ..ProjectFacts::new(&network, &wallets)
+                        },
                         wallets,
                         cluster,
                     ),
@@ -267,7 +270,10 @@ impl Monitor {
                     self.rendered_files = args.render(project_args, &mut Problems::new()).ok();
                     self.live = NetworkClient::new(
                         desired,
-                        ProjectFacts::new(&network, &wallets),
+                        ProjectFacts {
+                            kept_blocks: live_args::load_lock(project_args)?.kept_fingerprints(),
+                            ..ProjectFacts::new(&network, &wallets)
+                        },
                         wallets,
                         self.live.cluster,
                     );

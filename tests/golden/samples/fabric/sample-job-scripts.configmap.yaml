@@ -1817,6 +1817,16 @@ data:
         | .subject + (if .reason | IN("", $next) then "" else " (\(.reason))" end)] | join(", "))
         + (if length > 3 then " and \(length - 3) more" else "" end);
 
+    # Whether the files have an edit that no update may be able to make: a fatal one, another MSP ID, or
+    # another consensus type with other consenters. Digests cannot tell more, but `fabkube plan` can.
+    def is_doubtful($record):
+      (($record | keys) - (.digests | keys)) as $removed | ((.digests | keys) - ($record | keys)) as $added
+      | [(.digests | keys[]) as $subject | select(is_changed($record; $subject)) | $subject] as $changed
+      | .is_fatal
+        or ([$removed, $added | map(select(startswith("retired keys of "))) | length] | min > 0)
+        or (is_changed($record; "/Channel/Orderer ConsensusType")
+          and ($removed + (if .is_bft then $added else $changed end) | map(select(contains(" consenter "))) != []));
+
     # The collections that the files have dropped from their chaincodes.
     def removed_collections($record):
       ($record | to_entries[] | select(.value | index("none") | not).key) as $subject
@@ -1888,7 +1898,22 @@ data:
       [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
       [[ -n $edits ]] || return 0
       is_recorded || has channel.is_followed || stop_for_genesis_block "$edits"
-      refuse "your files change $edits, which this Job cannot do"
+      stop "your files change $edits, which this Job cannot do: $(remedy_for_edits)"
+    }
+
+    # Prints how a running network can get the edits that this Job refuses.
+    remedy_for_edits() {
+      local doubts
+      doubts=$(for_each_channel print_doubt)
+      if [[ $doubts == *true* ]]; then
+        echo "check with \`fabkube plan\` whether an update can make this edit, or else undo it"
+      else
+        echo "run \`fabkube apply\`"
+      fi
+    }
+
+    print_doubt() {
+      fetch_record | get 'channel | is_doubtful($found[0] // first_record)' --slurpfile found /dev/stdin
     }
 
     # Stops for edits that a new channel would need. Usage: stop_for_genesis_block EDITS
@@ -1899,7 +1924,7 @@ data:
         remedy="run \`fabkube destroy --delete-volumes\`, and $remedy"
       fi
       stop "your files change $1 since the genesis block, which this Job cannot do: if the network has \
-    never run, $remedy; otherwise, run \`fabkube apply\`"
+    never run, $remedy; otherwise, $(remedy_for_edits)"
     }
 
     # Refreshes this Job's copy of the record, and stops if others have deployed different files. They can
@@ -2050,8 +2075,8 @@ data:
         stop_for_other_network "the volume $foreign has the ledgers"
       fi
       [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if replacedBlocks in \
-    fabkube.lock lists it, commit your files, run \`cp $copy channel-artifacts/\` in the folder of fabkube.lock, and \
-    deploy again; to change the running network, run \`fabkube apply\` with the newest files; $start_again"
+    fabkube.lock lists it, undo the edit, commit your files, run \`cp $copy channel-artifacts/\` in the folder of \
+    fabkube.lock, and deploy again; to change the running network, get the newest files, and $(remedy_for_edits); $start_again"
       [[ -z $doubtful ]] || stop "the volume $doubtful has other genesis blocks than your files, maybe of another \
     network (FK0920): run \`fabkube apply\`, which compares the ledgers; $start_again"
     }

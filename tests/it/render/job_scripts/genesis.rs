@@ -108,3 +108,34 @@ fn the_job_accepts_each_render_of_a_draft_on_an_empty_cluster_with_jq() {
         }
     }
 }
+
+#[test]
+#[ignore = "needs jq"]
+fn apply_is_advised_only_for_edits_that_it_can_make_with_jq() {
+    let other_msp_id = Files {
+        replacements: vec![("Org2MSP", "BankMSP")],
+        ..Files::default()
+    };
+    let renamed_orderer = Files {
+        orderers: vec![1],
+        ..Files::default()
+    };
+    for (files, advises_apply) in [
+        (other_msp_id, false),
+        (Files::bft(), false),
+        (renamed_orderer, true),
+    ] {
+        let job = Job::of(project_with(&Files::default()));
+        job.run(&format!("channel=trade; {CARRY_OUT}")).ok();
+        job.0.replace("fabkube.lock", "draft: true", "");
+        files.write(job.0.path(), "p");
+        job.render();
+        let ran = job.run("channel=trade; check_record");
+        assert_eq!(ran.code, 3);
+        assert_eq!(
+            ran.stdout.contains("fabkube apply"),
+            advises_apply,
+            "{ran:?}"
+        );
+    }
+}

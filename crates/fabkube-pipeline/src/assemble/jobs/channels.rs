@@ -48,6 +48,9 @@ pub(super) struct JobChannel<'a> {
     /// chaincodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_followed: bool,
+    /// Whether the channel could not work as the files define it, so that `apply` refuses them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_fatal: bool,
     /// Our members of a followed channel as the files define them, by the names of their groups.
     /// The Job compares them with the channel's, which the others have written.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -278,6 +281,7 @@ impl<'a> PreparedChannel<'a> {
             genesis_header: self.genesis_header.clone(),
             is_bft: desired.is_bft,
             is_shared: !desired.external_msp_ids.is_empty(),
+            is_fatal: self.edits.faults.is_fatal(),
             is_followed: channel.followed.is_some(),
             definitions: &self.own_org_definitions,
             orgs: orgs_with_ledger

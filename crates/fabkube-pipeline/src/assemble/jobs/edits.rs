@@ -3,7 +3,7 @@
 use super::chaincodes::SHARED_CHANNEL_REASON;
 use crate::desired::{Digests, org_joins_channel, sanitize_subject};
 use fabkube_channel::{
-    ChannelStart, DesiredConfig, EditablePart, Faults, RunningConfig, SettingPart,
+    ChannelStart, DesiredConfig, EditablePart, Faults, RenamedOrg, RunningConfig, SettingPart,
 };
 use fabkube_diagnostics::Problems;
 use fabkube_network::{Channel, Consensus, CreatedBy, Network, Org, OrgKind, Rule};
@@ -42,7 +42,9 @@ pub(crate) fn can_deploy(
     );
     let mut digests = Digests::default();
     digests.add_config(config, network.fabric_version);
-    faults.corrected_genesis_fault.is_none() && edits.refused_edits(&digests).is_empty()
+    faults.corrected_genesis_fault.is_none()
+        && edits.renamed_orgs().is_empty()
+        && edits.refused_edits(&digests).is_empty()
 }
 
 impl<'a> JobEdits<'a> {
@@ -76,6 +78,16 @@ impl<'a> JobEdits<'a> {
             .zip(self.signing_namespaces.iter().copied())
     }
 
+    /// The orgs whose new `Name` the scripts would take for another org. In a shared channel, they
+    /// find members by their MSP IDs.
+    pub(crate) fn renamed_orgs(&self) -> &[RenamedOrg] {
+        if self.is_shared {
+            &[]
+        } else {
+            &self.initial_state.renamed_orgs
+        }
+    }
+
     /// The settings that differ between the genesis block and the files, and that the scripts
     /// cannot change, each with the digest of its value in the files. `obstacle` in
     /// `templates/job/_record.jq` has the same rules.
@@ -95,12 +107,6 @@ impl<'a> JobEdits<'a> {
         }
 
         let mut edits = BTreeMap::new();
-        // In a shared channel, the scripts find members by their MSP IDs.
-        if !self.is_shared {
-            for path in &self.initial_state.renamed_orgs {
-                edits.insert(path.as_str(), "renamed");
-            }
-        }
         for subject in self.initial_state.differences.keys() {
             let identity_subject = format!("identity of {subject}");
             let genesis_identity = self.initial_state.consenter_identities.get(subject);

@@ -115,3 +115,25 @@ fn a_removed_channel_is_not_an_unfinished_change() {
     case.observed.inventory.channel_digests = [(key(&name), digests)].into();
     case.expect("Healthy");
 }
+
+#[test]
+fn a_refused_edit_gets_the_remedy_of_its_job() {
+    let helps = |reason: &str| {
+        let mut case = healthy();
+        case.input.project.kept_blocks.insert("sha256:ab".into());
+        let job = observed::ObservedJob {
+            name: "job".into(),
+            state: JobState::Failed(reason.into()),
+        };
+        case.observed.activity.jobs.insert("fabric".into(), job);
+        case.observed.workloads.remove(&key("server"));
+        let status = case.expect("Unhealthy; NotDeployed server; JobFailed job");
+        status
+            .problems
+            .iter()
+            .map(|problem| problem.help.text_without_options())
+            .collect::<String>()
+    };
+    assert!(helps("the genesis block sha256:ab (FK0920)").contains("`cp` command"));
+    assert!(!helps("whether an update can make this edit").contains("fabkube apply"));
+}

@@ -1,0 +1,296 @@
+//! Notices the edits whose manifests would stop a running network. kubectl applies them before the
+//! Job refuses the edit, and each pod gets them when it next restarts.
+//!
+//! The last render stands for the running network, so the note ends with the render that records
+//! the edit in the lock file.
+
+use crate::Generated;
+use fabkube_channel::{BlockContent, KeptBlock, read_genesis_block};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_network::{HostPort, Listener, Network, Node, PreviousNode, previous_nodes};
+use fabkube_project::lock::{Lock, REMOVED_STATE, folder_key};
+
+/// Why the manifests would stop a network that runs as it was last rendered.
+pub(super) struct Outage {
+    reason: String,
+    /// Whether `apply` makes the edit safely, in one run.
+    pub can_be_applied: bool,
+}
+
+impl Outage {
+    /// Compares a network with its last render; `None` if a refusal of the Job would do no harm.
+    pub(super) fn find(generated: &Generated, kept_blocks: &[KeptBlock]) -> Option<Self> {
+        let edit = Edit::new(generated, kept_blocks);
+        let permanent_reason = edit
+            .changed_msp_id()
+            .or_else(|| edit.unknown_capability())
+            .or_else(|| edit.closed_port())
+            .or_else(|| edit.moved_orderer_host());
+        let can_be_applied = permanent_reason.is_none();
+        let reason = permanent_reason
+            .or_else(|| edit.override_to_new_orderer())
+            .or_else(|| edit.lost_host())
+            .or_else(|| edit.excluded_namespace());
+        reason.map(|reason| Self {
+            reason,
+            can_be_applied,
+        })
+    }
+
+    pub(super) fn note(&self) -> Problem {
+        let message = format!(
+            "a running network must not get this edit by `kubectl apply`: {}",
+            self.reason
+        );
+        let remedy: Advice = if self.can_be_applied {
+            advice!("make the edit with {}", command::apply())
+        } else {
+            "undo the edit; `fabkube explain FK1122` has other ways, also for a new network".into()
+        };
+        Problem::new(Code::HarmfulEdit, message).help(advice!(
+            "if the network runs with your earlier files, {}",
+            remedy
+        ))
+    }
+}
+
+/// The network in the files, and what is known of the last render.
+struct Edit<'a> {
+    generated: &'a Generated,
+    network: &'a Network,
+    old_lock: &'a Lock,
+    /// The nodes of the last render that the manifests still have.
+    remaining_nodes: Vec<PreviousNode<'a>>,
+    /// The other nodes of the last render, which kubectl leaves running.
+    removed_nodes: Vec<PreviousNode<'a>>,
+    /// The genesis blocks of the last render, except those of followed channels.
+    old_blocks: Vec<BlockContent>,
+    /// Whether the files differ from these blocks in a new way that the Job cannot deploy.
+    is_refused: bool,
+}
+
+impl<'a> Edit<'a> {
+    fn new(generated: &'a Generated, kept_blocks: &[KeptBlock]) -> Self {
+        let Generated {
+            network,
+            stores,
+            artifacts,
+            ..
+        } = generated;
+        let old_lock = &stores.old_lock;
+        let is_replaced = |channel: &String| stores.additions.replaced_blocks.contains_key(channel);
+        let is_old = |hash: &String| {
+            old_lock
+                .channels
+                .values()
+                .any(|entry| entry.block_hash == *hash)
+        };
+
+        let mut old_blocks = Vec::new();
+        for block in &artifacts.blocks {
+            // A block that the user has copied back is new to the lock file, and is the running one.
+            if block.newest_block.is_none()
+                && !is_replaced(&block.channel)
+                && old_lock.channels.contains_key(&block.channel)
+            {
+                old_blocks.extend(read_genesis_block(&block.bytes));
+            }
+        }
+        for block in kept_blocks {
+            if is_replaced(&block.content.channel) && is_old(&block.fingerprint) {
+                old_blocks.push(block.content.clone());
+            }
+        }
+
+        let (remaining_nodes, removed_nodes) = previous_nodes(old_lock)
+            .into_iter()
+            .partition(|old| network.nodes().any(|node| old.is_same_workload(node)));
+        Self {
+            generated,
+            network,
+            old_lock,
+            remaining_nodes,
+            removed_nodes,
+            old_blocks,
+            is_refused: !stores.additions.replaced_blocks.is_empty()
+                || stores.new_lock.edits_since_genesis != old_lock.edits_since_genesis,
+        }
+    }
+
+    fn changed_msp_id(&self) -> Option<String> {
+        let is_in_blocks = |msp_id: &str| {
+            self.old_blocks
+                .iter()
+                .flat_map(|block| &block.org_roots)
+                .any(|org| org.msp_id == msp_id)
+        };
+        self.network.orgs.iter().find_map(|org| {
+            let old_id = &self.old_lock.orgs.get(&folder_key(&org.dir()))?.msp_id;
+            let is_changed = !old_id.is_empty() && *old_id != org.msp_id;
+            let had_nodes = self.old_lock.deployed.contains_key(&org.deployed_key());
+            let is_member = self.network.has_channel_member(&org.msp_id) || is_in_blocks(old_id);
+            (is_changed && had_nodes && is_member && !is_in_blocks(&org.msp_id)).then(|| {
+                format!("the nodes of `{old_id}` would restart as `{}`, which their channels do not know", org.msp_id)
+            })
+        })
+    }
+
+    fn unknown_capability(&self) -> Option<String> {
+        let version = self.network.fabric_version;
+        let capability = self
+            .old_blocks
+            .iter()
+            .flat_map(BlockContent::capabilities)
+            .find(|name| self.is_refused && version.predates_capability(name))?;
+        Some(format!(
+            "its nodes would restart with Fabric {version}, which lacks the capability `{capability}`"
+        ))
+    }
+
+    fn closed_port(&self) -> Option<String> {
+        let address = self
+            .old_orderer_addresses()
+            .into_iter()
+            .find(|address| self.is_refused && self.is_closed(address))?;
+        Some(format!(
+            "its channels dial `{address}`, but the orderer would lose that port"
+        ))
+    }
+
+    /// Whether an address has the host of one of our orderers, and a port that none of them offers.
+    fn is_closed(&self, address: &HostPort) -> bool {
+        let Some(orderer) = self.network.node_at(address) else {
+            // A removed orderer keeps its Service, and a partner can share our external host.
+            let is_in_files = self
+                .network
+                .channels
+                .iter()
+                .flat_map(|channel| channel.config.addresses())
+                .any(|current| *current.deployed_host_port() == *address);
+            let is_own_host = self
+                .network
+                .nodes()
+                .any(|node| node.is_external_host(&address.host));
+            return is_own_host && !is_in_files && !self.removes_orderer();
+        };
+        !orderer.is_external_host(&address.host)
+            && !orderer.service_ports.iter().any(|port| {
+                port.port == address.port
+                    && matches!(port.target, Listener::Grpc | Listener::Cluster)
+            })
+    }
+
+    /// The orderers' addresses in the last render: those of the blocks, with the later changes.
+    fn old_orderer_addresses(&self) -> Vec<HostPort> {
+        let mut addresses = Vec::new();
+        for block in &self.old_blocks {
+            let mut of_channel = block.orderer_addresses();
+            let history = self.old_lock.orderer_history.get(&block.channel);
+            for (address, states) in history.into_iter().flatten() {
+                if !states.contains(REMOVED_STATE) {
+                    of_channel.extend(address.parse::<HostPort>());
+                } else if self
+                    .old_lock
+                    .edits_since_genesis
+                    .contains_key(&block.channel)
+                {
+                    // The history also keeps removals that were undone, but then no edit is left.
+                    of_channel.retain(|other| other.to_string() != *address);
+                }
+            }
+            addresses.extend(of_channel);
+        }
+        addresses
+    }
+
+    fn removes_orderer(&self) -> bool {
+        self.removed_nodes.iter().any(PreviousNode::is_orderer)
+    }
+
+    fn override_to_new_orderer(&self) -> Option<String> {
+        let node_at = |address: &str| self.network.node_at(&address.parse().ok()?);
+        let old_addresses = self.old_orderer_addresses();
+        let overrides = self.generated.artifacts.orderer_history.overrides();
+        overrides.iter().find_map(|entry| {
+            let successor = node_at(entry.to)?;
+            let is_same_node = node_at(entry.from).is_some_and(|node| node.id == successor.id);
+            let was_in_use = self.removes_orderer()
+                || old_addresses
+                    .iter()
+                    .any(|address| address.to_string() == entry.from);
+            (was_in_use && !is_same_node && !self.has_had_channels(successor)).then(|| {
+                format!(
+                    "a restarted peer would dial `{}` in place of `{}`, before it has the channel",
+                    successor.name, entry.from
+                )
+            })
+        })
+    }
+
+    /// Whether an orderer has been in a channel from its start. The Job joins no later one.
+    fn has_had_channels(&self, orderer: &Node) -> bool {
+        self.remaining_nodes
+            .iter()
+            .any(|old| old.is_same_workload(orderer))
+            && self
+                .old_blocks
+                .iter()
+                .flat_map(BlockContent::orderer_addresses)
+                .any(|address| {
+                    self.network
+                        .node_at(&address)
+                        .is_some_and(|node| node.id == orderer.id)
+                })
+    }
+
+    /// Finds an orderer whose host would lead to another StatefulSet, with an empty volume.
+    fn moved_orderer_host(&self) -> Option<String> {
+        let hosts = self.network.hosts_to_resolve();
+        self.removed_nodes
+            .iter()
+            .filter(|old| old.is_orderer())
+            .find_map(|old| {
+                let new = hosts.get(old.common_name)?;
+                Some(format!(
+                    "`{}` would lead to `{}`, which lacks the ledgers of `{}`",
+                    old.common_name, new.name, old.name
+                ))
+            })
+    }
+
+    /// Finds a removed node that a channel may need, and whose host the pods would lose.
+    fn lost_host(&self) -> Option<String> {
+        if !self.old_lock.has_domain_addressing() {
+            return None;
+        }
+        let former_hosts = &self.generated.artifacts.former_hosts;
+        let node = self.removed_nodes.iter().find(|node| {
+            let org_dir = &node.deployed_org.org_dir;
+            let org_stays = self
+                .network
+                .orgs
+                .iter()
+                .any(|org| folder_key(&org.dir()) == *org_dir);
+            let is_everyday_edit = org_stays && !self.is_refused;
+            !is_everyday_edit && !former_hosts.contains_key(node.common_name)
+        })?;
+        Some(format!(
+            "its pods would lose the host `{}`",
+            node.common_name
+        ))
+    }
+
+    fn excluded_namespace(&self) -> Option<String> {
+        let namespaces = &self.network.namespaces;
+        let has_policies = namespaces
+            .iter()
+            .any(|namespace| !namespace.network_policies.is_empty());
+        let name = self.old_lock.namespaces().find(|old| {
+            has_policies && namespaces.iter().all(|namespace| namespace.name != *old)
+        })?;
+        Some(format!(
+            "its network policies would shut out the nodes in the namespace `{name}`"
+        ))
+    }
+}

@@ -1,0 +1,75 @@
+//! An edit that the Job refuses does not harm the running network.
+
+mod edits;
+
+use crate::files::Files;
+use crate::network::Network;
+
+pub fn long_edits_with_domains_and_policies() {
+    try_each_edit("domain");
+}
+
+pub fn long_edits_with_services() {
+    try_each_edit("service");
+}
+
+fn try_each_edit(addressing: &str) {
+    let original = edits::original_files(addressing);
+    let mut network = Network::piped(&format!("refused-{addressing}"), original.clone());
+    network.sh("cp -a . ../first; kubectl -n $NS get sts,deploy,pvc -o name >../workloads");
+
+    for (number, edit) in edits::edits(addressing).iter().enumerate() {
+        // A pinned block adds only address overrides to a draft, so it is the harder case.
+        let Some(is_pinned) = [true, false]
+            .into_iter()
+            .find(|is_pinned| !edit.expects_note(addressing, *is_pinned))
+        else {
+            continue;
+        };
+        if is_pinned {
+            network.pin_blocks();
+        }
+        (edit.make)(&mut network.files);
+        network.pipe().expect_err(edit.name);
+        restart_all_pods(&network);
+
+        network.files = original.clone();
+        network.write();
+        network.transact(&format!("asset{number}"));
+        assert_eq!(network.pipe(), Ok(()), "{}", edit.name);
+        eprintln!("{addressing}: {}: commits, and is undone", edit.name);
+
+        network.sh("rm -r *; cp -a ../first/* .
+            for object in $(kubectl -n $NS get sts,deploy,pvc -o name | grep -vxFf ../workloads); do
+              kubectl -n $NS delete $object
+            done");
+    }
+}
+
+fn restart_all_pods(network: &Network) {
+    network.sh("kubectl -n $NS delete pods -l '!job-name' --grace-period 2");
+}
+
+pub fn long_apply_finishes_edits_of_orderers() {
+    let mut network = Network::new(
+        "renamed",
+        Files {
+            orgs: [(1, 1)].into(),
+            ..Files::default()
+        },
+    );
+    network.sh("cryptogen generate --config crypto-config.yaml");
+    network.green();
+    network.transact("car");
+
+    // The first edit replaces a draft, and the others have a pinned block.
+    for orderers in [vec![1], vec![2], vec![2, 3], vec![3]] {
+        network.files.orderers = orderers;
+        assert!(network.pipe().unwrap_err().contains("fabkube apply"));
+        restart_all_pods(&network);
+        network.apply("--allow-destructive").unwrap();
+        network.has_asset("car");
+    }
+    network.green();
+    network.transact("bus");
+}

@@ -1,0 +1,130 @@
+//! Edits that the Job refuses either do no harm, or get a note.
+
+#[path = "../../e2e/refused/edits.rs"]
+mod edits;
+
+use super::drafts::{Files, project_with};
+use crate::support::Project;
+use edits::{edits, original_files};
+
+const NOTE: &str = "note[FK1122]";
+const HOSTS: &str = "render -s ConfigMap/p-hosts";
+
+fn rendered(files: &Files) -> Project {
+    let project = project_with(files);
+    project.ok("render");
+    project
+}
+
+fn edited_copy(original: &Project, files: &Files, is_pinned: bool) -> Project {
+    let project = Project::copy_of(original.path());
+    if is_pinned {
+        project.replace("fabkube.lock", "draft: true", "");
+    }
+    files.write(project.path(), "p");
+    project
+}
+
+#[test]
+fn only_edits_that_would_stop_a_network_get_the_note() {
+    for addressing in ["service", "domain"] {
+        let original = rendered(&original_files(addressing));
+        for edit in edits(addressing) {
+            let mut files = original_files(addressing);
+            (edit.make)(&mut files);
+            for is_pinned in [false, true] {
+                let said = edited_copy(&original, &files, is_pinned).stderr("render");
+                assert_eq!(
+                    said.contains(NOTE),
+                    edit.expects_note(addressing, is_pinned),
+                    "{} with {addressing}, pinned: {is_pinned}\n{said}",
+                    edit.name
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn older_nodes_and_a_lost_namespace_get_the_note() {
+    let mut files = Files::default();
+    files.values["namespaces"]["mode"] = "per-org".into();
+    files.values["networkPolicies"]["enabled"] = true.into();
+    files.capability = "V2_5";
+    let original = rendered(&files);
+
+    let older = Files {
+        fabric: "2.4",
+        capability: "V2_0",
+        ..files.clone()
+    };
+    files.orgs.remove(&2);
+    for (files, reason) in [(older, "lacks the capability"), (files, "would shut out")] {
+        let project = edited_copy(&original, &files, true);
+        assert_contains!(project.stderr("render"), reason);
+        assert_lacks!(project.stderr("render"), NOTE);
+    }
+}
+
+#[test]
+fn pods_keep_a_former_orderers_host_until_it_means_something_else() {
+    const LINE: &str = "orderer1.example.com orderer-orderer1.p.svc.cluster.local. former\n";
+
+    let mut files = original_files("domain");
+    let original = rendered(&files);
+    files.orderers = vec![0];
+    let [draft, pinned] = [false, true].map(|is_pinned| edited_copy(&original, &files, is_pinned));
+    draft.ok("render");
+    assert_contains!(draft.stdout(HOSTS), LINE);
+    assert_eq!(draft.stdout(HOSTS), pinned.stdout(HOSTS));
+
+    draft.replace("fabkube.lock", "p/orderer-orderer1", "kube-system/dns");
+    assert_lacks!(draft.stdout(HOSTS), "former");
+    pinned.write("configtx.yaml", &original.read("configtx.yaml"));
+    assert_lacks!(pinned.stdout(HOSTS), "former");
+}
+
+#[test]
+fn a_preview_without_the_job_replaces_no_block() {
+    let files = Files {
+        orgs: [(1, 1)].into(),
+        ..Files::default()
+    };
+    let project = edited_copy(&rendered(&Files::default()), &files, false);
+    let before = project.tree(".");
+    let preview = project.stdout("render -s ConfigMap/*-trade-config");
+    assert_lacks!(preview, "Org2");
+    assert!(project.tree(".") == before);
+}
+
+#[test]
+fn check_warns_of_a_missing_kept_block_but_not_after_it_is_copied_back() {
+    let original = rendered(&Files::default());
+    let project = edited_copy(
+        &original,
+        &Files {
+            capability: "V2_5",
+            ..Files::default()
+        },
+        false,
+    );
+    project.ok("render");
+    assert_lacks!(project.stdout("check"), "FK1124");
+
+    let block = "channel-artifacts/trade.block";
+    for (bytes, warns) in [(project.bytes(block), true), (original.bytes(block), false)] {
+        project.remove("channel-artifacts");
+        project.write(block, "");
+        std::fs::write(project.join(block), bytes).unwrap();
+        assert_eq!(project.stdout("check").contains("warning[FK1124]"), warns);
+    }
+}
+
+#[test]
+fn each_render_says_that_a_pinned_channel_keeps_the_name_of_an_org() {
+    let project = edited_copy(&rendered(&Files::default()), &Files::default(), true);
+    project.replace("configtx.yaml", "Name: Org2MSP", "Name: Bank");
+    for _ in 0..2 {
+        assert_contains!(project.stderr("render"), "keeps the name `Org2MSP`");
+    }
+}
