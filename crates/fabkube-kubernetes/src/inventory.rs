@@ -88,7 +88,10 @@ fn find_owner<'a>(live_object: &'a Value, manifest: &Value, network: &str) -> Ow
     // Objects of the user's own templates may have no labels.
     let is_applied_by_fabkube =
         field_managers(live_object).any(|entry| entry["manager"] == MANAGER_NAME);
-    if belongs_to_other_network {
+    if belongs_to_other_network && !tools::has_built_in_name(live_object) {
+        // Two networks have added the same object, which says nothing about their ledgers.
+        Owner::Unknown
+    } else if belongs_to_other_network {
         Owner::OtherNetwork(likely_network)
     } else if has_fabkube_labels || is_applied_by_fabkube {
         Owner::ThisNetwork
@@ -238,7 +241,7 @@ impl Cluster {
                 if kind == "ConfigMap" && tools::is_in_helm_release(&item, network) {
                     inventory.helm_release_object = Some(key.clone());
                 }
-                if !tools::is_deletable(&item, network) || tools::is_derived(&item) {
+                if !tools::is_deletable(&item, network) || tools::is_derived(&item, kind) {
                     continue;
                 }
                 if tools::is_manual_copy(&item) {

@@ -57,14 +57,22 @@ pub(crate) fn is_deletable(live: &Value, network: &str) -> bool {
     }
 }
 
+/// Whether an object is labelled with the name of a program that built-in templates deploy. fabkube
+/// does not add that label to a user's objects.
+pub(crate) fn has_built_in_name(object: &Value) -> bool {
+    let name = label_value(object, "app.kubernetes.io/name");
+    let first_word = name.split('-').next().unwrap_or_default();
+    ["fabric", "fabkube", "docker", "kafka", "zookeeper"].contains(&first_word)
+}
+
 /// Whether a controller has copied an object's labels from a user's custom resource, as some do for
-/// the Secrets of a database. Built-in objects have a component, and others were applied from a
-/// manifest.
-pub(crate) fn is_derived(live: &Value) -> bool {
-    label_value(live, names::COMPONENT_LABEL).is_empty()
-        && manifest_checksum(live).is_none()
-        && !field_managers(live)
-            .any(|entry| entry["manager"] == MANAGER_NAME || is_kubectl_apply(entry))
+/// the Secrets of a database, without becoming its owner.
+pub(crate) fn is_derived(live: &Value, kind: &str) -> bool {
+    // Rendered Secrets have no checksum, so a Secret can only have a copied one.
+    let is_rendered = kind != "Secret" && manifest_checksum(live).is_some();
+    let is_applied = field_managers(live)
+        .any(|entry| entry["manager"] == MANAGER_NAME || is_kubectl_apply(entry));
+    !has_built_in_name(live) && !is_rendered && !is_applied
 }
 
 /// Whether `helm uninstall` would delete this object of a network.
@@ -217,6 +225,17 @@ pub(crate) fn with_autoscaled_replicas<'a>(manifest: &'a Value, live: &Value) ->
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_secret_with_the_metadata_of_a_users_object_is_derived() {
+        let mut live = json!({"metadata": {
+            "labels": names::labels("net", "postgres", "database", None),
+            "annotations": {names::MANIFEST_CHECKSUM: "1"},
+        }});
+        assert!(is_derived(&live, "Secret") && !is_derived(&live, "Service"));
+        live["metadata"]["labels"] = json!(names::chaincode_labels("net", None));
+        assert!(!is_derived(&live, "Secret"));
+    }
 
     #[test]
     fn fabkube_deletes_what_helm_keeps() {

@@ -1,7 +1,7 @@
 //! The functions, filters and tests of templates. A text that minijinja calls "safe" is YAML: it is
 //! written into the manifest as it is, and not as a value.
 
-use crate::engine::expressions::{Expression, Rendering};
+use crate::engine::expressions::{Rendering, scalar_text};
 use crate::overlay::overlay;
 use crate::{Template, Templates};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -40,7 +40,7 @@ pub(crate) fn to_text(value: &Value) -> Result<String, Error> {
 }
 
 /// Escapes the characters of JSON strings that YAML refuses, or reads as line breaks.
-fn escape_for_yaml(json: &str) -> String {
+pub(crate) fn escape_for_yaml(json: &str) -> String {
     let mut escaped = String::with_capacity(json.len());
     for c in json.chars() {
         if c == '\n' || fabkube_yaml::is_printable(c) {
@@ -52,32 +52,22 @@ fn escape_for_yaml(json: &str) -> String {
     escaped
 }
 
-/// The texts that `tojson` has returned in one run of a template, each with its value. Written
-/// directly, such a text becomes a token, so that it also fits between quotes.
-pub(crate) type JsonTexts = BTreeMap<String, Expression>;
-
 /// `value | tojson`: JSON that is also YAML, with line breaks if an `indent` is given.
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
 pub(crate) fn tojson(
-    state: &mut State,
     value: &Value,
     indent: Option<Value>,
     options: Kwargs,
 ) -> Result<Value, Error> {
     let indent = indent.or(options.get("indent")?);
     options.assert_all_used()?;
-    let value = to_data(value)?;
+    let json = json!(to_data(value)?);
     let text = if indent.is_some_and(|indent| indent.is_true()) {
-        format!("{:#}", json!(value))
+        format!("{json:#}")
     } else {
-        json!(value).to_string()
+        json.to_string()
     };
-
-    let yaml = escape_for_yaml(&text);
-    let json = Some(text);
-    let texts = state.get_or_insert_extension_with(JsonTexts::default);
-    texts.insert(yaml.clone(), Expression { value, json });
-    Ok(Value::from_safe_string(yaml))
+    Ok(Value::from_safe_string(escape_for_yaml(&text)))
 }
 
 /// `value | quote`: a value as text in double quotes, as in Helm.
@@ -89,7 +79,7 @@ pub(crate) fn quote(state: &mut State, value: &Value) -> Result<Value, Error> {
 /// only `\n`, so a text could leave its block scalar after another of YAML's line breaks.
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
 pub(crate) fn indent(
-    text: &str,
+    text: String,
     width: Option<u8>,
     first: Option<bool>,
     blank: Option<bool>,
@@ -121,19 +111,24 @@ pub(crate) fn replace(text: StringInput, old: String, new: String, count: Option
     text.preserve_safety(text.as_str().replacen(&old, &new, count))
 }
 
-/// `list | join(separator)`. The result is YAML only if all items are, so that a value cannot
-/// change the structure because it is joined with the text of a macro.
+/// `list | join(separator, attribute)`. Unlike with minijinja's own filter, the result is a value
+/// even if an item is YAML, and an undefined list is an error.
 pub(crate) fn join(
     state: &mut State,
     list: &Value,
     separator: Option<StringInput>,
+    attribute: Option<&str>,
     options: Kwargs,
-) -> Result<Value, Error> {
-    let text = minijinja::filters::join(state, list, separator, None, options)?;
-    if list.try_iter()?.all(|item| item.is_safe()) {
-        return Ok(text);
+) -> Result<String, Error> {
+    if list.is_undefined() {
+        return Err(Error::from(ErrorKind::UndefinedError));
     }
-    Ok(text.to_string().into())
+    Ok(minijinja::filters::join(state, list, separator, attribute, options)?.to_string())
+}
+
+/// A string, a number or a boolean as text. A missing value must not become the password `null`.
+fn to_scalar_text(value: &Value) -> Result<String, Error> {
+    scalar_text(&to_data(value)?).map_err(invalid_operation)
 }
 
 /// `text | sha256`: the hex digest of a text.
@@ -143,12 +138,12 @@ pub(crate) fn sha256(text: &str) -> String {
 
 /// `text | b64encode`: a text in standard base64.
 pub(crate) fn b64encode(text: &Value) -> Result<String, Error> {
-    Ok(BASE64_STANDARD.encode(to_text(text)?))
+    Ok(BASE64_STANDARD.encode(to_scalar_text(text)?))
 }
 
 /// `text | literal`: escapes `$` for a container's `env`, `command` or `args`.
 pub(crate) fn literal(text: &Value) -> Result<String, Error> {
-    Ok(EnvVar::escape(&to_text(text)?))
+    Ok(EnvVar::escape(&to_scalar_text(text)?))
 }
 
 /// Creates the template function and filter `script(name)`, which returns the text of a script
@@ -163,7 +158,9 @@ pub(crate) fn script_lookup(
         .collect();
     move |name| match scripts.get(name) {
         Some(script) => Ok(script.clone()),
-        None => Err(invalid_operation(format!("unknown script `{name}`"))),
+        None => Err(invalid_operation(format!(
+            "unknown script `{name}`; its file must be named like `_own.sh`"
+        ))),
     }
 }
 

@@ -148,10 +148,8 @@ impl<'a> Renderer<'a> {
     ) -> Option<Object> {
         let network = self.scope_builder.network;
         metadata::add_namespace(&mut document, &scope.namespace);
-        let mut user_kind = None;
-        if ownership::is_user_object(&document, template, network) {
-            user_kind = ownership::adopt(&mut document, scope, network);
-        } else {
+        let is_user_object = ownership::is_user_object(&document, template, network);
+        if !is_user_object {
             gitops::add_sync_annotations(&mut document, &template.name);
         }
         metadata::add_common_labels_and_annotations(&mut document, network);
@@ -159,6 +157,12 @@ impl<'a> Renderer<'a> {
             openshift::remove_user_and_group_ids(&mut document);
         }
         let required_pod_security = self.patches.apply(&mut document, problems);
+        // As in Kustomize, patches see the object without the labels that it gets here.
+        let user_kind = if is_user_object {
+            ownership::adopt(&mut document, scope, network)
+        } else {
+            None
+        };
         gitops::disable_flux_substitution(&mut document);
 
         match Object::new(document, template, &scope.supplied_values, self.salt) {

@@ -27,7 +27,9 @@ pub(crate) fn is_user_object(object: &Value, template: &Template, network: &Netw
         .iter()
         .any(|namespace| object["metadata"]["namespace"] == namespace.name);
     let kind = object["kind"].as_str().unwrap_or_default();
-    is_in_network && !is_replacement && !UNOWNED_KINDS.contains(&kind)
+    let deletes_its_claims =
+        object["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete";
+    is_in_network && !is_replacement && !deletes_its_claims && !UNOWNED_KINDS.contains(&kind)
 }
 
 /// Gives a user's object the labels by which fabkube finds it, unless it sets one of them itself.
@@ -38,8 +40,11 @@ pub(crate) fn adopt(object: &mut Value, scope: &Scope, network: &Network) -> Opt
             metadata::label(object, &key, &text);
         }
         // `apply` does not render the objects of Jobs and flows, and spares them by their component.
-        if let Some(component) = agent_component(scope) {
-            metadata::label(object, names::COMPONENT_LABEL, &component);
+        // With `--org`, it selects objects by their org.
+        for (variable, key) in [("agent", names::COMPONENT_LABEL), ("org", "org")] {
+            if let Some(text) = label_of(scope, variable, key) {
+                metadata::label(object, key, &text);
+            }
         }
     }
     let api_version = object["apiVersion"].as_str()?;
@@ -52,7 +57,7 @@ fn has_owner_label(object: &Value, network: &Network) -> bool {
         .any(|key| object["metadata"]["labels"].get(key).is_some())
 }
 
-fn agent_component(scope: &Scope) -> Option<String> {
-    let labels = scope.variables.get("agent")?.get_attr("labels").ok()?;
-    Some(labels.get_attr(names::COMPONENT_LABEL).ok()?.to_string())
+fn label_of(scope: &Scope, variable: &str, key: &str) -> Option<String> {
+    let labels = scope.variables.get(variable)?.get_attr("labels").ok()?;
+    labels.get_attr(key).ok()?.as_str().map(str::to_owned)
 }

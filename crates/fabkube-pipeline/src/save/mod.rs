@@ -104,6 +104,12 @@ impl Stores {
         let lock_file = project.lock_file();
         let lock_bytes_at_open = fabkube_fs::named::read(&lock_file)?;
         let mut old_lock = Lock::load(&lock_file, options.lock_policy(), problems)?;
+        let mut user_kinds = old_lock.user_kinds.clone();
+        if options.lock_policy() == LockPolicy::Replace {
+            // The objects of the old network's templates may still be in the cluster.
+            let replaced_lock = lock_file::load(project, &mut Problems::new());
+            user_kinds = replaced_lock.unwrap_or_default().user_kinds;
+        }
         if let Some(ca_rotations) = options.ca_rotations {
             old_lock.ca_rotations.clone_from(ca_rotations);
         }
@@ -114,6 +120,7 @@ impl Stores {
             new_lock: Lock {
                 // This makes the locks differ if the file has merge conflicts, so it is rewritten.
                 has_conflicts_on_disk: false,
+                user_kinds,
                 ..old_lock.clone()
             },
             old_lock,

@@ -26,6 +26,22 @@ pub struct RenderedFiles {
     pub job_names: BTreeSet<String>,
 }
 
+impl RenderedFiles {
+    /// Drops the pods of the user's own workloads, which would count as strays if a template has
+    /// given them the network's labels.
+    pub fn ignore_user_workloads(&self, observed: &mut Observed) {
+        observed.activity.workload_by_pod.retain(|pod, name| {
+            let key = NamespacedName::new(&pod.namespace, name.as_deref().unwrap_or_default());
+            !self.checksums.by_workload.contains_key(&key)
+                || self
+                    .desired
+                    .workloads
+                    .iter()
+                    .any(|workload| workload.key == key)
+        });
+    }
+}
+
 impl Status {
     /// Adds an error for each part of the files that the network does not have yet. Other errors
     /// come first, because they usually explain the difference.

@@ -4,7 +4,7 @@
 //! position of a document. The values replace their tokens after parsing. So none needs quotes, and
 //! none can change the structure. Macros and blocks capture real text, so no template sees a token.
 
-use crate::filters::{JsonTexts, to_data, to_text};
+use crate::filters::{escape_for_yaml, to_data, to_text};
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_yaml::{Mapping, Value};
 use minijinja::{Error, Output, State};
@@ -35,27 +35,40 @@ pub(crate) struct Rendering {
     expressions: Vec<Expression>,
 }
 
-#[derive(Clone)]
-pub(crate) struct Expression {
-    pub value: Value,
+struct Expression {
+    value: Value,
     /// The form that the value has inside text, if it went through `tojson`.
-    pub json: Option<String>,
+    json: Option<String>,
+}
+
+impl Expression {
+    /// Recognizes a string, a list or a map as `tojson` writes it. As a token, it also fits between
+    /// quotes, and in a block scalar with any indentation.
+    fn from_json(yaml: &str) -> Option<Self> {
+        let data: serde_json::Value = serde_json::from_str(yaml).ok()?;
+        let json = [data.to_string(), format!("{data:#}")]
+            .into_iter()
+            .find(|json| json.starts_with(['"', '[', '{']) && escape_for_yaml(json) == yaml)?;
+        Some(Self {
+            value: fabkube_yaml::to_value(&data).ok()?,
+            json: Some(json),
+        })
+    }
 }
 
 /// minijinja's formatter. Gives a value to the [`Rendering`], or its text to a macro or a block.
 pub(crate) fn write_value(
     out: &mut Output,
-    state: &mut State,
+    _: &mut State,
     value: &minijinja::Value,
 ) -> Result<(), Error> {
     // Only `a if b` without `else` gives this value: minijinja refuses other undefined ones.
     if value.is_undefined() {
         return Ok(());
     }
-    let json_texts = state.get_extension::<JsonTexts>();
     let expression = match value.as_str() {
-        Some(yaml) if value.is_safe() => match json_texts.and_then(|texts| texts.get(yaml)) {
-            Some(expression) => expression.clone(),
+        Some(yaml) if value.is_safe() => match Expression::from_json(yaml) {
+            Some(expression) => expression,
             None => return Ok(out.write_str(yaml)?),
         },
         _ => Expression {
@@ -222,7 +235,7 @@ impl Rendering {
 }
 
 /// A string, a number or a boolean as text. Fails for any other value.
-fn scalar_text(value: &Value) -> Result<String, String> {
+pub(crate) fn scalar_text(value: &Value) -> Result<String, String> {
     let kind = match value {
         Value::String(text) => return Ok(text.clone()),
         Value::Number(number) => return Ok(number.to_string()),

@@ -185,10 +185,18 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
             .iter()
             .any(|name| reason.contains(name))
     {
-        return advice!("remove it: a map or a list can be a whole value, at any indentation");
+        return advice!(
+            "remove it: a map or a list can be a whole value, at any indentation; in a block scalar, \
+             write `| tojson | canonical`"
+        );
     }
     if [ErrorKind::UnknownFilter, ErrorKind::UnknownMethod].contains(&error.kind()) {
         return advice!("use one of the filters that `fabkube explain filters` lists");
+    }
+    if error.kind() == ErrorKind::TemplateNotFound {
+        return advice!(
+            "give the file a name like `_own.j2`, and write its path below `templates/`"
+        );
     }
     if error.kind() == ErrorKind::UndefinedError && line.contains("custom.") {
         return Advice::from(
@@ -196,12 +204,13 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
              `| default(…)` or `is defined`",
         );
     }
-    let is_for_other_program = ["{{ $", "{{$", "workflow.", "inputs."]
+    let is_for_other_program = ["{{ $", "{{$", "workflow.", "inputs.", "${#"]
         .iter()
         .any(|text| line.contains(text));
     if is_for_other_program {
         return Advice::from(
-            "to leave an expression to Prometheus or Argo, put it between `{% raw %}` and `{% endraw %}`",
+            "to leave an expression to Prometheus, Argo or a shell, put it between \
+             `{% raw %}` and `{% endraw %}`",
         );
     }
     let looks_like_helm = reason.starts_with("unexpected `.`");
@@ -225,7 +234,7 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
              your template calls the macro; otherwise, check its spelling"
         ),
         _ => advice!(
-            "{} prints all variables for templates",
+            "the variables depend on the template's folder, such as `org/`; {} prints them",
             command::fabkube("show -o yaml")
         ),
     }

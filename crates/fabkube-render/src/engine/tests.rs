@@ -84,6 +84,7 @@ fn hostile_text_is_read_back_from_each_position() {
 {% macro json(value) %}[{{ value | tojson }}, {{ [value] }}]{% endmacro %}
 whole: [@, "@", '@', {{ peer.name | quote }}, {{ peer.name | replace("!", mark()) }}]
 joined: {{ [peer.name, mark()] | join }}
+quoted: a {{ [peer.name] | map("quote") | join }} {{ peer.name | quote | trim }}
 captured: {{ json(peer.name) }}
 json: "{{ peer.name | tojson }}"
 inside:
@@ -110,6 +111,12 @@ sums: [{{ block | sha256 }}, {{ ("<" ~ peer.name ~ ">") | sha256 }}]
             let object = json!(objects[0].to_value());
             assert_eq!(object["whole"], json!(vec![&text; 5]));
             assert_eq!(object["joined"], format!("{text}!"));
+            assert!(
+                object["quoted"]
+                    .as_str()
+                    .unwrap()
+                    .ends_with(&json!(text).to_string())
+            );
             assert_eq!(object["captured"], json!([&text, [&text]]));
             assert_eq!(object["json"], json!(text).to_string());
             assert_eq!(object["inside"], json!(vec![&inside; 8]));
@@ -242,6 +249,9 @@ fn undefined_values_are_errors_at_their_line() {
         "nobody",
         "peer.none.more",
         "peer.list[7]",
+        "peer.nmae | join",
+        "peer.nmae | indent",
+        "peer.none | b64encode",
         "peer.nmae is none",
         "peer.nmae is not none",
     ] {

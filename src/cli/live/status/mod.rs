@@ -170,7 +170,10 @@ fn with_user_options(mut status: Status, reporter: &Reporter) -> Status {
 
 impl Monitor {
     async fn status(&self) -> Result<Status, fabkube_kubernetes::Error> {
-        let observed = self.live.observe_for_status().await?;
+        let mut observed = self.live.observe_for_status().await?;
+        if let Some(rendered) = &self.rendered_files {
+            rendered.ignore_user_workloads(&mut observed);
+        }
         let now = clock::now();
         let mut status = Status::new(self.live.scope(), &self.live.project, &observed, now);
         if self.awaits_files
