@@ -10,6 +10,7 @@ impl Network {
     /// The next [`Lock::orderer_hosts`], given the lock file before this render.
     pub fn orderer_hosts_to_record(&self, lock: &Lock) -> BTreeMap<String, String> {
         let mut hosts = lock.orderer_hosts.clone();
+        // A lock file may have nodes, but no hosts yet.
         for node in previous_nodes(lock) {
             if node.is_orderer() && lock.has_domain_addressing() {
                 let service = format!("{}/{}", node.namespace, node.name);
@@ -20,9 +21,6 @@ impl Network {
             if node.role == Role::Orderer {
                 hosts.insert(host.to_owned(), format!("{}/{}", node.namespace, node.name));
             }
-        }
-        for node in self.nodes() {
-            hosts.remove(&node.common_name);
         }
         hosts
     }

@@ -192,6 +192,7 @@ impl Stores {
         if is_first_run {
             // Keep these settings, because the keys and blocks just generated depend on them.
             lock.addressing = preview_lock.addressing;
+            lock.orderer_hosts = preview_lock.orderer_hosts;
             lock.system_channel = preview_lock.system_channel;
         }
         if is_first_run || !self.additions.is_empty() {
