@@ -67,6 +67,10 @@ pub fn long_apply_finishes_edits_of_orderers() {
         network.files.orderers = orderers;
         assert!(network.pipe().unwrap_err().contains("fabkube apply"));
         restart_all_pods(&network);
+        network.sh("for node in $(kubectl -n $NS get statefulsets -o name); do
+              kubectl -n $NS wait --for create pod/${node#*/}-0
+              kubectl -n $NS wait --for condition=Ready --timeout 2m pod/${node#*/}-0
+            done");
         network.apply("--allow-destructive").unwrap();
         network.has_asset("car");
     }

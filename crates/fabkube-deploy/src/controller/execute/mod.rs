@@ -12,6 +12,7 @@ pub use proposals::ProposalHandler;
 use super::ledger::at_node;
 use super::{ApplyInputs, NetworkClient};
 use crate::controller::NodeFailure;
+use fabkube_channel::Setting;
 use fabkube_crypto::Credentials;
 use fabkube_kubernetes::{Script, WriteMode};
 use fabkube_network::{Paths, Role};
@@ -19,6 +20,7 @@ use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::action::{Action, Step, UpdateDelivery};
 use fabric_client::proposal::EndorsedTransaction;
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -279,12 +281,58 @@ impl Executor<'_> {
             .collect()
     }
 
+    /// The consenters of a channel that still run, although the files no longer have them. Each is
+    /// described like another orderer of its org, whose ports and TLS CA it shares.
+    fn former_consenters(&self, channel: &str) -> Vec<DesiredNode> {
+        let observed_channel = self.observed.channels.get(channel);
+        let Some(Ok(config)) = observed_channel.and_then(|channel| channel.comparison.as_ref())
+        else {
+            return Vec::new();
+        };
+        let desired = &self.live.desired;
+        let orderers_by_org: BTreeMap<_, _> =
+            desired.orderers().map(|node| (&node.org, node)).collect();
+        let addresses = config
+            .comparison
+            .running
+            .values()
+            .filter_map(Setting::consenter_address);
+
+        let mut consenters = Vec::new();
+        for (host, _port) in addresses.filter_map(|address| address.rsplit_once(':')) {
+            // A host begins with the name of its Service, or with the node's `Hostname`.
+            let label = host.split('.').next().unwrap_or_default();
+            for sibling in orderers_by_org.values() {
+                // The name of an org can end with `.NAMESPACE`, which the names of its nodes lack.
+                let prefix = format!("{}-", sibling.org.split('.').next().unwrap_or_default());
+                let name = format!("{prefix}{}", label.strip_prefix(&prefix).unwrap_or(label));
+                let key = NamespacedName::new(&sibling.key.namespace, &name);
+                if self.observed.workloads.contains_key(&key) && desired.node(&key).is_none() {
+                    consenters.push(DesiredNode {
+                        key,
+                        host: host.to_owned(),
+                        ..(*sibling).clone()
+                    });
+                }
+            }
+        }
+        consenters
+    }
+
     /// Sends a transaction to the first orderer that takes it, and returns that node. If the
-    /// project has no consenter, a gateway sends it. Sending it twice does no harm.
-    async fn submit(&self, transaction: &EndorsedTransaction) -> Result<&DesiredNode, Error> {
+    /// files have no consenter, a former one or a gateway gets it. Sending it twice does no harm.
+    async fn submit(&self, transaction: &EndorsedTransaction) -> Result<DesiredNode, Error> {
         let channel = &transaction.channel;
         let mut nodes = self.serving_nodes(Role::Orderer, channel);
         if nodes.is_empty() {
+            // The address overrides of a restarted peer already lead its gateway to new orderers.
+            for node in self.former_consenters(channel) {
+                if let Ok(orderer) = self.live.orderer_client_as_admin(&node, channel)
+                    && orderer.broadcast(&transaction.envelope).await.is_ok()
+                {
+                    return Ok(node);
+                }
+            }
             // A peer's gateway can also reach the orderers of other companies.
             nodes = self.serving_nodes(Role::Peer, channel);
         }
@@ -301,7 +349,7 @@ impl Executor<'_> {
                 }
             };
             let Err(error) = send_transaction.await else {
-                return Ok(node);
+                return Ok(node.clone());
             };
 
             let may_try_next_node =

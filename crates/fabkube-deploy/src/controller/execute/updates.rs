@@ -258,7 +258,7 @@ impl Executor<'_> {
         };
 
         let node = send_until_admitted(senders, submit_as).await?;
-        self.wait_for_config(node, channel, |config_result| {
+        self.wait_for_config(&node, channel, |config_result| {
             shows_update(config_result, &expected_update)
         })
         .await
