@@ -165,7 +165,7 @@ peer:
   # (your own CouchDB, see `couchdb.external`). To change it for a running peer, see `fabkube explain peers`.
   stateDatabase: couchdb
   # How `fabkube apply` joins a new or empty peer to a channel. `genesis`: it fetches all blocks. `snapshot`: it copies the state of another
-  # peer of its organization, if there is one, and has no older blocks (Fabric 2.3 or later).
+  # peer of its organization, if there is one, and has no older blocks (Fabric 2.3 or later). History queries there lack the older entries.
   joinBy: genesis
   # Additional settings for Fabric's core.yaml, with its keys: `{chaincode: {executetimeout: 60s}}`. A list replaces Fabric's list.
   config: {}
@@ -627,8 +627,9 @@ patches: []
 custom: {}
 
 # Settings for one org, by its Domain: `name` (the prefix of its objects' names), `defaults` for all its pods, `peer`, `orderer`, `gateway`,
-# `couchdb`, `chaincode`, `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for named users with a `role` (`client` or `admin`),
-# `attributes`, and a `secretNamespace`, in which an application gets the user's keys (`fabkube explain clients`):
+# `couchdb`, `chaincode`, `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for new users and those of `Count`, such as
+# `User1`. A user has a `role` (`client` or `admin`), `attributes`, and a `secretNamespace`, in which an application gets the user's keys
+# (`fabkube explain clients`):
 #   orgs:
 #     org1.example.com:
 #       name: org1

@@ -48,7 +48,14 @@ const ELSEWHERE: &[(Code, &str)] = &[
         Code::ExpiresSoon,
         "needs a certificate that is about to expire",
     ),
-    (Code::HarmfulEdit, "needs an earlier render"),
+    (
+        Code::MemberLacksPolicy,
+        "tests/it/render/members.rs has each kind of member",
+    ),
+    (
+        Code::WrongDiscoveryPort,
+        "only reported for a local profile",
+    ),
     (Code::OrgKeepsName, "needs an earlier render"),
     (Code::KeptBlockMissing, "needs a replaced draft"),
     (Code::DraftReplaced, "needs a rendered draft"),

@@ -56,7 +56,7 @@ impl Args {
         let profile = if self.outside {
             ConnectionProfile::for_external_clients(&network, org, public_material, problems)?
         } else if self.local {
-            ConnectionProfile::local(&network, org, public_material)
+            ConnectionProfile::local(&network, org, public_material, problems)
         } else {
             ConnectionProfile::in_cluster(&network, org, public_material)
         };

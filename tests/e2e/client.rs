@@ -23,6 +23,11 @@ pub fn files(network: &str) -> Files {
 impl<'a> Client<'a> {
     /// Returns after the first transactions. The client retries each call for this many seconds.
     pub fn start(network: &'a Network, seconds: u32) -> Self {
+        Self::start_as(network, "org1-user-shop", seconds)
+    }
+
+    /// The same, with the Secret of another user.
+    pub fn start_as(network: &'a Network, secret: &str, seconds: u32) -> Self {
         static PACKED: Once = Once::new();
         PACKED.call_once(pack);
         let pod = json!({
@@ -38,7 +43,7 @@ impl<'a> Client<'a> {
                     "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}},
                     "volumeMounts": [{"name": "user", "mountPath": "/user"}],
                 }],
-                "volumes": [{"name": "user", "secret": {"secretName": "org1-user-shop"}}],
+                "volumes": [{"name": "user", "secret": {"secretName": secret}}],
             },
         });
         network.sh(&format!(

@@ -28,6 +28,8 @@ pub struct Files {
     pub acls: Value,
     /// The application's policy `Endorsement`.
     pub endorsement: &'static str,
+    /// The application's policies that are signature rules, each with the principals of its `OR`.
+    pub signature_policies: Vec<(&'static str, &'static str)>,
     /// The role that may write for the first org, besides its administrators.
     pub writers: &'static str,
     pub capability: &'static str,
@@ -54,6 +56,7 @@ impl Default for Files {
             batch_size: 100,
             acls: json!({}),
             endorsement: "MAJORITY",
+            signature_policies: Vec::new(),
             writers: "client",
             capability: "V2_0",
             chaincode: json!({
@@ -67,6 +70,17 @@ impl Default for Files {
 }
 
 impl Files {
+    /// Makes Org1 the only endorser, between the auditor Org0 and Org2, which has only clients.
+    pub fn add_auditor_and_shop(&mut self) {
+        self.orgs = [(0, 1), (1, 1), (2, 0)].into();
+        self.signature_policies = vec![
+            ("Writers", "'Org1MSP.member', 'Org2MSP.member'"),
+            ("LifecycleEndorsement", "'Org1MSP.peer'"),
+            ("Endorsement", "'Org1MSP.peer'"),
+        ];
+        self.chaincode["orgs"] = json!(["Org1"]);
+    }
+
     pub fn bft() -> Self {
         Self {
             fabric: "3.1",
@@ -156,6 +170,9 @@ impl Files {
         let mut policies = section_policies();
         policies["LifecycleEndorsement"] = implicit("MAJORITY Endorsement");
         policies["Endorsement"] = implicit(&format!("{} Endorsement", self.endorsement));
+        for (name, principals) in &self.signature_policies {
+            policies[*name] = signature(principals);
+        }
         let orgs: Value = self
             .orgs
             .keys()

@@ -18,6 +18,7 @@ mod client;
 mod files;
 mod images;
 mod needs;
+mod members;
 mod network;
 mod nodes;
 #[path = "../it/docs/page.rs"]
@@ -86,6 +87,9 @@ fn main() -> ExitCode {
         trial(mutual::long_companies_follow_each_other),
         trial(obedient::long_advice_loses_no_data),
         trial(operations::apply_new_keys_and_restore),
+        trial(members::long_added_to_a_running_channel),
+        trial(members::long_from_the_start),
+        trial(members::long_in_their_own_namespaces),
         trial(own_objects::long_removed_or_named),
         trial(pages::apply::long_apply_and_teardown),
         trial(pages::backup::long_an_empty_network_keeps_the_real_backup),

@@ -409,6 +409,9 @@ codes! {
     FK1122 Note HarmfulEdit
     FK1123 Note OrgKeepsName
     FK1124 Warning KeptBlockMissing
+    FK1125 Error MemberLacksPolicy
+    FK1126 Error MspWithBothRoles
+    FK1127 Warning WrongDiscoveryPort
 }
 
 impl fmt::Display for Code {

@@ -14,6 +14,14 @@ impl ApplicationConfig {
         find_policy(&self.policies, name)
     }
 
+    /// The policy that guards a resource of peers, or the one named `default` if the resource has
+    /// no ACL. `None` if that policy is not directly in this section.
+    pub(crate) fn acl_policy(&self, resource: &str, default: &str) -> Option<&Policy> {
+        let acl = self.acls.iter().find(|acl| acl.resource == resource);
+        let reference = acl.map_or(default, |acl| &acl.policy_ref);
+        self.policy(reference.trim_start_matches(APPLICATION_PATH))
+    }
+
     /// The endorsement policy of a chaincode whose definition has `endorsement`, or the channel's
     /// default policy if it has none. `None` if the definition names a policy that is not in this
     /// section.

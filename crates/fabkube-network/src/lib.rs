@@ -46,6 +46,7 @@ pub mod sample;
 mod stage;
 mod state_database;
 mod workload;
+mod write_access;
 pub mod scaffold;
 
 pub(crate) use allotted_port::PortAllocation;
@@ -118,6 +119,7 @@ pub use state_database::StateDatabase;
 pub(crate) use state_database::{CouchDb, ExternalCouchDb};
 pub(crate) use workload::PodTemplate;
 pub use workload::Workload;
+pub use write_access::{APPROVALS_RESOURCE, ReadOnlyMembers};
 
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
@@ -470,10 +472,13 @@ impl Network {
     }
 
     /// Copies of all channels, in which each local member without anchor peers has its first peer
-    /// as one. Genesis blocks lack these anchor peers, because they equal those of configtxgen.
+    /// as one. Genesis blocks lack these anchor peers, because they equal those of configtxgen. A
+    /// member that may not write gets none: it could not send that update, and its peers find the
+    /// others through their anchor peers.
     pub fn channels_with_default_anchors_added(&self) -> Vec<Channel> {
         let mut channels = self.channels.clone();
         for channel in &mut channels {
+            let read_only_members = channel.read_only_members();
             let orgs_with_joined_peers = &channel.members;
             let Some(application) = &mut channel.config.application else {
                 continue;
@@ -484,6 +489,7 @@ impl Network {
                 }
                 if let Some(org_id) = channel_org.local_org_id()
                     && orgs_with_joined_peers.contains(&org_id)
+                    && !read_only_members.contains(&channel_org.msp_id)
                     && let Some(first_peer) = self.org(org_id).nodes.first()
                     && let Some(anchor_peer) = AnchorPeer::for_peer(first_peer)
                 {

@@ -48,6 +48,9 @@ pub struct Node {
     pub host: String,
     /// `host:port` of its gRPC listener, as other nodes dial it.
     pub address: String,
+    /// The `HOST:PORT` that a peer announces to other orgs and to SDKs, unless it is exposed.
+    #[serde(skip)]
+    pub discovery_address: String,
     /// Every host name by which the node is reached, in the cluster and in channel configurations;
     /// `host` is the first.
     pub dialled_hosts: Vec<String>,

@@ -25,7 +25,8 @@ const LENIENT_RULES: Rules = Rules {
     ..Rules::STRICT
 };
 /// The rules for network.yaml. It can contain any Helm value of PIVT, so an unknown key is only an
-/// error where ignoring it could deploy a chaincode with a weaker policy.
+/// error where ignoring it could deploy a chaincode with a weaker policy, or give a peer a ledger
+/// that it must not have.
 const NETWORK_FILE_RULES: Rules = Rules {
     on_unknown_key: OnUnknownKey::ErrorWithin(&[
         "chaincodes",
@@ -33,6 +34,8 @@ const NETWORK_FILE_RULES: Rules = Rules {
         "policy",
         "endorsementPolicy",
         "signaturePolicy",
+        "peers",
+        "nodes",
     ]),
     help_by_unknown_key: &[
         (

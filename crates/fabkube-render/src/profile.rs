@@ -36,11 +36,18 @@ impl ConnectionProfile {
     }
 
     /// The profile for applications that reach the nodes through the local ports of
-    /// `fabkube connect`.
-    pub fn local(network: &Network, org: &Org, material: &PublicMaterial) -> Self {
+    /// `fabkube connect`. Warns if an SDK could not tell the peers of two orgs apart.
+    pub fn local(
+        network: &Network,
+        org: &Org,
+        material: &PublicMaterial,
+        problems: &mut Problems,
+    ) -> Self {
         let forwards = network.forwarded_ports();
         let client_location = ClientLocation::Local(&forwards);
-        Self::from_view(&ClientView::new(network, org, material, client_location))
+        let view = ClientView::new(network, org, material, client_location);
+        problems.extend(discovery_ports_warning(&view, &forwards));
+        Self::from_view(&view)
     }
 
     /// The profile for applications outside the cluster, with the external addresses of the nodes.
@@ -215,6 +222,44 @@ fn report_unreachable(nodes: &[&Node], reason: &str, problems: &mut Problems) {
             .at_places(places)
             .help(help),
     );
+}
+
+/// The warning for members whose peers announce another port than their local one. An SDK with
+/// `asLocalhost` replaces only the host, and so sends their proposals to another org's peer.
+fn discovery_ports_warning(view: &ClientView<'_>, forwards: &[PortForward]) -> Option<Problem> {
+    let channels = view.channels();
+    let mut settings = Vec::new();
+    for forward in forwards
+        .iter()
+        .filter(|forward| forward.role == Some(Role::Peer))
+    {
+        let org = view.network.org(forward.org);
+        let port = forward.port;
+        let is_member = channels
+            .iter()
+            .any(|channel| channel.members.contains(&org.id));
+        // An exposed peer announces its external address, whatever this setting says.
+        let announces_other_port = org.nodes.iter().any(|peer| {
+            peer.exposure.is_none() && !peer.discovery_address.ends_with(&format!(":{port}"))
+        });
+        if is_member && announces_other_port {
+            settings.push(format!(
+                "{}: {{peer: {{discoveryPort: {port}}}}}",
+                org.domain
+            ));
+        }
+    }
+    if settings.is_empty() {
+        return None;
+    }
+
+    let message = "an SDK with `asLocalhost` would send proposals to the wrong peers, because they \
+                   do not announce their local ports";
+    let help = format!(
+        "write `orgs: {{{}}}` in values.yaml, and deploy that",
+        settings.join(", ")
+    );
+    Some(Problem::new(Code::WrongDiscoveryPort, message).help(help))
 }
 
 fn channel_entries(view: &ClientView<'_>, orderers: &[&Node]) -> Map<String, Value> {

@@ -258,6 +258,7 @@ impl Files {
                 .then(|| PARTNER.to_owned())
                 .into_iter()
                 .collect(),
+            read_only_members: fabkube_network::ReadOnlyMembers::default(),
             orgs_without_anchors: Vec::new(),
             place: Place::default(),
         }

@@ -9,6 +9,10 @@ use serde_json::Value;
 pub fn long_channels_chaincode_clients_and_ledger() {
     let mut project = Project::init("work", "--org Org2 --orderers 1 --peers 1");
     let mut page = Page::open("channels");
+    skip(
+        &page.section("Auditors and members without peers"),
+        "`members` runs this network",
+    );
     project.sh("fabkube render >/dev/null; cp channel-artifacts/mychannel.block .old");
     project.replace(
         "configtx.yaml",

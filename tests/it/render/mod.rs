@@ -20,6 +20,7 @@ mod hosts_file;
 mod job_scripts;
 pub mod jobs;
 mod late_peers;
+mod members;
 mod merging;
 mod monitoring;
 mod namespaces;

@@ -1,7 +1,7 @@
 //! Who takes part in a running channel.
 
 use super::consensus::{OrdererType, consenters, orderer_type};
-use super::orgs::{all_orgs, msp_of};
+use super::orgs::{all_orgs, msp_id_of, msp_of};
 use fabkube_crypto::{MspFolder, Revocations, key_fingerprint};
 use fabkube_network::Role;
 use fabric_proto::configtx::{Config, ConfigGroup};
@@ -15,7 +15,7 @@ pub struct Membership {
     pub consensus: OrdererType,
     /// The fingerprint of each consenter's TLS key; empty if its certificate is invalid.
     pub consenter_keys: Vec<String>,
-    /// The number of anchor peers, by the name of the organization.
+    /// The number of anchor peers, by MSP ID.
     pub anchor_peer_counts: BTreeMap<String, usize>,
     /// The certificates that each member has revoked, as [`Revocations::revoked_cert_names`] names
     /// them, by MSP ID.
@@ -41,10 +41,10 @@ impl Membership {
             .collect();
         let anchor_peer_counts = root
             .subgroups_at(&["Application"])
-            .iter()
-            .map(|(name, org)| {
+            .values()
+            .filter_map(|org| {
                 let value: AnchorPeers = org.value("AnchorPeers").unwrap_or_default();
-                (name.clone(), value.anchor_peers.len())
+                Some((msp_id_of(org)?, value.anchor_peers.len()))
             })
             .collect();
         let revoked_certs = all_orgs(root)

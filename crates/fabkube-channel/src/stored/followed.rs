@@ -7,6 +7,7 @@ use super::genesis::{
 use super::overrides::{Endpoints, TlsRoots, orderer_endpoints};
 use crate::config::consensus::is_bft;
 use crate::config::orgs::{all_orgs, msp_id_of, msp_of};
+use crate::config::validation::read_only_members;
 use fabkube_crypto::Certificate;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
 use fabkube_network::{Channel, Network};
@@ -105,6 +106,7 @@ impl BlockContent {
     pub fn lock_entry(&self) -> ImportedChannel {
         ImportedChannel {
             members: all_orgs(&self.group).filter_map(msp_id_of).collect(),
+            read_only_members: read_only_members(&self.group).0,
             bft: is_bft(&self.group),
             ..ImportedChannel::default()
         }

@@ -42,7 +42,7 @@ pub struct BlockContent {
     /// The number of updates that have led to this configuration.
     pub(super) sequence: u64,
     /// The root group of the block's configuration: `/Channel`.
-    pub(super) group: ConfigGroup,
+    pub(crate) group: ConfigGroup,
 }
 
 impl BlockContent {

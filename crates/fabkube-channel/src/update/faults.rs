@@ -2,6 +2,7 @@
 
 use super::desired::DesiredConfig;
 use super::setting_key::{SettingKey, SettingPart};
+use crate::ReceivedBlock;
 use crate::config::block;
 use crate::config::orgs::{all_orgs, msp_of};
 use crate::config::validation::{self, ChannelPlaces, Objections, ValidationInputs};
@@ -133,6 +134,18 @@ impl DesiredConfig {
             corrected_genesis_fault,
             objections,
         }
+    }
+
+    /// The members that lack a policy which Fabric's discovery needs. Only a followed channel has a
+    /// `newest_block`.
+    pub fn discovery_problems(
+        &self,
+        network: &Network,
+        channel: &Channel,
+        newest_block: Option<&ReceivedBlock>,
+    ) -> Vec<Problem> {
+        let imported_root = newest_block.map(|block| &block.content.group);
+        validation::discovery_problems(network, channel, self.root_group(), imported_root)
     }
 
     /// Tries a genesis block that differs from the files, and describes its fatal fault.

@@ -5,6 +5,7 @@
 mod others;
 mod channel_selection;
 mod context;
+mod both_roles;
 mod pod;
 mod topology;
 mod endpoints;

@@ -199,11 +199,16 @@ pub(crate) fn channel_faults(
     let certificates = OwnCertificates::new(material.public());
     let mut faults_by_channel = BTreeMap::new();
     for channel in &network.channels {
-        let genesis_block = genesis_blocks
+        let config = &configs[&channel.name];
+        let block = genesis_blocks
             .iter()
-            .find(|block| block.channel == channel.name)
-            .map(|block| block.bytes.as_slice());
-        let faults = configs[&channel.name].faults(network, channel, genesis_block, &certificates);
+            .find(|block| block.channel == channel.name);
+        let genesis_block = block.map(|block| block.bytes.as_slice());
+        let newest_block = block.and_then(|block| block.newest_block.as_ref());
+        let mut faults = config.faults(network, channel, genesis_block, &certificates);
+        faults
+            .problems
+            .extend(config.discovery_problems(network, channel, newest_block));
         faults_by_channel.insert(channel.name.clone(), faults);
     }
     faults_by_channel

@@ -149,10 +149,12 @@ impl CallerOptions<'_> {
             .filter(|org| !needs_peers || org.kind == OrgKind::Peer)
             .collect();
         let chaincode_orgs = self.orgs_running_chaincode(network, channel);
+        let read_only_members = channel.read_only_members();
         members.sort_by_key(|org| {
+            let may_write = !read_only_members.contains(&org.msp_id);
             let runs_chaincode = chaincode_orgs.contains(&org.id);
             let is_peer_org = org.kind == OrgKind::Peer;
-            std::cmp::Reverse((runs_chaincode, is_peer_org))
+            std::cmp::Reverse((runs_chaincode, is_peer_org, may_write))
         });
 
         let is_selected = |org: &&Org| self.org.is_none_or(|name| org.is_selected_by(name));

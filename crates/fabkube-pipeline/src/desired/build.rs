@@ -213,6 +213,7 @@ fn desired_channel(
         // A followed channel belongs to other companies, and has no profile that lists consenters.
         has_external_consenters: is_followed || profile_has_external_consenter,
         external_msp_ids: channel.external_msp_ids(),
+        read_only_members: channel.read_only_members(),
         orgs_without_anchors: channel
             .config
             .application_orgs()

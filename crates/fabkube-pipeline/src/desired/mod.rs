@@ -32,7 +32,7 @@ pub use namespaced_name::{NamespacedName, ObjectKey};
 
 use fabkube_diagnostics::Place;
 use fabkube_network::{
-    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, Role, names,
+    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, ReadOnlyMembers, Role, names,
 };
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::{Deserialize, Serialize};
@@ -260,11 +260,25 @@ pub struct DesiredChannel {
     pub has_external_consenters: bool,
     /// The MSP IDs of the channel's members that other companies run.
     pub external_msp_ids: BTreeSet<String>,
+    #[serde(default, skip_serializing_if = "ReadOnlyMembers::is_empty")]
+    pub read_only_members: ReadOnlyMembers,
     /// The names of the application orgs that have no anchor peers in the files.
     pub orgs_without_anchors: Vec<String>,
     /// Where the user's files define the channel, for messages; empty if read from a bundle.
     #[serde(skip)]
     pub place: Place,
+}
+
+impl DesiredChannel {
+    /// Whether a member may send transactions and updates, ask for definitions and use discovery.
+    pub fn may_write(&self, msp_id: &str) -> bool {
+        !self.read_only_members.contains(msp_id)
+    }
+
+    /// See [`ReadOnlyMembers::must_approve`].
+    pub fn must_approve(&self, msp_id: &str, chaincode: &DesiredChaincode) -> bool {
+        self.read_only_members.must_approve(msp_id, &chaincode.orgs)
+    }
 }
 
 /// A chaincode in one channel.

@@ -295,6 +295,9 @@ pub struct ImportedChannel {
     pub newest_config_hash: String,
     /// The MSP IDs in the newest block. The running channel can have others.
     pub members: BTreeSet<String>,
+    /// The MSP IDs of the members that may not write, according to the newest block.
+    #[serde(rename = "readOnly", skip_serializing_if = "BTreeSet::is_empty")]
+    pub read_only_members: BTreeSet<String>,
     /// Whether the channel's consensus is BFT.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub bft: bool,

@@ -20,19 +20,26 @@ use std::collections::{BTreeMap, BTreeSet};
 impl<'a> Planner<'a> {
     /// Plans the lifecycle steps of each selected chaincode in a channel.
     pub(super) fn plan_chaincodes(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
-        let mut peers_by_org = BTreeMap::<_, Vec<_>>::new();
-        for &peer in &view.peers {
-            peers_by_org
-                .entry(peer.msp_id.as_str())
-                .or_default()
-                .push(peer);
-        }
         let undefined_chaincode = observed::ObservedChaincode::default();
-        let manages_peers = self.manages_any(&view.peers);
-        let are_answers_current = self.has_synced_peer(view) && !self.is_moving_into_cluster(view);
+        let is_moving = self.is_moving_into_cluster(view);
         let has_no_transactions = view.has_no_transactions();
 
         for chaincode in &view.desired.chaincodes {
+            let mut peers = view.peers.clone();
+            peers.retain(|peer| view.desired.must_approve(&peer.msp_id, chaincode));
+            let manages_peers = self.manages_any(&peers);
+            let are_answers_current = !is_moving
+                && peers
+                    .iter()
+                    .any(|peer| self.synced_ledger(peer, view).is_some());
+            let mut peers_by_org = BTreeMap::<_, Vec<_>>::new();
+            for peer in peers {
+                peers_by_org
+                    .entry(peer.msp_id.as_str())
+                    .or_default()
+                    .push(peer);
+            }
+
             self.record_packages(view, chaincode, draft);
             if !manages_peers && self.scope.is_agent() {
                 // An agent without peers cannot see definitions, so its record would get outdated.
@@ -370,7 +377,9 @@ impl<'a> Planner<'a> {
             .iter()
             .filter(|msp_id| self.acts_for(rollout, msp_id))
             .collect();
-        let instantiating_msp_id = managed_msp_ids.first()?;
+        let instantiating_msp_id = managed_msp_ids
+            .iter()
+            .find(|msp_id| rollout.view.desired.may_write(msp_id))?;
         let endorser = self
             .ready_endorsers(rollout, instantiating_msp_id)
             .first()

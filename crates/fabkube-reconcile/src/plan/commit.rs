@@ -51,7 +51,9 @@ impl<'a> Planner<'a> {
             commit_policy.filter(|policy| !self.has_enough_approvals(rollout, policy));
         if let Some(policy) = unmet_policy {
             for msp_id in policy.msp_ids() {
-                if !self.counts_as_approved(rollout, msp_id) {
+                if !self.counts_as_approved(rollout, msp_id)
+                    && rollout.view.desired.must_approve(msp_id, rollout.chaincode)
+                {
                     awaited_orgs.insert(msp_id);
                 }
             }

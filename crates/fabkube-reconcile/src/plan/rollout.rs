@@ -14,7 +14,7 @@ pub(super) struct Rollout<'v, 'a> {
     pub view: &'v ChannelView<'a>,
     pub chaincode: &'a DesiredChaincode,
     pub observed: &'v observed::ObservedChaincode,
-    /// The project's peers in the channel, by MSP ID.
+    /// The peers of the project's orgs that have to approve the chaincode, by MSP ID.
     pub peers_by_msp_id: &'v BTreeMap<&'a str, Vec<&'a DesiredNode>>,
     /// Whether a config update of the channel has to come before new chaincode definitions.
     pub awaits_config_update: bool,

@@ -79,6 +79,17 @@ impl<'a> Planner<'a> {
             missing_signers.retain(|msp_id| !self.signs_for(msp_id));
         }
 
+        // The agent of an auditor can sign, but only a partner can send the update.
+        let may_write = |msp_id: &&str| view.desired.may_write(msp_id);
+        if missing_signers.is_none() && !self.own_admins_plus([]).iter().any(may_write) {
+            missing_signers = self
+                .scope
+                .partners()
+                .map(|partner| partner.msp_id.as_str())
+                .find(|msp_id| may_write(msp_id) && member_msp_ids.contains(msp_id))
+                .map(|sender| [sender].into());
+        }
+
         let potential_signers = self
             .scope
             .partners()
@@ -189,11 +200,15 @@ impl<'a> Planner<'a> {
             };
 
             let mut step = self.signed_update_step(view, request.edit.clone(), policies);
-            // Only add our signature; the partner submits its own update.
-            if let Action::UpdateConfig { delivery, .. } = &mut step.action {
+            // Only add our signature; the partner submits its own update, if it may.
+            let can_partner_submit = self.published_signatures(view).any(|signature| {
+                signature.edit == request.edit && view.desired.may_write(&signature.msp_id)
+            });
+            if can_partner_submit && let Action::UpdateConfig { delivery, .. } = &mut step.action {
                 *delivery = UpdateDelivery::Publish;
             }
-            let can_sign_now = step.wait.is_none() && !step.signers.is_empty();
+            let can_sign_now =
+                step.wait.is_none() && (!step.signers.is_empty() || !can_partner_submit);
             if can_sign_now {
                 draft
                     .plan

@@ -141,7 +141,10 @@ impl Diagnosis<'_> {
             (Some(committed), _) => orgs_without_approval(committed)
                 .filter(|org| chaincode.orgs.contains(org))
                 .collect(),
-            (None, Some(pending)) => orgs_without_approval(pending).collect(),
+            (None, Some(pending)) => orgs_without_approval(pending)
+                .filter(|org| channel.must_approve(org, chaincode))
+                .filter(|org| !self.is_own_org_without_peers(channel, org))
+                .collect(),
             (None, None) => Vec::new(),
         };
         let version_label = format!(

@@ -6,6 +6,7 @@ use crate::quorum::{self, Vote};
 use fabkube_channel::Membership;
 use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{advice, command};
+use fabkube_network::Role;
 use fabkube_pipeline::desired::{DesiredChannel, DesiredNode};
 use fabric_client::Error;
 use serde::Serialize;
@@ -255,10 +256,24 @@ impl Diagnosis<'_> {
         }
     }
 
+    /// Whether a member belongs to the project, and has no peers in the channel.
+    pub(super) fn is_own_org_without_peers(&self, channel: &DesiredChannel, msp_id: &str) -> bool {
+        self.desired.orgs.iter().any(|org| org.msp_id == msp_id)
+            && !self
+                .desired
+                .nodes_of(channel)
+                .any(|node| node.role == Role::Peer && node.msp_id == msp_id)
+    }
+
     /// Reports orgs without anchor peers. That is an error only if no org has any, because one
     /// anchor peer is enough for all orgs to find each other.
     fn check_anchor_peers(&mut self, channel: &DesiredChannel, membership: &Membership) {
-        let anchor_counts = &membership.anchor_peer_counts;
+        let mut anchor_counts = membership.anchor_peer_counts.clone();
+        // Members that only read or only send need no anchor peers.
+        anchor_counts.retain(|msp_id, count| {
+            *count > 0
+                || (channel.may_write(msp_id) && !self.is_own_org_without_peers(channel, msp_id))
+        });
         let mut orgs_without_anchors: Vec<_> = anchor_counts
             .iter()
             .filter(|(_, count)| **count == 0)

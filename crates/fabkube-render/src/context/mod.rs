@@ -352,15 +352,16 @@ impl<'a> ScopeBuilder<'a> {
     fn application_secret(&self, org: &Org, user_index: usize) -> Option<Value> {
         let public_material = self.material.public();
         let user = &org.users[user_index];
-        let namespace = user.secret_namespace()?;
+        let namespace = user.secret_namespace.as_ref()?;
         let (user_certs, keys) = self.material.user(org.id, user_index)?;
-        let address =
-            profile::gateway_address(self.network, org, public_material).unwrap_or_default();
+        let gateway_org = self.network.gateway_org(org);
+        let address = profile::gateway_address(self.network, gateway_org, public_material)
+            .unwrap_or_default();
 
         let mut data = json!({
             "address": self.encode_public_text("address", &address),
             "msp-id": self.encode_public_text("msp-id", &org.msp_id),
-            "ca.crt": self.encode_public_file(&public_material.org(org.id).tls_roots()),
+            "ca.crt": self.encode_public_file(&public_material.org(gateway_org.id).tls_roots()),
             "cert.pem": self.encode_public_file(&user_certs.signing_cert.pem),
             "key.pem": self.secret_placeholder(&keys.identity),
         });

@@ -5,12 +5,15 @@
 
 mod evaluator;
 mod chaincodes;
+mod discovery;
 mod references;
 mod requirements;
 mod undo;
 
 pub(crate) use chaincodes::{capability_problems, chaincode_problems};
+pub(crate) use discovery::discovery_problems;
 pub(crate) use evaluator::{Identity, IdentityKind, ValidationInputs};
+pub(crate) use references::read_only_members;
 pub(crate) use requirements::{
     BATCH_TIMEOUT_DOUBT_KEY, DEFAULT_ENDORSEMENT_KEY_PREFIX, ENDPOINTS_DOUBT_KEY,
     SIGNED_SIZE_DOUBT_KEY, SLOW_ELECTION_DOUBT_KEY, max_bytes_doubt,

@@ -1,7 +1,9 @@
 //! Resolves references to policies, and finds ACLs and policies that refer to the wrong thing.
 
-use crate::config::orgs::{all_orgs, msp_id_of};
-use crate::config::policy::{decode_policy, find_policy};
+use super::requirements::{APPLICATION_WRITERS, CHANNEL_WRITERS};
+use crate::config::orgs::{all_orgs, msp_id_of, orgs_in};
+use crate::config::policy::{decode_policy, find_policy, required_signatures};
+use fabkube_network::{APPROVALS_RESOURCE, ReadOnlyMembers};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::peer::Acls;
 use std::collections::BTreeMap;
@@ -28,6 +30,15 @@ pub(super) fn acl_policy(root: &ConfigGroup, resource: &str, default: &str) -> S
         Some(acl) => absolute_policy_path(&["Application"], &acl.policy_ref),
         None => default.to_owned(),
     }
+}
+
+/// The members that a configuration does not allow to write.
+pub(crate) fn read_only_members(root: &ConfigGroup) -> ReadOnlyMembers {
+    let policy_of_peers = acl_policy(root, APPROVALS_RESOURCE, APPLICATION_WRITERS);
+    let write_rules =
+        [CHANNEL_WRITERS, &policy_of_peers].map(|policy| required_signatures(root, &[], policy));
+    let msp_ids: Vec<_> = orgs_in(root, "Application").filter_map(msp_id_of).collect();
+    ReadOnlyMembers::among(msp_ids.iter(), &write_rules)
 }
 
 /// Messages about likely mistakes in ACLs and in the policies of orgs, by the key of each doubt.
@@ -64,7 +75,8 @@ fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, Strin
                 continue;
             };
             let named_msps = policy.msp_ids();
-            if named_msps.contains(msp_id.as_str()) {
+            // Every org needs `Writers`, so that of an auditor often names another member.
+            if named_msps.contains(msp_id.as_str()) || name == "Writers" {
                 continue;
             }
 

@@ -70,6 +70,16 @@ pub(super) async fn observe(
         }
     }
 
+    // Peers tell only those who may write about definitions. A member that has to approve is asked
+    // nevertheless, so that the user learns why it cannot.
+    joined_nodes.retain(|probe| {
+        let msp_id = &probe.node.msp_id;
+        desired_channel.may_write(msp_id)
+            || desired_channel
+                .chaincodes
+                .iter()
+                .any(|chaincode| desired_channel.must_approve(msp_id, chaincode))
+    });
     let chaincodes = observe_chaincodes(&joined_nodes, desired_channel, height).await;
     ObservedChannel {
         height,

@@ -138,14 +138,26 @@ async fn raise_to_announced_heights(
             continue;
         };
 
-        let requests = probes.iter().filter_map(|probe| match &probe.client {
-            Ok(Client::Peer(peer)) if probe.ledger(&channel.name).is_some() => {
-                Some(peer.announced_height(&channel.name, &probe.node.msp_id))
+        let mut requests = Vec::new();
+        for probe in probes {
+            if let Ok(Client::Peer(peer)) = &probe.client
+                && probe.ledger(&channel.name).is_some()
+                && channel.may_write(&probe.node.msp_id)
+            {
+                // Discovery does not answer our auditors, so the other members ask for them.
+                let own_auditors = live
+                    .desired
+                    .orgs
+                    .iter()
+                    .map(|org| &org.msp_id)
+                    .filter(|msp_id| !channel.may_write(msp_id));
+                for msp_id in own_auditors.chain([&probe.node.msp_id]) {
+                    requests.push(peer.announced_height(&channel.name, msp_id));
+                }
             }
-            _ => None,
-        });
+        }
         // Errors are ignored, because the discovery service may be disabled.
-        *height = run_concurrently(requests)
+        *height = run_concurrently(requests.into_iter())
             .await
             .into_iter()
             .filter_map(|answer| answer.ok().flatten())

@@ -396,17 +396,17 @@ impl<'a> NodeProbe<'a> {
             let has_joined = matches!(ledgers.get(&channel.name), Some(Ok(_)));
             for chaincode in &channel.chaincodes {
                 if has_joined && chaincode.orgs.contains(&self.node.msp_id) {
-                    org_chaincodes.push((&channel.name, chaincode));
+                    org_chaincodes.push((channel, chaincode));
                 }
             }
         }
 
-        let queries = org_chaincodes
-            .iter()
-            .map(|(channel, chaincode)| query_runnable(peer, &packages, channel, chaincode));
+        let queries = org_chaincodes.iter().map(|(channel, chaincode)| {
+            query_runnable(peer, &packages, channel, chaincode, &self.node.msp_id)
+        });
         let answers = run_concurrently(queries).await;
         for ((channel, chaincode), answer) in org_chaincodes.into_iter().zip(answers) {
-            if let Some(Ok(ledger)) = ledgers.get_mut(channel) {
+            if let Some(Ok(ledger)) = ledgers.get_mut(&channel.name) {
                 ledger.chaincodes.insert(chaincode.name.clone(), answer);
             }
         }

@@ -38,25 +38,31 @@ pub(super) async fn installed_packages(
     Ok(packages)
 }
 
-/// Whether a peer has the package of a chaincode, and discovery finds enough endorsers for it.
+/// Whether a peer of `msp_id` has the package of a chaincode, and discovery finds enough endorsers
+/// for it.
 pub(super) async fn query_runnable(
     peer: &PeerClient,
     packages: &QueryResult<Packages>,
-    channel: &str,
+    channel: &desired::DesiredChannel,
     chaincode: &desired::DesiredChaincode,
+    msp_id: &str,
 ) -> QueryResult<Runnable> {
     let packages = packages.as_ref().map_err(Error::clone)?;
     let name = &chaincode.name;
     let version = &chaincode.definition.version;
     let has_v2_package = packages.values().flatten().any(|usage| {
-        usage.channel == channel && usage.chaincode == *name && usage.version == *version
+        usage.channel == channel.name && usage.chaincode == *name && usage.version == *version
     });
     let has_legacy_package = packages.contains_key(&format!("{name}:{version}"));
     if !has_v2_package && !has_legacy_package {
         return Ok(Runnable::NoPackage);
     }
 
-    match peer.endorsers(channel, &chaincode.name).await {
+    // Discovery answers only those who may write, and the others need no endorsers.
+    if !channel.may_write(msp_id) {
+        return Ok(Runnable::Yes);
+    }
+    match peer.endorsers(&channel.name, &chaincode.name).await {
         // If discovery is disabled, assume that there are enough endorsers.
         Ok(_) | Err(Error::Unsupported(_)) => Ok(Runnable::Yes),
         Err(Error::NoEndorsers(_)) => Ok(Runnable::NoEndorsers),

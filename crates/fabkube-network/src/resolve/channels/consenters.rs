@@ -2,6 +2,7 @@
 //! of its host.
 
 use super::{ProfileReader, StorePath};
+use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
 use crate::resolve::endpoints::hosts::ResolvedHost;
 use crate::{CertificateSource, Consenter, HostPort, NodeId, OrdererConfig, Role};
@@ -286,11 +287,11 @@ impl ProfileReader<'_> {
                 .orgs
                 .iter()
                 .any(|member| member.local_org_id() == Some(node_id.org()));
-            if is_in_ordering_org {
+            let org = &self.orgs[node_id.org().index()];
+            if is_in_ordering_org || report_if_msp_has_both_roles(self.cx, &org.domain) {
                 continue;
             }
 
-            let org = &self.orgs[node_id.org().index()];
             let message = format!(
                 "the consenter `{}` belongs to `{}`, which is not an ordering org of the channel",
                 consenter.address.written, org.domain

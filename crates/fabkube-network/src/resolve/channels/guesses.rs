@@ -2,6 +2,7 @@
 //! that fits. `hosts` knows the names of nodes.
 
 use super::ProfileReader;
+use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::channel_selection::SelectedChannel;
 use crate::resolve::endpoints::hosts::ResolvedHost;
 use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
@@ -95,7 +96,7 @@ impl ProfileReader<'_> {
     }
 
     /// Whether an organization in configtx.yaml has the MSP folder of this org.
-    fn is_in_configtx(&self, org: &OrgDraft) -> bool {
+    pub(super) fn is_in_configtx(&self, org: &OrgDraft) -> bool {
         self.cx
             .inputs
             .configtx
@@ -120,6 +121,9 @@ impl ProfileReader<'_> {
         }
 
         // The network has no orderers, so the matching node is a peer.
+        if self.report_if_peer_org_orders(orderer_host) {
+            return true;
+        }
         let message = format!(
             "`{}` is an orderer in configtx.yaml, but a peer in crypto-config.yaml",
             node.common_name
@@ -129,6 +133,15 @@ impl ProfileReader<'_> {
         self.cx
             .report_at(Code::UnknownHost, &node.place, message, help);
         true
+    }
+
+    /// Whether `orderer_host` is in the domain of a peer org that also orders. If so, it is
+    /// reported.
+    pub(super) fn report_if_peer_org_orders(&self, orderer_host: &str) -> bool {
+        self.orgs
+            .iter()
+            .filter(|org| org.has_peers() && orderer_host.ends_with(&format!(".{}", org.domain)))
+            .any(|org| report_if_msp_has_both_roles(self.cx, &org.domain))
     }
 
     /// The nodes of organizations of configtx.yaml; `None` if one of these is not an org of this

@@ -3,6 +3,7 @@
 use super::consenters::join_with_and;
 use super::policies::PolicyOwner;
 use super::{HostFallback, ProfileReader, keys};
+use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
 use crate::resolve::endpoints::hosts::ResolvedHost;
 use crate::resolve::topology::drafts::NodeDraft;
@@ -201,7 +202,7 @@ impl ProfileReader<'_> {
             let is_peer_org_member = application_orgs
                 .iter()
                 .any(|candidate| candidate.local_org_id() == Some(peer_org.id));
-            if is_peer_org_member {
+            if is_peer_org_member || report_if_msp_has_both_roles(self.cx, &orderer_org.domain) {
                 continue;
             }
 
@@ -357,7 +358,9 @@ pub(super) fn check_unique_msp_ids(cx: &Context<'_>, config: &ChannelConfig) {
         let conflicting_org = orgs[..index]
             .iter()
             .find(|earlier| earlier.msp_id == org.msp_id && earlier.msp != org.msp);
-        if let Some(conflicting_org) = conflicting_org {
+        if let Some(conflicting_org) = conflicting_org
+            && !report_if_msp_has_both_roles(cx, &org.msp_id)
+        {
             let message = format!(
                 "the MSP ID `{}` belongs to two different MSPs in one channel",
                 org.msp_id

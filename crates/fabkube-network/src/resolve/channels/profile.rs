@@ -390,13 +390,7 @@ impl ProfileReader<'_> {
                 continue;
             };
             if are_all_orgs_read && !peer_orgs_in_profile.contains(&org_id) {
-                let message = format!(
-                    "the channel `{channel_name}` lists the org `{name}`, but its profile does not"
-                );
-                let help = "add the org to `Application.Organizations` of the profile, or remove \
-                            it here: only members can join";
-                self.cx
-                    .report_at(Code::NotAMember, &name.place, message, help);
+                self.report_non_member(channel_name, name, org_id);
             } else if !joining_orgs.contains(&org_id) {
                 joining_orgs.push(org_id);
             }
@@ -411,6 +405,25 @@ impl ProfileReader<'_> {
             );
         }
         joining_orgs
+    }
+
+    /// Reports an entry in a channel's `orgs` that the channel's profile lacks.
+    fn report_non_member(&self, channel: &str, name: &Spanned<String>, org_id: OrgId) {
+        let org = &self.orgs[org_id.index()];
+        let (reason, help) = if self.is_in_configtx(org) {
+            let help = "add the org to `Application.Organizations` of the profile, or remove it \
+                        here: only members can join";
+            ("its profile does not", help.to_owned())
+        } else {
+            let help = format!(
+                "write `MSPDir: crypto-config/{}/msp` for this member of the channel's profile",
+                org.kind.dir(&org.domain).display()
+            );
+            ("no `MSPDir` in configtx.yaml leads to its MSP", help)
+        };
+        let message = format!("the channel `{channel}` lists the org `{name}`, but {reason}");
+        self.cx
+            .report_at(Code::NotAMember, &name.place, message, help);
     }
 
     fn check_all_members_join(

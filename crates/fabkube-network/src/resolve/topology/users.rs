@@ -22,6 +22,7 @@ impl OrgExpander<'_> {
             needs_tls: false,
             key_algorithm,
             settings: None,
+            secret_namespace: None,
         };
 
         // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
@@ -52,10 +53,27 @@ impl OrgExpander<'_> {
         for (name, settings) in named_users {
             // Keep a user with an invalid name, so that its other settings are checked too.
             let _ = check_file_name(self.cx, name, "user name", &name.place);
+            let namespace = &settings.secret_namespace;
+            if is_non_empty(namespace) {
+                self.check_secret_names(name, namespace);
+            }
             let user = User {
                 settings: Some(self.named_user(name, settings, node_ou_mode)),
+                secret_namespace: is_non_empty(namespace).then(|| namespace.value.clone()),
                 ..new_user(name, user_key_algorithm)
             };
+
+            if let Some(counted_user) = users
+                .iter_mut()
+                .find(|counted| counted.common_name == user.common_name)
+            {
+                counted_user.secret_namespace = user.secret_namespace;
+                // A Secret needs no new certificate, whatever a CA has put into the existing one.
+                if settings.role.is_set() || !settings.attributes.is_empty() {
+                    counted_user.settings = user.settings;
+                }
+                continue;
+            }
             self.check_unique_user(&user, users.iter().chain([&admin]), &name.place);
             users.push(user);
         }
@@ -74,7 +92,14 @@ impl OrgExpander<'_> {
             .find(|existing| existing.common_name.eq_ignore_ascii_case(&user.common_name));
         if let Some(existing_user) = duplicate {
             let message = format!("the user `{}` already exists", existing_user.common_name);
-            let help = "choose another name";
+            let help = if existing_user.is_default_admin {
+                "choose another name".to_owned()
+            } else {
+                format!(
+                    "write `{}` to configure that user, or choose another name",
+                    existing_user.short_name()
+                )
+            };
             self.cx.report_at(Code::DuplicateNode, place, message, help);
         }
     }
@@ -100,11 +125,6 @@ impl OrgExpander<'_> {
                 .report_at(Code::RefusedIdentity, &settings.role.place, message, help);
         }
 
-        let namespace = &settings.secret_namespace;
-        if is_non_empty(namespace) {
-            self.check_secret_names(name, namespace);
-        }
-
         NamedUser {
             role: role.unwrap_or(UserRole::Client),
             attributes: settings
@@ -112,7 +132,6 @@ impl OrgExpander<'_> {
                 .iter()
                 .map(|(key, value)| (key.value.clone(), value.value.clone()))
                 .collect(),
-            secret_namespace: is_non_empty(namespace).then(|| namespace.value.clone()),
             place: name.place.clone(),
         }
     }

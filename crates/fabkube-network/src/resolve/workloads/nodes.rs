@@ -94,6 +94,7 @@ impl NodeBuilder<'_> {
             configured_sans: draft.cryptogen_sans.iter().skip(2).cloned().collect(),
             host: endpoint.host.clone(),
             address: endpoint.address.clone(),
+            discovery_address: endpoint.discovery_address.clone(),
             dialled_hosts: endpoint.dialled_hosts.clone(),
             ports: endpoint.ports.clone(),
             service_ports: endpoint.service_ports.clone(),

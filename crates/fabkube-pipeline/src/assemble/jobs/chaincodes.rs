@@ -107,10 +107,14 @@ fn job_chaincode<'a>(
     let package_ids_by_msp = wanted.facts.package_ids_of(&channel.name, &chaincode.name);
     let application = channel.config.application.as_ref()?;
 
-    let running_orgs: Vec<_> = orgs_with_nodes(network, &channel_settings.orgs).collect();
+    let mut running_orgs: Vec<_> = orgs_with_nodes(network, &channel_settings.orgs).collect();
+    // The first org sends the transactions. With Fabric 1.4, an auditor can run a chaincode too.
+    running_orgs.sort_by_key(|org| !desired_channel.may_write(&org.msp_id));
     let (approving_orgs, min_sequence) = match chaincode.lifecycle {
         Lifecycle::Definition => (
-            orgs_with_nodes(network, &channel.members).collect::<Vec<_>>(),
+            orgs_with_nodes(network, &channel.members)
+                .filter(|org| desired_channel.must_approve(&org.msp_id, desired_chaincode))
+                .collect::<Vec<_>>(),
             chaincode.sequence.unwrap_or(0),
         ),
         // The legacy lifecycle has neither approvals by all members nor sequences.

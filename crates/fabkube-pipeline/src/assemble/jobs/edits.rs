@@ -168,8 +168,8 @@ pub(super) fn has_ledger(network: &Network, org: &Org, channel: &Channel) -> boo
     is_joined && !org.nodes.is_empty() && org_joins_channel(network, org.id, channel)
 }
 
-/// The first namespace whose administrators can sign a change of each of `parts`; `None` if there
-/// is none. A Job has one administrator of each org in its namespace.
+/// The first namespace whose administrators can sign and send a change of each of `parts`; `None`
+/// if there is none. A Job has one administrator of each org in its namespace.
 fn signing_namespaces<'a>(
     network: &Network,
     channel: &Channel,
@@ -187,6 +187,9 @@ fn signing_namespaces<'a>(
             msp_ids.push(&org.msp_id);
         }
     }
+    let read_only_members = channel.read_only_members();
+    msp_ids_by_namespace
+        .retain(|_, msp_ids| msp_ids.iter().any(|id| !read_only_members.contains(id)));
 
     parts
         .iter()

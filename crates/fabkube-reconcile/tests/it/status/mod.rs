@@ -85,6 +85,7 @@ fn desired() -> Desired {
             is_bft: false,
             has_external_consenters: false,
             external_msp_ids: BTreeSet::new(),
+            read_only_members: fabkube_network::ReadOnlyMembers::default(),
             orgs_without_anchors: Vec::new(),
             place: Place::default(),
         }],

@@ -16,12 +16,12 @@ use fabkube_crypto::OwnCertificates;
 use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::{
-    ChaincodeInChannel, Channel, Collection, Endorsement, Lifecycle, MemberOrg, Network, OrgId,
-    PackageContent, Policy, chaincodes_in_channels,
+    APPROVALS_RESOURCE, ChaincodeInChannel, Channel, Collection, Endorsement, Lifecycle, MemberOrg,
+    Network, OrgId, PackageContent, Policy, ReadOnlyMembers, chaincodes_in_channels,
 };
 use fabric_proto::configtx::ConfigGroup;
 
-const LIFECYCLE_ENDORSEMENT: &str = "/Channel/Application/LifecycleEndorsement";
+pub(super) const LIFECYCLE_ENDORSEMENT: &str = "/Channel/Application/LifecycleEndorsement";
 
 /// How many orgs a message names before it only counts the rest.
 const MAX_LISTED_ORGS: usize = 4;
@@ -98,12 +98,14 @@ pub(crate) fn chaincode_problems(
         return Vec::new();
     }
 
+    let read_only_members = channel.read_only_members();
     let mut problems = Vec::new();
     for definition in definitions {
         let trial = ChaincodeValidation {
             evaluator: &evaluator,
             network,
             channel,
+            read_only_members: &read_only_members,
             definition,
         };
         match trial.check_deployment() {
@@ -121,7 +123,10 @@ pub(crate) fn chaincode_problems(
 }
 
 /// The chaincodes that the project's peers define in a channel.
-fn defined_chaincodes<'a>(network: &'a Network, channel: &Channel) -> Vec<ChaincodeInChannel<'a>> {
+pub(super) fn defined_chaincodes<'a>(
+    network: &'a Network,
+    channel: &Channel,
+) -> Vec<ChaincodeInChannel<'a>> {
     if channel
         .members
         .iter()
@@ -131,6 +136,20 @@ fn defined_chaincodes<'a>(network: &'a Network, channel: &Channel) -> Vec<Chainc
     }
     let chaincodes: Vec<_> = network.chaincodes.iter().collect();
     chaincodes_in_channels(&chaincodes, Some(&channel.name))
+}
+
+/// The paths of the channel's policies by which a chaincode and its collections endorse.
+pub(super) fn referenced_policies(definition: &ChaincodeInChannel<'_>) -> Vec<String> {
+    // Unlike a collection, a chaincode without a policy refers to the channel's default one.
+    definition
+        .chaincode
+        .collections
+        .iter()
+        .map(|collection| collection.endorsement.as_ref())
+        .filter(Option::is_some)
+        .chain([definition.channel_settings.endorsement.as_ref()])
+        .filter_map(|endorsement| application_policy(endorsement).channel_config_policy_reference)
+        .collect()
 }
 
 /// A copy of `root` in which the policy `Endorsement` of each other company is always satisfied.
@@ -154,6 +173,7 @@ struct ChaincodeValidation<'a> {
     evaluator: &'a PolicyEvaluator<'a>,
     network: &'a Network,
     channel: &'a Channel,
+    read_only_members: &'a ReadOnlyMembers,
     definition: ChaincodeInChannel<'a>,
 }
 
@@ -184,12 +204,17 @@ impl ChaincodeValidation<'_> {
         for collection in &chaincode.collections {
             self.check_collection_members(collection)?;
         }
+        let approvers = self.approvers();
         for member in self.channel.config.application_orgs() {
-            self.check_approval(member)?;
+            if let Some(org_id) = member.local_org_id()
+                && approvers.contains(&org_id)
+            {
+                self.check_approval(member, org_id)?;
+            }
         }
-        self.check_commit()?;
+        self.check_commit(&approvers)?;
         if chaincode.init_required {
-            self.check_acl(&self.channel.members, "peer/Propose", APPLICATION_WRITERS)?;
+            self.check_acl(&approvers, "peer/Propose", APPLICATION_WRITERS)?;
             self.check_endorsement("`Init`", channel_settings.endorsement.as_ref())?;
         }
         Ok(())
@@ -213,16 +238,21 @@ impl ChaincodeValidation<'_> {
         })
     }
 
-    /// Checks that a member can approve the definition. Each of the project's orgs approves if its
-    /// peers join, even if they do not run the chaincode.
-    fn check_approval(&self, member: &MemberOrg) -> Result<(), Obstacle> {
-        let Some(org_id) = member.local_org_id() else {
-            return Ok(());
-        };
-        let joins_channel = self.channel.members.contains(&org_id);
-        if !joins_channel {
-            return Ok(());
-        }
+    /// The project's orgs in the channel that have to approve the definition.
+    fn approvers(&self) -> Vec<OrgId> {
+        let msp_id_of = |id: &OrgId| &self.network.org(*id).msp_id;
+        let running_orgs = &self.definition.channel_settings.orgs;
+        let running_msp_ids: Vec<_> = running_orgs.iter().map(msp_id_of).cloned().collect();
+        let mut approvers = self.channel.members.clone();
+        approvers.retain(|id| {
+            self.read_only_members
+                .must_approve(msp_id_of(id), &running_msp_ids)
+        });
+        approvers
+    }
+
+    /// Checks that one of the project's orgs can approve the definition, if it has peers.
+    fn check_approval(&self, member: &MemberOrg, org_id: OrgId) -> Result<(), Obstacle> {
         let peers = self.project_signers(IdentityKind::Peer, &[org_id]);
         if peers.is_empty() {
             return Ok(());
@@ -230,13 +260,10 @@ impl ChaincodeValidation<'_> {
 
         self.check_any_satisfies(&peers, "peer", CHANNEL_READERS)?;
         let admins = self.project_signers(IdentityKind::Admin, &[org_id]);
-        self.check_any_satisfies(&admins, "administrator", CHANNEL_WRITERS)?;
         // An administrator first queries the approvals, and then waits for the block with its own.
-        self.check_acl(
-            &[org_id],
-            "_lifecycle/CheckCommitReadiness",
-            APPLICATION_WRITERS,
-        )?;
+        self.check_any_satisfies(&admins, "administrator", CHANNEL_WRITERS)
+            .and_then(|()| self.check_acl(&[org_id], APPROVALS_RESOURCE, APPLICATION_WRITERS))
+            .map_err(|obstacle| self.with_help_for_auditor(obstacle, member))?;
         self.check_acl(&[org_id], "event/FilteredBlock", APPLICATION_READERS)?;
 
         // If the org has no `Endorsement` policy, any of its members can endorse the approval
@@ -258,23 +285,33 @@ impl ChaincodeValidation<'_> {
         })
     }
 
+    /// Advises to keep the chaincode from a member that may not write, if others can run it.
+    fn with_help_for_auditor(&self, mut obstacle: Obstacle, member: &MemberOrg) -> Obstacle {
+        let writer_names: Vec<_> = self
+            .definition
+            .channel_settings
+            .orgs
+            .iter()
+            .map(|id| self.network.org(*id))
+            .filter(|org| org.has_peers() && !self.read_only_members.contains(&org.msp_id))
+            .map(|org| org.short_name.as_str())
+            .collect();
+        if self.read_only_members.contains(&member.msp_id) && !writer_names.is_empty() {
+            obstacle.help = format!(
+                "write `orgs: [{}]` for the chaincode in network.yaml, because a member that only \
+                 reads cannot run it; or, if `{}` is meant to write, {}",
+                writer_names.join(", "),
+                member.msp_id,
+                obstacle.help
+            );
+        }
+        obstacle
+    }
+
     /// Checks that the channel has the policies to which the definition refers.
     fn check_referenced_policies_exist(&self) -> Result<(), Obstacle> {
-        let chaincode_endorsement = self.definition.channel_settings.endorsement.as_ref();
-        let collection_endorsements = self
-            .definition
-            .chaincode
-            .collections
-            .iter()
-            .filter_map(|collection| collection.endorsement.as_ref());
-        // Unlike a collection, a chaincode without a policy refers to the channel's default one.
-        let policies = collection_endorsements
-            .map(|endorsement| application_policy(Some(endorsement)))
-            .chain([application_policy(chaincode_endorsement)]);
-        for policy in policies {
-            if let Some(path) = policy.channel_config_policy_reference
-                && !self.has_policy(&path)
-            {
+        for path in referenced_policies(&self.definition) {
+            if !self.has_policy(&path) {
                 return Err(Obstacle {
                     reason: format!("its definition needs the missing policy `{path}`"),
                     help: "add this policy to configtx.yaml, or choose another one".to_owned(),
@@ -284,16 +321,15 @@ impl ChaincodeValidation<'_> {
         Ok(())
     }
 
-    fn check_commit(&self) -> Result<(), Obstacle> {
+    fn check_commit(&self, approvers: &[OrgId]) -> Result<(), Obstacle> {
         self.check_referenced_policies_exist()?;
 
-        let members = &self.channel.members;
-        let peers = self.endorsers(members);
+        let peers = self.endorsers(approvers);
         // An assumed peer belongs to a partner, who may submit the commit instead of us.
         let can_partner_commit = peers.iter().any(|peer| peer.is_assumed());
         if !can_partner_commit {
             self.check_acl(
-                members,
+                approvers,
                 "_lifecycle/CommitChaincodeDefinition",
                 APPLICATION_WRITERS,
             )?;
@@ -309,11 +345,23 @@ impl ChaincodeValidation<'_> {
         if is_satisfied {
             return Ok(());
         }
+
+        let has_passive_member = self
+            .channel
+            .members
+            .iter()
+            .any(|id| !approvers.contains(id) || !self.network.org(*id).has_peers());
+        let help = if has_passive_member {
+            "members that may not write or have no peers cannot approve, but count towards a \
+             majority: in configtx.yaml, make this policy a `Signature` rule that names only the \
+             others (`fabkube explain channels`)"
+        } else {
+            "let more peers join (`orgs` of the channel in network.yaml), or correct this policy \
+             and each org's `Endorsement` in configtx.yaml"
+        };
         Err(Obstacle {
             reason: unsatisfied_policy_reason("the commit", LIFECYCLE_ENDORSEMENT, &peers),
-            help: "let more peers join (`orgs` of the channel in network.yaml), or correct this \
-                   policy and each org's `Endorsement` in configtx.yaml"
-                .to_owned(),
+            help: help.to_owned(),
         })
     }
 

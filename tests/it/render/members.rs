@@ -1,0 +1,162 @@
+//! Members that only read, that only send, or that would have both kinds of nodes.
+
+use super::drafts::{Files, project_with};
+use crate::support::Project;
+use serde_json::json;
+
+fn with_auditor_and_shop() -> Files {
+    let mut files = Files::default();
+    files.add_auditor_and_shop();
+    files
+}
+
+fn init(options: &str) -> Project {
+    let project = Project::empty();
+    project.ok(&format!(
+        "init . --peers 1 --orderers 1 --chaincode assets=assets:1.0 {options}"
+    ));
+    project
+}
+
+#[test]
+fn an_auditor_approves_nothing_however_it_is_kept_from_writing() {
+    for own_writers in [None, Some("'Org0MSP.orderer'"), Some("'Org1MSP.admin'")] {
+        let mut files = with_auditor_and_shop();
+        if own_writers.is_some() {
+            files
+                .signature_policies
+                .retain(|(name, _)| *name != "Writers");
+        }
+        let project = project_with(&files);
+        if let Some(principal) = own_writers {
+            let text = project.read("configtx.yaml");
+            let (start, end) = text.rsplit_once("'Org0MSP.member'").unwrap();
+            project.write("configtx.yaml", &format!("{start}{principal}{end}"));
+        }
+
+        project.ok("check --deny-warnings");
+        let manifests: String = project.stdout("render").split_whitespace().collect();
+        assert_contains!(manifests, r#""approvers":["Org1MSP"]"#);
+    }
+}
+
+#[test]
+fn the_help_gives_an_auditor_no_rights() {
+    let mut files = with_auditor_and_shop();
+    files.chaincode["orgs"] = json!(["Org0", "Org1"]);
+    assert_contains!(
+        project_with(&files).refusal("render"),
+        "help: write `orgs: [Org1]`"
+    );
+
+    let mut files = with_auditor_and_shop();
+    files.signature_policies.truncate(1);
+    assert_contains!(
+        project_with(&files).refusal("render"),
+        "names only the others"
+    );
+}
+
+#[test]
+fn a_missing_endorsement_policy_is_an_error_only_for_our_member_and_if_it_is_used() {
+    const POLICY: &str = "Endorsement: {Type: Signature, Rule: \"OR('Org3MSP.peer')\"}";
+
+    let project = init("--org Org1 --org Org2 --org Org3");
+    project.replace("configtx.yaml", POLICY, "");
+    assert_contains!(project.refusal("render"), &format!("help: add `{POLICY}`"));
+
+    let network = project.read("network.yaml");
+    project.append("network.yaml", "      policy: OR('Org1MSP.peer')\n");
+    project.ok("check --deny-warnings");
+    project.ok("crypto generate");
+    project.append(
+        "network.yaml",
+        "      collections: [{name: deals, policy: \"OR('Org1MSP.member')\", endorsementPolicy: \
+         {channelConfigPolicy: /Channel/Application/Endorsement}}]\n",
+    );
+    assert_contains!(project.refusal("render"), "error[FK1125]");
+
+    project.write("network.yaml", &network);
+    let orgs = project.read("crypto-config.yaml");
+    project.write(
+        "crypto-config.yaml",
+        orgs.split_once("  - Name: Org3").unwrap().0,
+    );
+    project.ok("channel genesis --found");
+    let said = project.stdout("check");
+    assert_contains!(said, "warning[FK1125]");
+    assert_contains!(said, "ask this member");
+}
+
+#[test]
+fn each_way_to_give_peers_and_orderers_one_msp_gets_the_same_message() {
+    const PEERS: &str = "peerOrganizations/org1.example.com/msp";
+    const ORDERERS: &str = "ordererOrganizations/org1.example.com/msp";
+
+    let same_org = ("[*Orderer]", "[*Org1]");
+    let under_peer_orgs = "PeerOrgs: [{Name: Org1, Domain: org1.example.com, EnableNodeOUs: true, \
+                           Specs: [{Hostname: peer0}, {Hostname: orderer0}]}]";
+    for ((old, new), crypto_config) in [
+        (same_org, None),
+        (same_org, Some(under_peer_orgs)),
+        (("[*Org1]", "[*Orderer]"), None),
+        (("OrdererMSP", "Org1MSP"), None),
+        ((ORDERERS, PEERS), None),
+        ((PEERS, ORDERERS), None),
+    ] {
+        let project = init("--org Org1");
+        project.replace("crypto-config.yaml", " example.com", " org1.example.com");
+        let configtx = project
+            .read("configtx.yaml")
+            .replace("orderer0.", "orderer0.org1.")
+            .replace("/example.com", "/org1.example.com")
+            .replace(
+                "    AnchorPeers:",
+                "    OrdererEndpoints: [orderer0.org1.example.com:7050]\n    AnchorPeers:",
+            );
+        project.write("configtx.yaml", &configtx.replace(old, new));
+        if let Some(text) = crypto_config {
+            project.write("crypto-config.yaml", text);
+        }
+
+        let said = project.refusal("render");
+        assert_contains!(said, "give the orderers their own `ID` and `MSPDir`");
+        assert_eq!(said.matches("error[").count(), 1, "{said}");
+    }
+}
+
+#[test]
+fn a_counted_user_keeps_its_key_and_gets_the_gateway_of_a_writer() {
+    let mut files = with_auditor_and_shop();
+    let project = project_with(&files);
+    project.ok("render");
+    let keys = project.tree("crypto-config");
+
+    for org in ["org1.example.com", "org2.example.com"] {
+        files.values["orgs"][org]["users"]["User1"]["secretNamespace"] = "shop".into();
+    }
+    files.write(project.path(), "p");
+    let [bank, shop] = ["org1", "org2"].map(|org| {
+        let text = project.stdout(&format!("render -s Secret/{org}-user-user1"));
+        serde_yaml::from_str::<serde_json::Value>(&text).unwrap()["data"].take()
+    });
+    assert_eq!(
+        [&shop["address"], &shop["ca.crt"]],
+        [&bank["address"], &bank["ca.crt"]]
+    );
+    assert_ne!(shop["key.pem"], bank["key.pem"]);
+    assert!(project.tree("crypto-config") == keys);
+}
+
+#[test]
+fn a_local_profile_names_the_ports_that_peers_must_announce() {
+    let project = init("--org Org1 --org Org2");
+    project.ok("render");
+    let setting = "orgs: {org2.example.com: {peer: {discoveryPort: 9051}}}";
+    assert_contains!(project.stderr("profile --org Org1 --local"), setting);
+    project.append("values.yaml", setting);
+    assert_lacks!(
+        project.stderr("profile --org Org1 --local"),
+        "discoveryPort"
+    );
+}
