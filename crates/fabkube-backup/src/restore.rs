@@ -371,7 +371,7 @@ fn describe_data_loss(
         text += ", undo the later registrations and revocations of Fabric CAs";
     }
 
-    let heights = index.channel_heights();
+    let heights = &index.heights;
     let loses_blocks = plan::restores_orderers(targets) && !heights.is_empty();
     if !loses_blocks {
         return text;

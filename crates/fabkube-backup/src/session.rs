@@ -195,10 +195,10 @@ impl BackupSession {
         Ok(key)
     }
 
-    /// The name of the first backup in the store that has a readable index.
+    /// The name of the first backup in the store that has an index.
     async fn first_complete_backup(&self) -> Result<Option<String>, Error> {
         for name in self.store.backup_names().await? {
-            if self.readable_index(&name).await?.is_some() {
+            if self.has_index(&name).await? {
                 return Ok(Some(name));
             }
         }
@@ -223,11 +223,11 @@ impl BackupSession {
         Ok(())
     }
 
-    /// The index of a backup, without authenticating it; `None` if it is missing or unreadable.
-    async fn readable_index(&self, name: &str) -> Result<Option<IndexFile>, Error> {
+    /// Whether a backup has an index, even one that this fabkube cannot read.
+    async fn has_index(&self, name: &str) -> Result<bool, Error> {
         match self.store.find_index(name).await {
-            Err(Error::Refused(_)) => Ok(None),
-            index => index,
+            Err(Error::Refused(_)) => Ok(true),
+            index => Ok(index?.is_some()),
         }
     }
 
@@ -240,12 +240,12 @@ impl BackupSession {
             return Err(BackupIndex::unusable_problem(name, "was not found").into());
         }
 
-        let index = self.readable_index(name).await?;
+        let index = self.store.find_index(name).await.unwrap_or_default();
         // A backup writes its index last, so one without an index may still be running.
-        let may_be_under_way = index.is_none();
+        let may_be_under_way = index.is_none() && !self.has_index(name).await?;
         let is_offline = self.live.is_err();
         if may_be_under_way && is_offline {
-            let reason = "has no valid index, and only the cluster shows whether it is under way";
+            let reason = "has no index, and only the cluster shows whether it is under way";
             let help = format!("if it is not, delete the folder `{name}` in the store yourself");
             return Err(BackupIndex::unusable_problem(name, reason)
                 .help(help)
@@ -299,13 +299,8 @@ impl BackupSession {
             .key
             .as_ref()
             .map(|key| KeyedHash::for_pool(key, &self.input.desired.name));
-        let backup_pool = match index {
-            Some(index) => index.pool,
-            // An incomplete backup has no index to name its pool, so assume the project's.
-            None => project_pool,
-        };
-        // Backups in format version 2 share no parts, so there is nothing to free.
-        let Some(pool) = backup_pool else {
+        // Without a readable index that names the backup's pool, assume the project's.
+        let Some(pool) = index.map(|index| index.pool).or(project_pool) else {
             return Ok(());
         };
 

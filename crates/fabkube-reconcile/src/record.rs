@@ -102,9 +102,6 @@ pub struct RecordedApprovals {
     /// Whether the org's approval has ever matched the files.
     #[serde(rename = "isAdopted")]
     pub has_ever_matched_files: bool,
-    /// Whether the approval is from before records listed packages, so that any package counts.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub has_unlisted_packages: bool,
 }
 
 impl RecordedApprovals {
@@ -113,7 +110,6 @@ impl RecordedApprovals {
         Self {
             packages: [digest(package_id.as_bytes())].into(),
             has_ever_matched_files: true,
-            has_unlisted_packages: false,
         }
     }
 
@@ -122,7 +118,7 @@ impl RecordedApprovals {
     }
 
     pub(crate) fn has_package(&self, package_id: &str) -> bool {
-        self.has_unlisted_packages || self.packages.contains(&digest(package_id.as_bytes()))
+        self.packages.contains(&digest(package_id.as_bytes()))
     }
 }
 

@@ -62,15 +62,13 @@ impl Template {
 
 impl Templates {
     /// Whether these templates allow one ConfigMap to serve several peers. They do not if the user
-    /// has changed core.yaml, which may then depend on the peer, or has an older StatefulSet that
-    /// mounts the ConfigMap by the peer's name.
+    /// has changed core.yaml, which may then depend on the peer.
     pub(crate) fn allows_shared_peer_config(&self) -> bool {
         self.user_templates()
             .all(|template| match template.name.as_str() {
                 "peer/configmap.yaml.j2" | "peer/_core.yaml.j2" => Self::built_in()
                     .get(&template.name)
                     .is_some_and(|original| original.ejected_text() == template.text),
-                "peer/statefulset.yaml.j2" => template.text.contains("config_map.name"),
                 _ => true,
             })
     }

@@ -234,7 +234,7 @@ impl Row {
             created: Some(backup.created),
             created_text: backup.formatted_time(),
             heights: backup
-                .channel_heights()
+                .heights
                 .iter()
                 .map(|(channel, height)| format!("{channel}={height}"))
                 .collect(),

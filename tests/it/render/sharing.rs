@@ -38,20 +38,15 @@ fn settings_of_one_peer_change_no_other() {
 
 #[test]
 fn templates_that_may_depend_on_the_peer_get_a_config_map_for_each() {
-    for (template, old, new) in [
-        (
-            "_core",
-            "  addressAutoDetect:",
-            "  id: {{ peer.name }}\n  addressAutoDetect:",
-        ),
-        ("statefulset", "config_map.name", "peer.name"),
-    ] {
-        let project = Project::sample_with_stores();
-        project.ok("templates eject peer/*");
-        assert_eq!(config_maps(&render(&project, &[])), ["peer-config"]);
-        project.replace(&format!("templates/peer/{template}.yaml.j2"), old, new);
-        assert_eq!(config_maps(&render(&project, &[])), ["peer0", "peer1"]);
-    }
+    let project = Project::sample_with_stores();
+    project.ok("templates eject peer/*");
+    assert_eq!(config_maps(&render(&project, &[])), ["peer-config"]);
+    project.replace(
+        "templates/peer/_core.yaml.j2",
+        "  addressAutoDetect:",
+        "  id: {{ peer.name }}\n  addressAutoDetect:",
+    );
+    assert_eq!(config_maps(&render(&project, &[])), ["peer0", "peer1"]);
 }
 
 #[test]

@@ -20,16 +20,6 @@ use time::OffsetDateTime;
 /// The version of the index format. Raise it for a change that another fabkube would misread.
 const CURRENT_FORMAT: u32 = 4;
 
-/// The oldest format that can be restored. It has no [`Summary`].
-const OLDEST_FORMAT: u32 = 3;
-
-/// The format of backups that have a tar archive of each volume, and no pool. They can only be
-/// listed and deleted.
-const TAR_FORMAT: u32 = 2;
-
-/// The last published commit of fabkube that reads [`TAR_FORMAT`].
-const LAST_TAR_COMMIT: &str = "d78a0ea9";
-
 /// The table of contents of a backup: its network, channels, records and volumes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -43,10 +33,10 @@ pub struct BackupIndex {
     /// The IDs of all parts that the backup needs, including those of its lists.
     #[serde(skip)]
     pub parts: BTreeSet<KeyedHash>,
-    /// The size in bytes of each part's file, in the order of `parts`. Empty in format 3.
+    /// The size in bytes of each part's file, in the order of `parts`.
     #[serde(skip)]
     pub file_sizes: Vec<u64>,
-    /// The volumes from which the backup was made, which decide its series. Empty in format 3.
+    /// The volumes from which the backup was made, which decide its series.
     #[serde(skip)]
     pub volume_ids: VolumeIds,
     /// The name of the network that was saved.
@@ -68,7 +58,6 @@ pub struct BackupIndex {
     /// The saved channels, by name. A channel is missing if its configuration could not be read.
     pub channels: BTreeMap<String, SavedChannel>,
     /// The height of each channel, by name, which the CronJob also knows without an administrator.
-    /// Empty in format 3, so read it with [`Self::channel_heights`].
     #[serde(default)]
     pub heights: BTreeMap<String, u64>,
     /// The records that the channels had at the time of the backup.
@@ -81,7 +70,6 @@ pub struct BackupIndex {
     #[serde(default)]
     pub flaws: Vec<Flaw>,
     /// The UIDs of the volume claims in the saved namespaces, which no copy of the network has.
-    /// Empty in format 3.
     #[serde(default)]
     pub claim_uids: BTreeSet<String>,
 }
@@ -172,43 +160,39 @@ pub struct IndexFile {
     /// The JSON of the [`BackupIndex`], encrypted, in base64.
     #[serde(rename = "index")]
     encrypted_index: String,
-    /// The value of [`BackupIndex::pool`]; `None` in format 2.
-    pub pool: Option<KeyedHash>,
+    /// The value of [`BackupIndex::pool`].
+    pub pool: KeyedHash,
     /// The value of [`BackupIndex::parts`]. It is not encrypted, because the CronJob needs it to
     /// free the other parts.
-    #[serde(default)]
     pub parts: BTreeSet<KeyedHash>,
-    /// The other facts that the CronJob needs; `None` before format 4.
-    pub(crate) summary: Option<Summary>,
+    /// The other facts that the CronJob needs.
+    pub(crate) summary: Summary,
 }
 
 impl IndexFile {
     /// Parses the index file of the backup `name`, without authenticating it. Fails if `bytes` are
     /// not an index file, or have an unknown format.
     pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
-        match serde_json::from_slice::<Self>(bytes) {
-            Ok(file) if (OLDEST_FORMAT..=CURRENT_FORMAT).contains(&file.format) => Ok(file),
-            Ok(file) if file.has_tar_format() => Ok(file),
-            Ok(_) => Err(BackupIndex::unusable_problem(
-                name,
-                "is from another version of fabkube",
-            )),
-            Err(_) => Err(BackupIndex::unusable_problem(name, "has a damaged index")),
+        #[derive(Deserialize)]
+        struct Header {
+            format: u32,
         }
-    }
 
-    /// Whether the backup has format 2, and so needs no part of any pool.
-    pub(crate) fn has_tar_format(&self) -> bool {
-        self.format == TAR_FORMAT && self.pool.is_none()
+        let damaged = |_| BackupIndex::unusable_problem(name, "has a damaged index");
+        let Header { format } = serde_json::from_slice(bytes).map_err(damaged)?;
+        if format != CURRENT_FORMAT {
+            let reason =
+                format!("has format {format}, but this fabkube reads only format {CURRENT_FORMAT}");
+            return Err(BackupIndex::unusable_problem(name, &reason)
+                .help("to restore it, use the version of fabkube that has saved it"));
+        }
+        serde_json::from_slice(bytes).map_err(damaged)
     }
 
     fn authenticated_bytes(&self) -> Vec<u8> {
         let (format, name, index) = (self.format, &self.name, &self.encrypted_index);
-        let (pool, parts) = (self.pool, &self.parts);
-        let json = match &self.summary {
-            Some(summary) => serde_json::to_vec(&(format, name, index, pool, parts, summary)),
-            None => serde_json::to_vec(&(format, name, index, pool, parts)),
-        };
+        let json =
+            serde_json::to_vec(&(format, name, index, self.pool, &self.parts, &self.summary));
         // Numbers and strings can always be serialized.
         json.unwrap_or_default()
     }
@@ -219,18 +203,8 @@ impl IndexFile {
     }
 
     /// Checks that a holder of `key` has written this file for the backup `name`. Fails otherwise,
-    /// if `key` is `None`, or if the file has format 2.
+    /// or if `key` is `None`.
     pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
-        if self.has_tar_format() {
-            let reason = format!(
-                "has format 2; the last commit of fabkube that reads it is {LAST_TAR_COMMIT}"
-            );
-            return Err(BackupIndex::unusable_problem(name, &reason).help(format!(
-                "to use it, build that version in fabkube's repository: `git checkout \
-                 {LAST_TAR_COMMIT} && cargo build --release --locked`"
-            )));
-        }
-
         let Some(key) = key.filter(|key| self.is_encrypted_for(key)) else {
             let problem =
                 BackupIndex::unusable_problem(name, "is not encrypted for the key of this project");
@@ -264,10 +238,10 @@ impl IndexFile {
             .ok_or_else(|| BackupIndex::unusable_problem(name, "has a damaged index"))?;
 
         // These fields are stored outside the encrypted part.
-        let summary = self.summary.clone().unwrap_or_default();
+        let summary = self.summary.clone();
         Ok(BackupIndex {
             name: name.to_owned(),
-            pool: self.pool.unwrap_or_default(),
+            pool: self.pool,
             parts: self.parts.clone(),
             file_sizes: summary.file_sizes,
             volume_ids: summary.volumes,
@@ -307,15 +281,6 @@ impl BackupIndex {
     pub fn summary(&self) -> String {
         let volumes = count(self.volumes.len(), "volume");
         format!("{} in {volumes}", HumanBytes(self.size()))
-    }
-
-    /// The number of blocks in each channel for which the backup has recorded it, by name.
-    pub fn channel_heights(&self) -> BTreeMap<String, u64> {
-        self.channels
-            .iter()
-            .map(|(name, channel)| (name.clone(), channel.height))
-            .chain(self.heights.clone())
-            .collect()
     }
 
     /// The time at which the backup began, as text for messages.
@@ -386,13 +351,13 @@ impl BackupIndex {
             name: self.name.clone(),
             hmac: String::new(),
             encrypted_index: BASE64_STANDARD.encode(encrypted),
-            pool: Some(self.pool),
+            pool: self.pool,
             parts: self.parts.clone(),
-            summary: Some(Summary {
+            summary: Summary {
                 volumes: self.volume_ids.clone(),
                 has_flaws: !self.flaws.is_empty(),
                 file_sizes: self.file_sizes.clone(),
-            }),
+            },
         };
         file.hmac = key.mac_hex(&file.authenticated_bytes());
         Ok(serde_json::to_vec(&file)?)

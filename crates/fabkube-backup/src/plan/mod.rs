@@ -326,7 +326,7 @@ pub(crate) fn check_orderers_have_blocks(
     index: &BackupIndex,
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
-    let saved_heights = index.channel_heights();
+    let saved_heights = &index.heights;
     let orderers_lack_blocks = |channel: &DesiredChannel| {
         let Some(&saved_height) = saved_heights.get(&channel.name) else {
             return false;

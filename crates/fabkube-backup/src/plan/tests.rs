@@ -209,7 +209,7 @@ fn a_backup_without_an_administrator_records_the_heights() {
     channel.config = None;
     channel.height = 7;
     index.record_observation(case.input.scope(), &case.observed);
-    assert_eq!(index.channel_heights()["one"], 7);
+    assert_eq!(index.heights["one"], 7);
 }
 
 #[test]

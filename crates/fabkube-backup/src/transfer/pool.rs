@@ -210,13 +210,14 @@ impl BackupStore {
         for backup_name in self.backup_names().await? {
             // An unreadable old backup must not prevent a new one.
             if let Ok(Some(index_file)) = self.find_index(&backup_name).await
-                && index_file.pool == Some(pool_id)
+                && index_file.pool == pool_id
                 && index_file
                     .authenticate(&backup_name, self.key.as_ref())
                     .is_ok()
-                && let Some(summary) = &index_file.summary
             {
-                for (part_id, recorded_size) in index_file.parts.iter().zip(&summary.file_sizes) {
+                for (part_id, recorded_size) in
+                    index_file.parts.iter().zip(&index_file.summary.file_sizes)
+                {
                     if files.part_sizes.get(part_id) == Some(recorded_size) {
                         matching_parts.insert(*part_id);
                     } else {
@@ -285,9 +286,8 @@ impl BackupStore {
         let key = self.required_key()?;
         // `pool` is not authenticated yet, so an index that claims our key is checked too.
         let may_use_pool =
-            index_file.pool == Some(own_origin.pool_id) || index_file.is_encrypted_for(key);
-        let predates_pools = index_file.has_tar_format();
-        if !may_use_pool || predates_pools {
+            index_file.pool == own_origin.pool_id || index_file.is_encrypted_for(key);
+        if !may_use_pool {
             return Ok(BTreeSet::new());
         }
         index_file.authenticate(name, Some(key))?;

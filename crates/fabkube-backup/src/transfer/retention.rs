@@ -40,11 +40,7 @@ impl BackupStore {
                 |index_file: &IndexFile| index_file.authenticate(&name, self.key.as_ref()).is_ok();
             let verdict = match self.find_index(&name).await {
                 Ok(Some(index_file)) if is_from_this_cluster && is_authentic(&index_file) => {
-                    match &index_file.summary {
-                        Some(summary) => expiry.judge(summary, keep_count),
-                        // An index in format version 3 has no summary to identify its series.
-                        None => Verdict::OtherSeries,
-                    }
+                    expiry.judge(&index_file.summary, keep_count)
                 }
                 // A foreign, forged or unparsable index says nothing about this series.
                 Ok(Some(_)) | Err(Error::Refused(_)) => Verdict::OtherSeries,

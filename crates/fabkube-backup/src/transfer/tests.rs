@@ -353,11 +353,11 @@ async fn retention_counts_only_complete_backups_with_the_prefix() {
 }
 
 #[tokio::test]
-async fn a_backup_of_format_2_is_refused_but_kept_and_hinders_nothing() {
+async fn a_backup_of_another_format_is_refused_and_keeps_all_parts_until_it_is_deleted() {
     let fixture = Fixture::new();
     let store = &fixture.store;
     let file = json!({
-        "format": 2, "key": fixture.key().recipient(), "name": "daily-0", "checksum": "", "index": "",
+        "format": 3, "key": fixture.key().recipient(), "name": "daily-0", "checksum": "", "index": "",
     });
     store
         .put("daily-0/index.json", file.to_string().into())
@@ -368,12 +368,16 @@ async fn a_backup_of_format_2_is_refused_but_kept_and_hinders_nothing() {
             .verify("daily-0")
             .await
             .unwrap_err()
-            .ends_with("d78a0ea9")
+            .contains("has format 3")
     );
 
     fixture.save("daily-1", &["old"]).await;
     fixture.save("daily-2", &["new"]).await;
     assert_eq!(fixture.prune().await, ["daily-1"]);
+    fixture.free().await.unwrap_err();
+    assert!(fixture.part("old").exists());
+
+    store.delete_backup("daily-0").await.unwrap();
     fixture.free().await.unwrap();
     assert!(!fixture.part("old").exists());
 }

@@ -302,14 +302,6 @@ impl Digests {
         !self.lacks(&package_subject(chaincode, msp_id))
     }
 
-    /// Whether these digests have a chaincode, but are from before digests listed its packages.
-    pub fn predates_package_tracking(&self, chaincode: &str) -> bool {
-        let any_org = "";
-        let prefix = package_subject(chaincode, any_org);
-        self.digest_of(&format!("chaincode {chaincode}")) != ABSENT
-            && !self.0.keys().any(|subject| subject.starts_with(&prefix))
-    }
-
     /// A copy of these digests that also has the chaincode versions recorded in `earlier`.
     pub fn with_chaincode_versions_from(&self, earlier: Option<&Self>) -> Self {
         let mut merged = earlier.cloned().unwrap_or_default();

@@ -3,7 +3,6 @@
 //! An org approves one package for all of its peers. If the files have never had that package,
 //! peers outside the files may run it, and they stop endorsing when the approval is replaced.
 
-use super::definitions::key_in_record;
 use super::draft::Draft;
 use super::planner::Planner;
 use super::rollout::Rollout;
@@ -37,11 +36,6 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) {
         let chaincode_name = &chaincode.name;
-        let record_predates_package_tracking = view.stored_record.is_some_and(|record| {
-            record.value_digests.contains_key(&key_in_record(chaincode))
-                && !record.approvals.contains_key(chaincode_name)
-        });
-
         let approvals_by_org = draft
             .record
             .approvals
@@ -56,17 +50,7 @@ impl<'a> Planner<'a> {
             }
 
             let digests = self.digests_in_namespace_of(peer, view);
-            let recorded_approvals = approvals_by_org.entry(msp_id.clone()).or_insert_with(|| {
-                let predates_package_tracking = record_predates_package_tracking
-                    || digests
-                        .is_some_and(|digests| digests.predates_package_tracking(chaincode_name));
-                // Older versions of fabkube approved packages without listing them.
-                RecordedApprovals {
-                    has_ever_matched_files: predates_package_tracking,
-                    has_unlisted_packages: predates_package_tracking,
-                    ..RecordedApprovals::default()
-                }
-            });
+            let recorded_approvals = approvals_by_org.entry(msp_id.clone()).or_default();
             if digests.is_some_and(|digests| digests.has_approval(chaincode_name, msp_id)) {
                 recorded_approvals.has_ever_matched_files = true;
             }

@@ -90,25 +90,6 @@ async fn a_claim_with_the_same_name_does_not_hide_an_emptied_volume() {
 }
 
 #[tokio::test]
-async fn a_backup_of_format_3_can_be_read_and_never_expires() {
-    let fixture = Fixture::new();
-    fixture.save("daily-0", &["old"]).await;
-    let path = fixture.index("daily-0");
-    let mut file: serde_json::Value =
-        serde_json::from_slice(&testing::read(&path).unwrap()).unwrap();
-    let signed = json!([3, "daily-0", file["index"], file["pool"], file["parts"]]);
-    file["checksum"] = json!(fixture.key().mac_hex(signed.to_string().as_bytes()));
-    file["format"] = json!(3);
-    file.as_object_mut().unwrap().remove("summary");
-    testing::write(&path, file.to_string().as_bytes()).unwrap();
-
-    fixture.save("daily-1", &["new"]).await;
-    assert!(fixture.prune().await.is_empty());
-    fixture.free().await.unwrap();
-    assert_eq!(fixture.verify("daily-0").await, Ok(()));
-}
-
-#[tokio::test]
 async fn a_part_with_a_wrong_size_is_not_reused() {
     let fixture = Fixture::new();
     fixture.save("monday", &["indexed"]).await;

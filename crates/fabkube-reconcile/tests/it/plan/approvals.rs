@@ -100,16 +100,6 @@ fn an_unreadable_approval_is_foreign_only_without_a_record() {
 }
 
 #[test]
-fn a_record_from_before_packages_were_listed_owns_its_approvals() {
-    let mut case = Case::new(|world| {
-        world.approve_foreign_package("a");
-        world.records.get_mut("one").unwrap().approvals.clear();
-    });
-    assert_eq!(case.replacements(), [""; 0]);
-    assert!(case.can_approve());
-}
-
-#[test]
 fn the_digests_know_the_packages_that_a_job_has_approved() {
     let replacements = |text: &str| {
         let mut case = Case::new(move_in);
@@ -124,6 +114,5 @@ fn the_digests_know_the_packages_that_a_job_has_approved() {
     let listed = format!("1 chaincode cc\n{package} value of chaincode cc package of a");
 
     assert_eq!(replacements(&listed), ["b"]);
-    assert_eq!(replacements("1 chaincode cc"), [""; 0]);
     assert_eq!(replacements("1 chaincode other"), ["a", "b"]);
 }
