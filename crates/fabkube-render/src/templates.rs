@@ -431,4 +431,12 @@ mod tests {
             Templates::built_in().iter().count() + 1
         );
     }
+
+    /// A pipe of Windows PowerShell replaces other characters, and pods verify their scripts.
+    #[test]
+    fn built_in_templates_and_scripts_are_ascii() {
+        for template in Templates::built_in().iter() {
+            assert!(template.text.is_ascii(), "{}", template.name);
+        }
+    }
 }

@@ -701,7 +701,7 @@ data:
   _common.sh: |
     # Errors, retries, and answers that are reused.
     #
-    # The variables `channel`, `org` and `chaincode` name what a function works on. The `for_each_…`
+    # The variables `channel`, `org` and `chaincode` name what a function works on. The `for_each_*`
     # functions set them. Upper-case variables come from the Job's manifest.
     set -euo pipefail
     shopt -s extglob inherit_errexit nullglob

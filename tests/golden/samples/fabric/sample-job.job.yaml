@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-0ffba24f42
+  name: sample-job-939112edd7
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "00360670558fa3002f7c884bc945a16621af0d4fa94f76d22882d1da8265050f"
+            - "74c5f8b22698fc000255441b482a06f091e6d8388b72e1bd0eeafc618bbf2f45"
           env:
             - name: NAMESPACE
               value: fabric
