@@ -1,8 +1,12 @@
+# Only a pushed tag publishes. Other runs do everything but the upload, so that a tag brings no surprise.
 name: Release
 
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+  schedule:
+    - cron: "47 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -26,7 +30,10 @@ jobs:
           REPOSITORY: ${{ github.repository }}
         run: |
           version=$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)
-          [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "::error::the tag is $GITHUB_REF_NAME, but Cargo.toml has $version"; exit 1; }
+          if [[ $GITHUB_EVENT_NAME == push && $GITHUB_REF_NAME != "v$version" ]]; then
+            echo "::error::the tag is $GITHUB_REF_NAME, but Cargo.toml has $version"
+            exit 1
+          fi
           echo "version=$version" >>"$GITHUB_OUTPUT"
           # Image names must be in lower case.
           echo "image=ghcr.io/${REPOSITORY,,}" >>"$GITHUB_OUTPUT"
@@ -44,8 +51,6 @@ jobs:
           - {runner: macos-15, target: aarch64-apple-darwin}
     env:
       TARGET: ${{ matrix.target }}
-      # `fabkube init` writes it into values.yaml.
-      FABKUBE_RELEASE_IMAGE: ${{ needs.version.outputs.image }}:${{ needs.version.outputs.version }}
       # One of the names that `cargo binstall` looks for.
       ARCHIVE: fabkube-${{ matrix.target }}-v${{ needs.version.outputs.version }}.tar.gz
     steps:
@@ -54,19 +59,24 @@ jobs:
       - if: runner.os == 'Linux'
         run: |
           sudo apt-get update && sudo apt-get install --yes musl-tools
-          echo TARGET_CC=musl-gcc >>"$GITHUB_ENV"
-      - run: rustup target add "$TARGET"
+          echo "CC_${TARGET//-/_}=musl-gcc" >>"$GITHUB_ENV"
+      # The same Rust as in CI and in the Dockerfile.
+      - run: rustup default 1.95.0 && rustup target add "$TARGET"
       - run: cargo build --locked --profile dist --target "$TARGET"
-      - run: target/"$TARGET"/dist/fabkube init "$RUNNER_TEMP/new" && grep ghcr.io "$RUNNER_TEMP/new/values.yaml"
-      - run: target/"$TARGET"/dist/fabkube render -C samples >/dev/null
       - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/dist" fabkube
+      - name: Render the golden files with the packed program
+        run: |
+          tar -xzf "$ARCHIVE" -C "$RUNNER_TEMP" fabkube
+          FABKUBE_PROGRAM="$RUNNER_TEMP/fabkube" cargo test --locked --test it -- samples::
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: ${{ matrix.target }}
           path: ${{ env.ARCHIVE }}
+          retention-days: 7
 
   image:
-    needs: version
+    # No image is pushed for a tag whose binaries fail.
+    needs: [version, binary]
     runs-on: ${{ matrix.runner }}
     strategy:
       matrix:
@@ -78,13 +88,13 @@ jobs:
       packages: write
     env:
       IMAGE: ${{ needs.version.outputs.image }}:${{ needs.version.outputs.version }}-${{ matrix.arch }}
-      FABKUBE_RELEASE_IMAGE: ${{ needs.version.outputs.image }}:${{ needs.version.outputs.version }}
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
-      - run: docker build -t "$IMAGE" --build-arg FABKUBE_RELEASE_IMAGE --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
+      - run: docker build -t "$IMAGE" --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
       - run: docker run --rm "$IMAGE" --version
       - name: Push the image
+        if: github.event_name == 'push'
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
@@ -108,22 +118,26 @@ jobs:
           merge-multiple: true
       - run: sha256sum fabkube-*.tar.gz >SHA256SUMS
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: github.event_name == 'push'
         with:
           subject-checksums: SHA256SUMS
       - name: Combine the images of both architectures
         id: image
+        if: github.event_name == 'push'
         run: |
           docker login ghcr.io -u "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           docker buildx imagetools create -t "$IMAGE" "$IMAGE-amd64" "$IMAGE-arm64"
           digest=$(docker buildx imagetools inspect "$IMAGE" --format '{{json .Manifest}}' | jq -er .digest)
           echo "digest=$digest" >>"$GITHUB_OUTPUT"
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        if: github.event_name == 'push'
         with:
           subject-name: ${{ needs.version.outputs.image }}
           subject-digest: ${{ steps.image.outputs.digest }}
           push-to-registry: true
           create-storage-record: false
       - name: Create the release
+        if: github.event_name == 'push'
         env:
           DIGEST: ${{ steps.image.outputs.digest }}
         run: |

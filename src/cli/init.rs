@@ -280,7 +280,6 @@ impl Args {
             fabric_version: project_args.fabric_version.clone(),
             registry: self.registry.clone(),
             // Only `init` may read this: manifests must not depend on how fabkube was built.
-            fabkube_image: option_env!("FABKUBE_RELEASE_IMAGE"),
         })
     }
 

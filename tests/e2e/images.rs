@@ -50,6 +50,5 @@ pub fn fabkube() -> Value {
         pack(&format!("fabkube:{tag}"), &program());
         tag
     });
-    // A release's `init` writes its own registry into values.yaml.
-    json!({"registry": "", "repository": "fabkube", "tag": *TAG})
+    json!({"repository": "fabkube", "tag": *TAG})
 }

@@ -41,8 +41,6 @@ pub struct Choices {
     pub fabric_version: Option<String>,
     /// The registry for built chaincode images: `chaincode.registry` in values.yaml.
     pub registry: Option<String>,
-    /// The published image of this fabkube, as `registry/repository:tag`.
-    pub fabkube_image: Option<&'static str>,
 }
 
 /// The consensus types that `fabkube init` offers for a new network.
@@ -382,22 +380,7 @@ fabric: {{version: {version}}}
     if let Some(registry) = &choices.registry {
         let _ = writeln!(text, "chaincode: {{registry: {}}}", json!(registry));
     }
-    if let Some(setting) = choices.fabkube_image.and_then(image_setting) {
-        text.push_str(&setting);
-    }
     text
-}
-
-fn image_setting(image: &str) -> Option<String> {
-    let (name, tag) = image.rsplit_once(':')?;
-    let (registry, repository) = name.split_once('/')?;
-    Some(format!(
-        "# The image of the Jobs. Change its tag when you upgrade fabkube.\n\
-         fabkube: {{image: {{registry: {}, repository: {}, tag: {}}}}}\n",
-        json!(registry),
-        json!(repository),
-        json!(tag)
-    ))
 }
 
 fn network_yaml(choices: &Choices) -> String {
@@ -449,13 +432,6 @@ network:
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_released_image_becomes_a_setting() {
-        let text = image_setting("ghcr.io/acme/fabkube:1.2.0").unwrap();
-        let image = r#"{registry: "ghcr.io", repository: "acme/fabkube", tag: "1.2.0"}"#;
-        assert!(text.ends_with(&format!("\nfabkube: {{image: {image}}}\n")));
-    }
 
     #[test]
     fn every_folder_gives_a_valid_name() {
