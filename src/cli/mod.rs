@@ -46,7 +46,6 @@ use fabkube_project::values::DEFAULT_VALUES_YAML;
 use fabkube_project::{clock, schema};
 use project_args::ProjectArgs;
 use report::{ErrorWithAdvice, Reporter};
-use std::io;
 use std::process::ExitCode;
 use time::OffsetDateTime;
 use tracing_subscriber::filter::LevelFilter;
@@ -247,7 +246,7 @@ enum Command {
     Schema,
     /// Print a completion script for your shell
     Completions(completions::Args),
-    /// Print the version
+    /// Print the version, as the tag of its release
     #[command(after_help = "Examples:\n  fabkube version")]
     Version,
 }
@@ -276,7 +275,6 @@ impl Command {
 struct Exit(u8);
 
 impl Exit {
-    const SUCCESS: Self = Self(0);
     /// The input is wrong, or a check has failed.
     const REFUSED: Self = Self(1);
     /// A failure without a more specific code.
@@ -291,9 +289,7 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// Runs the program, and returns its exit code: 0 for success or a closed pipe; 1 if the input is
-/// wrong or a check fails; 3 if it waits for other companies; 130 after Ctrl-C; 2 for any other
-/// failure.
+/// Runs the program, and returns its exit code, as `docs/reference/exit-codes.md` lists them.
 pub fn main() -> ExitCode {
     let matches = help::with_grouped_commands(Cli::command())
         .try_get_matches()
@@ -377,7 +373,7 @@ fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<(
             .map_err(anyhow::Error::msg)
             .and_then(|schema| print(format!("{schema:#}\n"))),
         Command::Completions(args) => args.run(),
-        Command::Version => print(format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
+        Command::Version => print(format!("v{}\n", env!("CARGO_PKG_VERSION"))),
     }
 }
 
@@ -410,9 +406,7 @@ fn report_error(error: anyhow::Error, reporter: &Reporter) -> Exit {
         Err(error) => error,
     };
 
-    if is_closed_pipe(&error) {
-        Exit::SUCCESS
-    } else if let Some(Stop::Reported) = error.downcast_ref() {
+    if let Some(Stop::Reported) = error.downcast_ref() {
         Exit::REFUSED
     } else if let Some(Stop::Refused(problem)) = error.downcast_ref() {
         let mut problems = Problems::new();
@@ -436,13 +430,6 @@ fn report_error(error: anyhow::Error, reporter: &Reporter) -> Exit {
         }
         Exit::FAILURE
     }
-}
-
-fn is_closed_pipe(error: &anyhow::Error) -> bool {
-    error
-        .chain()
-        .filter_map(|cause| cause.downcast_ref::<io::Error>())
-        .any(|io_error| io_error.kind() == io::ErrorKind::BrokenPipe)
 }
 
 /// Writes a command's result to stdout.

@@ -15,7 +15,7 @@ use fabkube_diagnostics::Place;
 use fabkube_fs::key_detection;
 use std::cell::RefCell;
 use std::fmt::{self, Write as _};
-use std::io::{self, IsTerminal, StdoutLock, Write};
+use std::io::{self, IsTerminal, Write};
 use std::ops::Range;
 
 /// The columns that an excerpt reserves for its line number and the text around its mark.
@@ -210,9 +210,41 @@ pub(super) fn one_line(text: &str) -> String {
 
 /// Writes a command's result to stdout, with control characters escaped and private keys removed.
 pub(super) fn print(text: impl Into<Text>) -> io::Result<()> {
-    let mut out = anstream::stdout().lock();
-    out.write_all(text.into().0.as_bytes())?;
+    write_text(IgnoreClosedPipe(anstream::stdout().lock()), &text.into())
+}
+
+/// Like [`print`], for output without an end. If the reader has gone, the program exits with 0.
+#[cfg(feature = "live")]
+pub(super) fn print_or_exit(text: impl Into<Text>) -> io::Result<()> {
+    match write_text(anstream::stdout().lock(), &text.into()) {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => std::process::exit(0),
+        result => result,
+    }
+}
+
+fn write_text(mut out: impl Write, text: &Text) -> io::Result<()> {
+    out.write_all(text.0.as_bytes())?;
     out.flush()
+}
+
+/// A writer that discards the output once its reader has gone, as `head` does early. The command
+/// then runs to its end, so that the reader has no influence on the exit code.
+struct IgnoreClosedPipe<W>(W);
+
+impl<W: Write> Write for IgnoreClosedPipe<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match self.0.write(bytes) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(bytes.len()),
+            result => result,
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        match self.0.flush() {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            result => result,
+        }
+    }
 }
 
 /// Writes to stderr. A closed stderr is ignored.
@@ -252,8 +284,8 @@ impl Drop for DeferredMessages {
 
 /// Stdout without escaping, for exact bytes: Secrets, and output that was checked and escaped when
 /// it was created.
-pub(super) fn raw_stdout() -> StdoutLock<'static> {
-    io::stdout().lock()
+pub(super) fn raw_stdout() -> impl Write {
+    IgnoreClosedPipe(io::stdout().lock())
 }
 
 /// Clears the screen, if stdout is a terminal.

@@ -281,7 +281,7 @@ impl Call {
 /// whole lines without control characters.
 fn print_answer(answer: &[u8]) -> anyhow::Result<()> {
     let mut out = terminal::raw_stdout();
-    if out.is_terminal() {
+    if std::io::stdout().is_terminal() {
         for line in String::from_utf8_lossy(answer).lines() {
             terminal::print(format!("{line}\n"))?;
         }

@@ -2,7 +2,8 @@
 
 use crate::cli::live::live_args::CallerArgs;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::{print, report};
+use crate::cli::report;
+use crate::cli::terminal::print_or_exit;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabric_proto::block::ValidationCode;
@@ -40,7 +41,7 @@ impl Events {
                 ));
                 caller
                     .follow_blocks(first_block..u64::MAX, async |block| {
-                        print(self.event_lines(&block))
+                        Ok(print_or_exit(self.event_lines(&block))?)
                     })
                     .await
             })

@@ -55,9 +55,9 @@ impl Args {
                 // Strip Fabric's color codes, which `print` would show as escaped text.
                 let line = anstream::adapter::strip_str(line);
                 if is_single_pod {
-                    terminal::print(format!("{line}\n"))
+                    terminal::print_or_exit(format!("{line}\n"))
                 } else {
-                    terminal::print(format!("[{pod}] {line}\n"))
+                    terminal::print_or_exit(format!("[{pod}] {line}\n"))
                 }
             },
         };

@@ -256,7 +256,7 @@ impl UserInterface for Terminal<'_> {
     }
 }
 
-/// Prints to stdout. A closed pipe is ignored, because it would end the run with exit code 0.
+/// Prints to stdout. A failure is ignored, because it must not interrupt changes of the network.
 fn print_ignoring_errors(text: impl Into<Text>) {
     let _ = print(text);
 }

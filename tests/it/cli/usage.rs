@@ -81,18 +81,19 @@ fn global_options_work_before_or_after_the_command() {
 }
 
 #[test]
-fn closed_pipe_is_not_an_error() {
+fn a_closed_pipe_does_not_change_the_exit_code() {
     let project = Project::sample_with_stores();
-    for args in [
-        &["render", "--frozen"][..],
-        &["values"],
-        &["explain"],
-        &["show", "-o", "json"],
-        &["check"],
+    for (args, code) in [
+        ("render --frozen", 0),
+        ("values", 0),
+        ("check", 0),
+        ("check --set peer.unknown=1", 1),
+        ("render --check --output-dir manifests --secrets redact", 1),
+        ("crypto list --expiring 9000d", 1),
     ] {
         let mut child = project
             .command()
-            .args(args)
+            .args(args.split(' '))
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
             .spawn()
@@ -101,7 +102,7 @@ fn closed_pipe_is_not_an_error() {
         let output = child.wait_with_output().unwrap();
         assert_eq!(
             output.status.code(),
-            Some(0),
+            Some(code),
             "{args:?}: {}",
             String::from_utf8_lossy(&output.stderr)
         );
@@ -433,7 +434,7 @@ fn values_and_version_are_printed() {
     assert_eq!(project.stdout("values"), read(&root().join("values.yaml")));
     assert_eq!(
         project.stdout("version"),
-        format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))
+        format!("v{}\n", env!("CARGO_PKG_VERSION"))
     );
 }
 

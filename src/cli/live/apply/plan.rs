@@ -67,8 +67,7 @@ impl Args {
             }
             Format::Json => format!("{:#}\n", plan_json(plan, target, project_args)).into(),
         };
-        // A failure to print must not hide the plan's problems, so it is returned last.
-        let print_result = print(plan_text);
+        print(plan_text)?;
 
         let problems: Vec<_> = plan.problems().cloned().collect();
         if !problems.is_empty() {
@@ -90,7 +89,7 @@ impl Args {
             ))
             .into());
         }
-        print_result
+        Ok(())
     }
 }
 

@@ -8,6 +8,7 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::ErrorWithAdvice;
 use crate::cli::terminal::one_line;
+use crate::cli::terminal::print_or_exit;
 use crate::cli::{print, report};
 use anyhow::{anyhow, bail};
 use clap::Subcommand;
@@ -183,7 +184,7 @@ impl TextOrJson {
                 Self::Json => serde_json::to_string(&summary)? + "\n",
             };
         }
-        print(lines)
+        Ok(print_or_exit(lines)?)
     }
 }
 

@@ -135,10 +135,9 @@ impl Args {
                     }
                 }
 
-                let print_result = print(monitor.format_status(&status)?);
-                // A closed pipe must not turn a bad result into exit code 0.
+                print(monitor.format_status(&status)?)?;
                 match status.health {
-                    Health::Healthy => print_result,
+                    Health::Healthy => Ok(()),
                     Health::Unhealthy => Err(Stop::Reported.into()),
                     Health::Unknown => Err(anyhow!("not everything could be checked")),
                 }
@@ -259,7 +258,7 @@ impl Monitor {
                 if self.format == TextOrJson::Text {
                     terminal::clear()?;
                 }
-                print(text.clone())?;
+                terminal::print_or_exit(text.clone())?;
                 displayed_text = text;
             }
 
