@@ -89,6 +89,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::OtherManifests, "needs an earlier run"),
     (Code::KeysNotIgnored, "needs a git repository"),
     (Code::UnreadableRepository, "needs a git repository"),
+    (Code::IgnoredSourcesIncluded, "needs a git repository"),
     (Code::TrackedSourcesLeftOut, "needs a git repository"),
     (
         Code::ProjectLocked,

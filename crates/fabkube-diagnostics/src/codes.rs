@@ -412,6 +412,7 @@ codes! {
     FK1125 Error MemberLacksPolicy
     FK1126 Error MspWithBothRoles
     FK1127 Warning WrongDiscoveryPort
+    FK1128 Warning IgnoredSourcesIncluded
 }
 
 impl fmt::Display for Code {

@@ -255,16 +255,6 @@ impl Dir {
             .is_some_and(|metadata| metadata.is_dir()))
     }
 
-    /// Whether the owner may run a file. Never on Windows.
-    #[cfg_attr(not(unix), allow(unused_variables))]
-    pub fn is_executable(&self, relative_path: &Path) -> bool {
-        #[cfg(unix)]
-        if let Ok(Some(metadata)) = self.metadata(relative_path) {
-            return cap_std::fs::MetadataExt::mode(&metadata) & 0o100 != 0;
-        }
-        false
-    }
-
     /// Whether a file is a link, or is reached through one. Those are the files that fabkube
     /// refuses to write.
     pub fn is_linked(&self, relative_path: &Path) -> bool {

@@ -1,6 +1,6 @@
 //! Committed manifests and the workflow of docs/getting-started/ci.md, with real git.
 
-use crate::support::{Project, Ran, program, read, root, write_program};
+use crate::support::{Project, Ran, program, read, root, unlines, write_program};
 use std::process::Command;
 
 const REDACT: &str = "render --output-dir manifests --secrets redact";
@@ -126,13 +126,17 @@ fn age_key(name: &str) -> String {
     read(&root().join("tests/fixtures/age").join(name))
 }
 
+/// The block of docs/getting-started/ci.md whose first line ends with `file`.
+fn pipeline(file: &str) -> fabkube_yaml::Value {
+    let page = read(&root().join("docs/getting-started/ci.md"));
+    let (_, rest) = page.split_once(&format!("{file}\n")).unwrap();
+    serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap()
+}
+
 /// Runs the `run` steps of a job in docs/getting-started/ci.md, until one fails. Returns the last
 /// that ran.
 fn run_job(clone: &Project, job: &str) -> Ran {
-    let page = read(&root().join("docs/getting-started/ci.md"));
-    let (_, rest) = page.split_once("workflows/fabric.yml\n").unwrap();
-    let workflow: fabkube_yaml::Value =
-        serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap();
+    let workflow = pipeline("workflows/fabric.yml");
     assert_eq!(workflow["defaults"]["run"]["shell"], "bash");
     let commit = run(clone, "git rev-parse HEAD").ok().stdout;
     write_program(
@@ -145,6 +149,9 @@ fn run_job(clone: &Project, job: &str) -> Ran {
         let Some(script) = step["run"].as_str() else {
             continue;
         };
+        if step["name"] == "Install fabkube" {
+            continue;
+        }
         let mut command = shell(clone, script);
         command
             .env("CI", "true")
@@ -155,7 +162,7 @@ fn run_job(clone: &Project, job: &str) -> Ran {
             let value = match value.as_str().unwrap() {
                 // Only production has a registry, so that both cases run.
                 "${{ vars.REGISTRY }}" if job == "prod" => "example.com".to_owned(),
-                "${{ vars.REGISTRY }}" | "${{ vars.FABKUBE_SOURCE }}" => String::new(),
+                "${{ vars.REGISTRY }}" => String::new(),
                 "${{ secrets.REGISTRY_USER }}" => "robot".to_owned(),
                 "${{ secrets.REGISTRY_PASSWORD }}" => "secret".to_owned(),
                 "${{ secrets.FABKUBE_IDENTITY }}" => age_key("ci.txt"),
@@ -224,4 +231,58 @@ fn the_workflow_checks_and_unseals_two_environments_with_git() {
     // Somebody runs the pipeline of the first commit again.
     run_job(&first, "prod").wrong();
     assert!(!first.join(".kube").exists());
+}
+
+#[test]
+#[ignore = "needs git"]
+fn a_clean_checkout_has_the_tag_of_each_clone_or_a_warning_with_git() {
+    let project = Project::empty();
+    project.ok("init --peers 1 --orderers 1 --sample go");
+    project.ok(REDACT);
+    run(&project, "git init; chmod -R +x chaincode").ok();
+    assert_lacks!(project.stderr(&format!("{REDACT} --check")), "FK1128");
+
+    project.write("chaincode/notes.txt", "private");
+    project.write(".git/info/exclude", "notes.txt\n");
+    assert_contains!(project.stdout("check"), "`chaincode/notes.txt`");
+    project.write("chaincode/.gitignore", "notes.txt\n");
+    assert_lacks!(project.stdout("check"), "FK1128");
+}
+
+#[test]
+#[ignore = "needs curl and sha256sum"]
+fn both_pipelines_install_only_an_intact_release_with_curl() {
+    let github = pipeline("workflows/fabric.yml");
+    let github_lines = github["jobs"]["check"]["steps"][1]["run"].as_str().unwrap();
+    let gitlab = pipeline("yaml .gitlab-ci.yml");
+    let gitlab_lines = gitlab["default"]["before_script"].as_sequence().unwrap();
+    let gitlab_lines = unlines(gitlab_lines.iter().map(|line| line.as_str().unwrap()));
+    assert_contains!(
+        read(&root().join(".github/workflows/release.yml")),
+        "fabkube-${{ matrix.target }}-v${{ needs.version.outputs.version }}.tar.gz"
+    );
+
+    for script in [
+        format!("({github_lines}); \"$(<$GITHUB_PATH)/fabkube\""),
+        format!("{gitlab_lines}test -f .fabkube-version; fabkube"),
+    ] {
+        let project = Project::empty();
+        write_program(&project.join("fabkube"), "#!/bin/sh\necho released\n");
+        let release = "fabkube version >.fabkube-version; tag=$(<.fabkube-version)
+            mkdir -p releases/download/$tag; cd releases/download/$tag
+            tar -czf fabkube-$(uname -m)-unknown-linux-musl-$tag.tar.gz -C ~ fabkube
+            sha256sum *.tar.gz >SHA256SUMS";
+        run(&project, release).ok();
+
+        let script =
+            format!("export FABKUBE_SOURCE=file://$PWD GITHUB_PATH=~/path TMPDIR=~\n{script}");
+        assert_contains!(run(&project, &script).ok().stdout, "released");
+        for damage in [
+            "printf '\\0' >>releases/*/*/*.tar.gz",
+            ": >releases/*/*/SHA256SUMS",
+        ] {
+            run(&project, damage).ok();
+            assert_lacks!(run(&project, &script).wrong().stdout, "released");
+        }
+    }
 }

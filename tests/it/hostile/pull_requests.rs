@@ -114,7 +114,7 @@ fn a_project_stays_confined_if_its_files_move() {
 fn links_cannot_leave_a_chaincode() {
     for settings in ["image: 'assets:1'", "version: '1'"] {
         let project = with_chaincode(settings);
-        for target in [&format!("../../{CA_KEY}"), "/proc/self/environ"] {
+        for target in [&format!("../../{CA_KEY}"), "/etc/passwd"] {
             link(&project.join("cc/META-INF/notes.txt"), target);
             refused(&project, "check", "FK0118");
             refused(&project, "render --secrets redact", "FK0118");

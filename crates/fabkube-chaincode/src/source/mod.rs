@@ -337,10 +337,8 @@ fn list_files(
         }
     }
 
-    if let Some(warning) = filter.tracked_files_warning() {
-        problems.push(warning);
-    }
     files.sort();
+    problems.extend(filter.git_warnings(&files));
     Ok(files)
 }
 

@@ -3,7 +3,7 @@
 
 use super::dockerignore::DockerRules;
 use super::{DOCKERIGNORE, SourceFolder};
-use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{Code, Place, Problem, Stop};
 use fabkube_fs::gitignore::GitRules;
 use fabkube_fs::{Dir, PathRefusal, RefusalReason, key_detection};
@@ -19,6 +19,7 @@ const KEY_STORE_EXTENSIONS: [&str; 5] = ["p12", "pfx", "jks", "keystore", "key"]
 /// `.gitignore` files about the others. Paths are relative to the folder.
 pub struct Filter {
     dir: Dir,
+    project_dir: Dir,
     docker_rules: DockerRules,
     git_rules: GitRules,
     /// The files and folders that a `.gitignore` has left out so far.
@@ -35,11 +36,13 @@ impl Filter {
             path: dir.display_path(ignore_file),
             reason: RefusalReason::UnsupportedPattern { line },
         };
+        let project_dir = source.open_project_dir()?;
         Ok(Self {
             dir: dir.clone(),
             docker_rules: DockerRules::parse(&String::from_utf8_lossy(&dockerignore))
                 .map_err(unsupported_pattern_error)?,
-            git_rules: GitRules::from_gitignore_files(dir, &source.open_project_dir()?)?,
+            git_rules: GitRules::from_gitignore_files(dir, &project_dir)?,
+            project_dir,
             gitignored_paths: BTreeSet::new(),
         })
     }
@@ -104,9 +107,43 @@ impl Filter {
             .into())
     }
 
+    /// Warnings if a chaincode that consists of the sorted `files` differs from what git has.
+    pub fn git_warnings(&self, files: &[PathBuf]) -> impl Iterator<Item = Problem> {
+        [
+            self.tracked_files_warning(),
+            self.ignored_files_warning(files),
+        ]
+        .into_iter()
+        .flatten()
+    }
+
+    /// A warning if git ignores some of `files`, for example because of the user's global rules.
+    /// The checkout then seems clean, but other clones render other manifests.
+    fn ignored_files_warning(&self, files: &[PathBuf]) -> Option<Problem> {
+        const MAX_LISTED_FILES: usize = 3;
+
+        let mut ignored_files = self.dir.ignored_files().ok()?;
+        ignored_files.retain(|file| files.binary_search(file).is_ok());
+        // A repository that ignores the whole project merely surrounds it.
+        if ignored_files.is_empty() || self.project_dir.committable_files().ok()?.is_empty() {
+            return None;
+        }
+
+        let names = ignored_files
+            .iter()
+            .map(|file| format!("`{}`", self.dir.display_path(file).display()));
+        let message = format!(
+            "the chaincode contains files that git ignores, so other clones render other manifests: {}",
+            list_at_most(MAX_LISTED_FILES, names)
+        );
+        let help = "if the build needs them, run `git add -f FILE`; otherwise list them in a \
+                    `.gitignore` of the repository, and not after a `!` in `.dockerignore`";
+        Some(Problem::new(Code::IgnoredSourcesIncluded, message).help(help))
+    }
+
     /// A warning if git tracks files that [`Filter::skips`] has left out because of a `.gitignore`.
     /// Reviewers see these files, and expect that they are deployed.
-    pub fn tracked_files_warning(&self) -> Option<Problem> {
+    fn tracked_files_warning(&self) -> Option<Problem> {
         if self.gitignored_paths.is_empty() {
             return None;
         }

@@ -103,11 +103,11 @@ pub struct BuildSources {
     pub context: BuildContext,
     /// The standard Dockerfile for the chaincode's language; `None` if its folder has its own.
     pub dockerfile: Option<Dockerfile>,
-    /// The hash of the files' names, contents and executable bits.
+    /// The hash of the files' names and contents.
     archive_hasher: Sha256,
     /// Whether the folder has `META-INF`, with CouchDB indexes.
     pub has_indexes: bool,
-    /// The warnings about tracked files that are left out, and about a chaincode that seems to
+    /// The warnings about differences from the files in git, and about a chaincode that seems to
     /// start no server.
     pub warnings: Vec<Problem>,
 }
@@ -210,12 +210,11 @@ impl BuildContext {
                 self.check_link_is_safe(file)?;
                 archive.append_link(&mut symlink_header(), name, target)?;
             } else {
-                let mode = if self.dir.is_executable(file) {
-                    0o755
-                } else {
-                    0o644
-                };
                 let bytes = self.folder.read_refusing_private_keys(&self.dir, file)?;
+                // The file's own mode depends on the computer: on a Windows drive, all files are
+                // executable, and git does not notice.
+                let is_program = bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF");
+                let mode = if is_program { 0o755 } else { 0o644 };
                 archive.append_data(&mut tar_header(mode, bytes.len()), name, &*bytes)?;
             }
         }
@@ -268,9 +267,7 @@ impl BuildSources {
         let (context, filter) = BuildContext::list_with_filter(folder)?;
         let archive_hasher = context.write_archive(Sha256::new())?;
         let mut warnings = listener::missing_server_warnings(&context)?;
-        if let Some(warning) = filter.tracked_files_warning() {
-            warnings.push(warning);
-        }
+        warnings.extend(filter.git_warnings(&context.files));
 
         Ok(Self {
             dockerfile: context.recipe.dockerfile(&context)?,
