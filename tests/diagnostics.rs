@@ -56,6 +56,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
         Code::WrongDiscoveryPort,
         "only reported for a local profile",
     ),
+    (Code::AuditorAnchorPeers, "needs a system channel or BFT"),
     (Code::OrgKeepsName, "needs an earlier render"),
     (Code::KeptBlockMissing, "needs a replaced draft"),
     (Code::DraftReplaced, "needs a rendered draft"),

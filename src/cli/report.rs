@@ -222,7 +222,10 @@ fn should_show_note(note: &Problem, problems: &Problems) -> bool {
         .any(|error| error.places.iter().any(|place| note.places.contains(place)));
     let is_relevant = !problems.has_errors() || shares_place_with_error;
     // No later run repeats these notes, so hiding them would lose them.
-    let is_only_chance = matches!(note.code, Code::BlockDiffers | Code::RemovalNeedsApply);
+    let is_only_chance = matches!(
+        note.code,
+        Code::BlockDiffers | Code::HarmfulEdit | Code::RemovalNeedsApply
+    );
     // These say what a run has written, which `--quiet` must not hide.
     let is_about_saved_files = matches!(note.code, Code::DraftReplaced | Code::KeysInOutputFile);
     is_only_chance || (is_relevant && (is_about_saved_files || !is_quiet()))

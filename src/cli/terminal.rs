@@ -266,7 +266,7 @@ pub(super) struct DeferredMessages(());
 impl DeferredMessages {
     /// Starts to delay messages. `None` if stdout is not a terminal.
     pub(super) fn start_if_terminal() -> Option<Self> {
-        if !io::stdout().is_terminal() {
+        if !is_stdout_a_terminal() {
             return None;
         }
         DEFERRED_TEXT.set(Some(String::new()));
@@ -288,9 +288,13 @@ pub(super) fn raw_stdout() -> impl Write {
     IgnoreClosedPipe(io::stdout().lock())
 }
 
+pub(super) fn is_stdout_a_terminal() -> bool {
+    io::stdout().is_terminal()
+}
+
 /// Clears the screen, if stdout is a terminal.
 pub(super) fn clear() -> io::Result<()> {
-    if io::stdout().is_terminal() {
+    if is_stdout_a_terminal() {
         raw_stdout().write_all(b"\x1b[H\x1b[2J")?;
     }
     Ok(())

@@ -88,6 +88,7 @@ fn main() -> ExitCode {
         trial(obedient::long_advice_loses_no_data),
         trial(operations::apply_new_keys_and_restore),
         trial(members::long_added_to_a_running_channel),
+        trial(members::long_an_endorser_becomes_an_auditor),
         trial(members::long_from_the_start),
         trial(members::long_in_their_own_namespaces),
         trial(own_objects::long_removed_or_named),

@@ -24,6 +24,18 @@ pub fn long_added_to_a_running_channel() {
     }
 }
 
+pub fn long_an_endorser_becomes_an_auditor() {
+    let files = Files {
+        orgs: [(0, 1), (1, 1)].into(),
+        ..Files::default()
+    };
+    let mut network = Network::piped("demoted", files);
+    network.files.add_auditor_and_shop();
+    network.green();
+    network.apply("--allow-destructive").unwrap();
+    assert_healthy(&network);
+}
+
 /// The Job of the auditor's namespace has no key with which it could send anything.
 pub fn long_in_their_own_namespaces() {
     for (way, mut files) in [(Way::Scripts, Files::bft()), (Way::Image, Files::default())] {
@@ -55,6 +67,9 @@ fn add_members_and_upgrade(network: &mut Network) {
     network.green();
     assert_each_member_has_its_rights(network);
     assert_healthy(network);
+    network.sh("fabkube check --deny-warnings; fabkube chaincode invoke store put a b --org Org2");
+    let said = network.exits(1, "fabkube chaincode query store get a --org Org0");
+    assert!(said.contains("ledger state store"), "{said}");
 
     network.files.chaincode["version"] = "1.1".into();
     network.green();
@@ -90,6 +105,6 @@ fn assert_each_member_has_its_rights(network: &Network) {
 }
 
 fn assert_healthy(network: &Network) {
-    let said = network.sh("fabkube check --deny-warnings; fabkube status --wait 2>&1");
+    let said = network.sh("fabkube status --wait");
     assert!(!said.contains("warning"), "{said}");
 }

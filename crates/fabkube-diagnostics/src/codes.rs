@@ -413,6 +413,7 @@ codes! {
     FK1126 Error MspWithBothRoles
     FK1127 Warning WrongDiscoveryPort
     FK1128 Warning IgnoredSourcesIncluded
+    FK1129 Note AuditorAnchorPeers
 }
 
 impl fmt::Display for Code {

@@ -14,12 +14,21 @@ impl ApplicationConfig {
         find_policy(&self.policies, name)
     }
 
+    /// The policy at `NAME` or `ORG/NAME` in this section.
+    fn policy_at(&self, relative_path: &str) -> Option<&Policy> {
+        let Some((org_name, policy_name)) = relative_path.split_once('/') else {
+            return self.policy(relative_path);
+        };
+        let org = self.orgs.iter().find(|org| org.name == org_name)?;
+        find_policy(&org.policies, policy_name)
+    }
+
     /// The policy that guards a resource of peers, or the one named `default` if the resource has
-    /// no ACL. `None` if that policy is not directly in this section.
+    /// no ACL. `None` if that policy is not in this section.
     pub(crate) fn acl_policy(&self, resource: &str, default: &str) -> Option<&Policy> {
         let acl = self.acls.iter().find(|acl| acl.resource == resource);
         let reference = acl.map_or(default, |acl| &acl.policy_ref);
-        self.policy(reference.trim_start_matches(APPLICATION_PATH))
+        self.policy_at(reference.trim_start_matches(APPLICATION_PATH))
     }
 
     /// The endorsement policy of a chaincode whose definition has `endorsement`, or the channel's
@@ -32,12 +41,7 @@ impl ApplicationConfig {
         match endorsement {
             Some(Endorsement::Signature(policy)) => Some(policy),
             Some(Endorsement::Channel(path)) => {
-                let relative_path = path.strip_prefix(APPLICATION_PATH)?;
-                let Some((org_name, policy_name)) = relative_path.split_once('/') else {
-                    return self.policy(relative_path);
-                };
-                let org = self.orgs.iter().find(|org| org.name == org_name)?;
-                find_policy(&org.policies, policy_name)
+                self.policy_at(path.strip_prefix(APPLICATION_PATH)?)
             }
             None => self.policy(DEFAULT_ENDORSEMENT_POLICY),
         }

@@ -472,13 +472,12 @@ impl Network {
     }
 
     /// Copies of all channels, in which each local member without anchor peers has its first peer
-    /// as one. Genesis blocks lack these anchor peers, because they equal those of configtxgen. A
-    /// member that may not write gets none: it could not send that update, and its peers find the
-    /// others through their anchor peers.
+    /// as one. Genesis blocks lack these anchor peers, because they equal those of configtxgen.
+    /// The [`Self::members_without_sender`] get none, and find the others through theirs.
     pub fn channels_with_default_anchors_added(&self) -> Vec<Channel> {
         let mut channels = self.channels.clone();
         for channel in &mut channels {
-            let read_only_members = channel.read_only_members();
+            let members_without_sender = self.members_without_sender(channel);
             let orgs_with_joined_peers = &channel.members;
             let Some(application) = &mut channel.config.application else {
                 continue;
@@ -489,7 +488,7 @@ impl Network {
                 }
                 if let Some(org_id) = channel_org.local_org_id()
                     && orgs_with_joined_peers.contains(&org_id)
-                    && !read_only_members.contains(&channel_org.msp_id)
+                    && !members_without_sender.contains(&org_id)
                     && let Some(first_peer) = self.org(org_id).nodes.first()
                     && let Some(anchor_peer) = AnchorPeer::for_peer(first_peer)
                 {

@@ -226,14 +226,9 @@ pub struct User {
     #[serde(skip)]
     pub needs_tls: bool,
     pub key_algorithm: KeyAlgorithm,
-    /// What values.yaml puts into the user's certificate; `None` if only crypto-config.yaml
-    /// defines that.
+    /// The user's settings from values.yaml; `None` if values.yaml does not define the user.
     #[serde(skip)]
     pub settings: Option<NamedUser>,
-    /// The namespace that gets a Secret with the user's keys, for an application; `None` for no
-    /// Secret.
-    #[serde(skip)]
-    pub secret_namespace: Option<String>,
 }
 
 impl User {
@@ -247,6 +242,12 @@ impl User {
         [self.short_name(), &self.common_name]
             .iter()
             .any(|user_name| user_name.eq_ignore_ascii_case(name))
+    }
+
+    /// The namespace that gets a Secret with this user's keys, for an application; `None` if
+    /// values.yaml asks for no such Secret.
+    pub fn secret_namespace(&self) -> Option<&str> {
+        self.settings.as_ref()?.secret_namespace.as_deref()
     }
 
     /// Whether this user is `Admin`, or a named user with the same rights.
@@ -265,6 +266,9 @@ pub struct NamedUser {
     pub role: UserRole,
     /// The attributes in the user's certificate, by name, which chaincodes can read.
     pub attributes: BTreeMap<String, String>,
+    /// The namespace that gets a Secret with the user's keys, for an application; `None` for no
+    /// Secret.
+    pub secret_namespace: Option<String>,
     pub place: Place,
 }
 

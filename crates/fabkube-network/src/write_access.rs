@@ -1,6 +1,6 @@
 //! Which members of a channel may only read it, as auditors do, and what follows from that.
 
-use crate::{Channel, CreatedBy, Network, Org, Policy, PrincipalRole, Rule};
+use crate::{Channel, Consensus, CreatedBy, Network, Org, OrgId, Policy, PrincipalRole, Rule};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -15,18 +15,23 @@ pub struct ReadOnlyMembers(pub BTreeSet<String>);
 
 impl ReadOnlyMembers {
     /// Finds the members of which neither an administrator nor a client satisfies one of the
-    /// `write_rules`.
-    pub fn among<'a>(msp_ids: impl Iterator<Item = &'a String>, write_rules: &[Rule]) -> Self {
+    /// `write_rules`. A rule that admits no member sets none apart, and so does not count.
+    pub fn among(msp_ids: &[String], write_rules: &[Rule]) -> Self {
         use PrincipalRole::{Admin, Client, Member};
 
-        let may_write = |msp_id: &String| {
-            write_rules.iter().all(|rule| {
+        let mut read_only_ids = BTreeSet::new();
+        for rule in write_rules {
+            let (admitted, refused): (Vec<_>, Vec<_>) = msp_ids.iter().partition(|msp_id| {
                 rule.is_satisfiable_by(|principal| {
-                    principal.msp_id == *msp_id && matches!(principal.role, Member | Admin | Client)
+                    principal.msp_id == **msp_id
+                        && matches!(principal.role, Member | Admin | Client)
                 })
-            })
-        };
-        Self(msp_ids.filter(|id| !may_write(id)).cloned().collect())
+            });
+            if !admitted.is_empty() {
+                read_only_ids.extend(refused.into_iter().cloned());
+            }
+        }
+        Self(read_only_ids)
     }
 
     pub fn contains(&self, msp_id: &str) -> bool {
@@ -73,35 +78,61 @@ impl Channel {
             .flatten()
             .map(|policy| application.signature_rule(policy))
             .collect();
-        ReadOnlyMembers::among(application.orgs.iter().map(|org| &org.msp_id), &write_rules)
+        let msp_ids: Vec<_> = application
+            .orgs
+            .iter()
+            .map(|org| org.msp_id.clone())
+            .collect();
+        ReadOnlyMembers::among(&msp_ids, &write_rules)
     }
 }
 
 impl Network {
-    /// The org to whose peers the applications of `org` connect. For an org without peers, that is
-    /// the first one with peers that may write to one of its channels, if there is any.
-    pub fn gateway_org<'a>(&'a self, org: &'a Org) -> &'a Org {
+    /// The members of a channel whose anchor peers the Job's scripts cannot set. They may not
+    /// write, and no other member can send their update: none is in their namespace, or the channel
+    /// uses BFT, where the scripts send each org's update as that org.
+    pub fn members_without_sender(&self, channel: &Channel) -> Vec<OrgId> {
+        let read_only_members = channel.read_only_members();
+        let is_bft = match &channel.followed {
+            Some(imported) => imported.bft,
+            None => matches!(channel.config.consensus(), Some(Consensus::Bft { .. })),
+        };
+        let (readers, writers): (Vec<_>, Vec<_>) = channel
+            .members
+            .iter()
+            .map(|id| self.org(*id))
+            .partition(|org| read_only_members.contains(&org.msp_id));
+        readers
+            .into_iter()
+            .filter(|reader| {
+                is_bft
+                    || writers
+                        .iter()
+                        .all(|writer| writer.namespace != reader.namespace)
+            })
+            .map(|reader| reader.id)
+            .collect()
+    }
+
+    /// The org through whose nodes the users of `org` reach a channel. For an org without nodes,
+    /// that is the first member that has peers and may write; `None` if there is none, or if that
+    /// org is not a member.
+    pub fn gateway_org<'a>(&'a self, org: &'a Org, channel: &Channel) -> Option<&'a Org> {
         if !org.nodes.is_empty() {
-            return org;
+            return Some(org);
         }
-        for channel in &self.channels {
-            let members = channel.config.application_orgs();
-            if members
-                .iter()
-                .all(|member| member.local_org_id() != Some(org.id))
-            {
-                continue;
-            }
-            let read_only_members = channel.read_only_members();
-            let host = channel
-                .members
-                .iter()
-                .map(|id| self.org(*id))
-                .find(|host| host.has_peers() && !read_only_members.contains(&host.msp_id));
-            if let Some(host) = host {
-                return host;
-            }
+        let members = channel.config.application_orgs();
+        if members
+            .iter()
+            .all(|member| member.local_org_id() != Some(org.id))
+        {
+            return None;
         }
-        org
+        let read_only_members = channel.read_only_members();
+        channel
+            .members
+            .iter()
+            .map(|id| self.org(*id))
+            .find(|host| host.has_peers() && !read_only_members.contains(&host.msp_id))
     }
 }

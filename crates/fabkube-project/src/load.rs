@@ -34,8 +34,8 @@ const NETWORK_FILE_RULES: Rules = Rules {
         "policy",
         "endorsementPolicy",
         "signaturePolicy",
-        "peers",
-        "nodes",
+        "channels.peers",
+        "channels.nodes",
     ]),
     help_by_unknown_key: &[
         (

@@ -59,7 +59,8 @@ impl ConnectionProfile {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let view = ClientView::new(network, org, material, ClientLocation::OutsideCluster);
-        let (exposed_nodes, unexposed_nodes): (Vec<_>, Vec<_>) = org
+        let (exposed_nodes, unexposed_nodes): (Vec<_>, Vec<_>) = view
+            .org
             .nodes
             .iter()
             .chain(view.orderers())
@@ -78,7 +79,12 @@ impl ConnectionProfile {
     fn from_view(view: &ClientView<'_>) -> Self {
         const TIMEOUT_SECONDS: &str = "300";
 
-        let ClientView { network, org, .. } = *view;
+        let ClientView {
+            network,
+            client_org: org,
+            org: peer_org,
+            ..
+        } = *view;
         let orderers = view.orderers();
         let mut peers = Map::new();
         let mut peer_names = Vec::new();
@@ -86,8 +92,13 @@ impl ConnectionProfile {
             peer_names.push(name.clone());
             peers.insert(name, entry);
         }
-        peer_names.extend(org.nodes.iter().map(|node| node.common_name.clone()));
-        peers.extend(org.nodes.iter().filter_map(|node| view.node_entry(node)));
+        peer_names.extend(peer_org.nodes.iter().map(|node| node.common_name.clone()));
+        peers.extend(
+            peer_org
+                .nodes
+                .iter()
+                .filter_map(|node| view.node_entry(node)),
+        );
 
         let channels = channel_entries(view, &orderers);
         let orderer_entries = orderers.iter().filter_map(|node| view.node_entry(node));
@@ -103,11 +114,14 @@ impl ConnectionProfile {
                     },
                 },
             },
-            "organizations": { &org.short_name: { "mspid": org.msp_id, "peers": peer_names } },
+            "organizations": { &org.short_name: { "mspid": org.msp_id, "peers": [] } },
             "channels": channels,
             "peers": peers,
             "orderers": orderer_entries.collect::<Map<_, _>>(),
         });
+
+        profile["organizations"][&peer_org.short_name] =
+            json!({ "mspid": peer_org.msp_id, "peers": peer_names });
 
         // fabric-sdk-go refuses a profile without `cryptoPath`, and replaces `{username}` itself.
         let users_dir = format!("crypto-config/{}/users", to_slash_path(&org.dir()));
@@ -164,6 +178,15 @@ impl ConnectionProfile {
     pub fn to_json(&self) -> String {
         format!("{:#}\n", self.value)
     }
+}
+
+/// The org whose peers serve the applications of `org`, in the first channel that has one.
+pub(crate) fn gateway_org<'a>(network: &'a Network, org: &'a Org) -> &'a Org {
+    network
+        .channels
+        .iter()
+        .find_map(|channel| network.gateway_org(org, channel))
+        .unwrap_or(org)
 }
 
 /// The address of an org's gateway in the cluster, or of its first peer if it has no gateway.
@@ -293,6 +316,9 @@ enum ClientLocation<'a> {
 /// The network as the applications of one org reach it.
 struct ClientView<'a> {
     network: &'a Network,
+    /// The org of the applications' users.
+    client_org: &'a Org,
+    /// The org whose peers they call: the same one, if it has peers.
     org: &'a Org,
     material: &'a PublicMaterial,
     client_location: ClientLocation<'a>,
@@ -307,7 +333,8 @@ impl<'a> ClientView<'a> {
     ) -> Self {
         Self {
             network,
-            org,
+            client_org: org,
+            org: gateway_org(network, org),
             material,
             client_location,
         }
@@ -318,6 +345,7 @@ impl<'a> ClientView<'a> {
             .channels
             .iter()
             .filter(|channel| channel.members.contains(&self.org.id))
+            .filter(|channel| self.network.gateway_org(self.client_org, channel).is_some())
             .collect()
     }
 
@@ -426,21 +454,21 @@ impl<'a> ClientView<'a> {
     /// The name and the profile entry of the org's Fabric CA, if these applications can reach one.
     /// Of the server's two CAs, the entry names the one that issues identities.
     fn fabric_ca_entry(&self) -> Option<(String, Value)> {
-        let ca = self.org.fabric_ca.as_ref()?;
+        let ca = self.client_org.fabric_ca.as_ref()?;
         let address = match self.client_location {
             ClientLocation::InCluster => ca.address.clone(),
             ClientLocation::OutsideCluster => {
                 ca.exposure.as_ref()?.address(Listener::Https)?.to_string()
             }
             ClientLocation::Local(forwards) => {
-                let forward = forwards
-                    .iter()
-                    .find(|forward| forward.org == self.org.id && forward.is_for_fabric_ca())?;
+                let forward = forwards.iter().find(|forward| {
+                    forward.org == self.client_org.id && forward.is_for_fabric_ca()
+                })?;
                 format!("{LOCALHOST}:{}", forward.port)
             }
         };
 
-        let server_tls = self.material.org(self.org.id).fabric_ca.as_ref()?;
+        let server_tls = self.material.org(self.client_org.id).fabric_ca.as_ref()?;
         let tls_roots_pem = String::from_utf8_lossy(&server_tls.ca).into_owned();
         let entry = json!({
             "url": format!("https://{address}"),
@@ -450,7 +478,7 @@ impl<'a> ClientView<'a> {
         });
         let name = match self.client_location {
             // Applications that were written for test-network look for this name.
-            ClientLocation::Local(_) => &self.org.ca.common_name,
+            ClientLocation::Local(_) => &self.client_org.ca.common_name,
             ClientLocation::InCluster | ClientLocation::OutsideCluster => &ca.name,
         };
         Some((name.clone(), entry))

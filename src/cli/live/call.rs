@@ -15,7 +15,7 @@ use fabric_client::deliver::Commit;
 use fabric_client::proposal::Invocation;
 use fabric_proto::block::ValidationCode;
 use std::fmt;
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
@@ -200,6 +200,18 @@ impl Call {
             .chaincodes()
             .any(|chaincode| chaincode.name == self.name);
         match &failure.error {
+            _ if !caller.may_write() => {
+                project_args.reporter.print_diagnostic(advice!(
+                    "error: {}\n  \
+                     help: a member that may not write cannot call chaincodes; {} shows the data",
+                    one_line(&failure.to_string()),
+                    command::on_cluster(format!(
+                        "ledger state {} --channel {} --org {}",
+                        self.name, caller.channel, caller.org
+                    ))
+                ));
+                bail!(Stop::Reported)
+            }
             Error::Disagreement(_) => {
                 Err(
                     failure::report_disagreement(caller, invocation, self.timeout, project_args)
@@ -281,7 +293,7 @@ impl Call {
 /// whole lines without control characters.
 fn print_answer(answer: &[u8]) -> anyhow::Result<()> {
     let mut out = terminal::raw_stdout();
-    if std::io::stdout().is_terminal() {
+    if terminal::is_stdout_a_terminal() {
         for line in String::from_utf8_lossy(answer).lines() {
             terminal::print(format!("{line}\n"))?;
         }

@@ -51,34 +51,34 @@ pub fn edits(addressing: &str) -> Vec<Edit> {
     let edit = |name, note, make| Edit { name, note, make };
     let mut edits = vec![
         edit("renamed orderers", IfPinned, |files| {
-            files.orderers = vec![2, 3]
+            files.orderers = vec![2, 3];
         }),
         edit("added orderer", Never, |files| files.orderers.push(2)),
         edit("removed orderer", Never, |files| files.orderers = vec![0]),
         edit("removed org", WithDomains, |files| {
-            files.orgs = [(1, 1)].into()
+            files.orgs = [(1, 1)].into();
         }),
         edit("replaced org", WithDomains, |files| {
-            files.orgs = [(1, 1), (3, 1)].into()
+            files.orgs = [(1, 1), (3, 1)].into();
         }),
         edit("added org and capability", Never, |files| {
             files.orgs.insert(3, 1);
             files.capability = "V2_5";
         }),
         edit("renamed org", Never, |files| {
-            files.replacements.push(("Name: Org2MSP", "Name: Bank"))
+            files.replacements.push(("Name: Org2MSP", "Name: Bank"));
         }),
         edit("MSP ID of peers", Always, |files| {
-            files.replacements.push(("Org2MSP", "BankMSP"))
+            files.replacements.push(("Org2MSP", "BankMSP"));
         }),
         edit("MSP ID of orderers", Always, |files| {
-            files.replacements.push(("OrdererMSP", "BankMSP"))
+            files.replacements.push(("OrdererMSP", "BankMSP"));
         }),
         edit("default port", Never, |files| {
-            files.replacements.push(("7050", "9050"))
+            files.replacements.push(("7050", "9050"));
         }),
         edit("own port", Always, |files| {
-            files.replacements.push(("8050", "9050"))
+            files.replacements.push(("8050", "9050"));
         }),
         edit("NodeOUs and capability", Never, |files| {
             files.replacements.extend([
@@ -97,7 +97,7 @@ pub fn edits(addressing: &str) -> Vec<Edit> {
     // The other direction is an error.
     if addressing == "service" {
         edits.push(edit("addressing", Never, |files| {
-            files.values["addressing"] = "domain".into()
+            files.values["addressing"] = "domain".into();
         }));
     }
     edits

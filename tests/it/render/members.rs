@@ -146,6 +146,10 @@ fn a_counted_user_keeps_its_key_and_gets_the_gateway_of_a_writer() {
     );
     assert_ne!(shop["key.pem"], bank["key.pem"]);
     assert!(project.tree("crypto-config") == keys);
+    assert_contains!(
+        project.stdout("profile --org Org2"),
+        "peer0.org1.example.com"
+    );
 }
 
 #[test]
@@ -158,5 +162,25 @@ fn a_local_profile_names_the_ports_that_peers_must_announce() {
     assert_lacks!(
         project.stderr("profile --org Org1 --local"),
         "discoveryPort"
+    );
+}
+
+#[test]
+fn an_auditor_in_its_own_namespace_gets_a_note_for_anchor_peers_that_need_an_update() {
+    let project = Project::other_sample("solo");
+    let text = project.read("configtx.yaml");
+    let (start, end) = text.split_once("\nApplication:").unwrap();
+    let rule = "{Type: Signature, Rule: \"OR('Org2MSP.member')\"}";
+    let end = end.replacen(
+        "    Writers:",
+        &format!("    Writers: {rule}\n    Unused:"),
+        1,
+    );
+    project.write("configtx.yaml", &format!("{start}\nApplication:{end}"));
+
+    assert_lacks!(project.stdout("check"), "FK1129");
+    assert_contains!(
+        project.stdout("check --set namespaces.mode=per-org"),
+        "FK1129"
     );
 }

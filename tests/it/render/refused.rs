@@ -128,3 +128,26 @@ fn each_render_says_that_a_pinned_channel_keeps_the_name_of_an_org() {
         assert_contains!(project.stderr("render"), "keeps the name `Org2MSP`");
     }
 }
+
+#[test]
+fn neither_new_keys_nor_quiet_hide_the_note() {
+    let mut files = Files::default();
+    let original = rendered(&files);
+    files.replacements.push(("Org2MSP", "BankMSP"));
+    let project = edited_copy(&original, &files, false);
+    project.ok("crypto generate");
+    assert_contains!(project.stderr("render -q"), NOTE);
+}
+
+#[test]
+fn another_port_of_the_anchor_peer_gets_the_note_only_with_a_refused_edit() {
+    let mut files = Files {
+        replacements: vec![("7051", "8051")],
+        ..Files::default()
+    };
+    let original = rendered(&files);
+    files.replacements.clear();
+    assert_lacks!(edited_copy(&original, &files, true).stderr("render"), NOTE);
+    files.capability = "V2_5";
+    assert_contains!(edited_copy(&original, &files, true).stderr("render"), NOTE);
+}

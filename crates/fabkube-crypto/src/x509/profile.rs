@@ -144,7 +144,7 @@ impl<'a> Member<'a> {
     /// Whether the manifests have a Secret with the member's keys.
     pub(crate) fn has_kubernetes_secret(self) -> bool {
         match self {
-            Member::User(user) => user.is_default_admin || user.secret_namespace.is_some(),
+            Member::User(user) => user.is_default_admin || user.secret_namespace().is_some(),
             Member::Node(_) | Member::FabricCa(_) | Member::Chaincode(_) => true,
         }
     }

@@ -10,6 +10,7 @@ use fabric_client::Error;
 use fabric_client::deliver::{BlockPosition, BlockStream};
 use fabric_client::peer::PeerClient;
 use fabric_proto::common::Block;
+use fabric_proto::signer::Signer;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use std::ops::Range;
@@ -35,7 +36,7 @@ pub fn at_node(node: &DesiredNode) -> impl Fn(Error) -> NodeFailure {
 #[derive(Clone)]
 pub struct Caller {
     pub live: Rc<NetworkClient>,
-    /// The name of the user's org, as in `DesiredOrg::name`. It is not the MSP ID.
+    /// The `DesiredOrg::name` of the org whose nodes are called: that of the user, if it has any.
     pub org: String,
     /// The credentials that sign the user's requests.
     pub user: Arc<Credentials>,
@@ -76,6 +77,12 @@ impl Caller {
             channel: caller.channel,
             live,
         }
+    }
+
+    /// Whether the files let the user's org write to the channel.
+    pub fn may_write(&self) -> bool {
+        let channel = self.live.desired.channel(&self.channel);
+        channel.is_none_or(|channel| channel.may_write(&self.user.identity().mspid))
     }
 
     /// Whether the user's org has peers in the channel. Only peers know which transactions are

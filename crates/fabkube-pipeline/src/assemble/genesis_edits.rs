@@ -10,7 +10,7 @@ use fabkube_channel::{Comparison, Faults, RenamedOrg, RunningConfig, Setting};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command, help_with_new_network_hint};
-use fabkube_network::{Channel, CreatedBy};
+use fabkube_network::{Channel, CreatedBy, Network};
 use fabkube_project::lock::{ChannelEdits, Lock};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -88,6 +88,48 @@ pub(super) fn renamed_org_notes(channels: &[PreparedChannel<'_>]) -> Vec<Problem
         }
     }
     notes.into_values().collect()
+}
+
+/// A note for each auditor with anchor peers that a new channel lacks, and that no script can add.
+pub(super) fn auditor_anchor_notes(
+    network: &Network,
+    channels: &[PreparedChannel<'_>],
+) -> Vec<Problem> {
+    let mut notes = Vec::new();
+    if !network.agents.has_jobs || network.agents.jobs_run_fabkube() {
+        return notes;
+    }
+    for PreparedChannel { channel, edits, .. } in channels {
+        let members_without_sender = network.members_without_sender(channel);
+        for member in channel.config.application_orgs() {
+            let starts_without_anchors = channel.created_by == CreatedBy::Transaction
+                || edits
+                    .initial_state
+                    .anchor_transactions
+                    .contains_key(&member.msp_id);
+            if starts_without_anchors
+                && !member.anchor_peers.is_empty()
+                && member
+                    .local_org_id()
+                    .is_some_and(|id| members_without_sender.contains(&id))
+            {
+                let message = format!(
+                    "the Job cannot set the anchor peers of `{}`, which may not write to `{}`",
+                    member.name, channel.name
+                );
+                let help = advice!(
+                    "remove its `AnchorPeers`, because it needs none; or deploy with {}",
+                    command::apply()
+                );
+                notes.push(
+                    Problem::new(Code::AuditorAnchorPeers, message)
+                        .at(&member.place)
+                        .help(help),
+                );
+            }
+        }
+    }
+    notes
 }
 
 /// Combines the digests of all edited subjects that have the same [`part_name`].

@@ -168,10 +168,12 @@ pub fn build_without_deploy_checks(
     problems.stop_on_errors()?;
 
     problems.extend(genesis_edits::renamed_org_notes(&channels));
+    problems.extend(genesis_edits::auditor_anchor_notes(network, &channels));
     let edits = genesis_edits::find_edits_by_channel(&channels, &generated.stores.old_lock);
     generated.stores.new_lock.edits_since_genesis = edits;
     let user_kinds = objects.iter().filter_map(|object| object.user_kind.clone());
     generated.stores.new_lock.user_kinds.extend(user_kinds);
+    outages::record_msp_ids(&generated.network, &mut generated.stores.new_lock);
     removals::record_channels_and_chaincodes(&generated.network, &mut generated.stores.new_lock);
     Ok(Build {
         generated,

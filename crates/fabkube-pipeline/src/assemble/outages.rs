@@ -30,6 +30,7 @@ impl Outage {
         let can_be_applied = permanent_reason.is_none();
         let reason = permanent_reason
             .or_else(|| edit.override_to_new_orderer())
+            .or_else(|| edit.closed_anchor_port())
             .or_else(|| edit.lost_host())
             .or_else(|| edit.excluded_namespace());
         reason.map(|reason| Self {
@@ -52,6 +53,18 @@ impl Outage {
             "if the network runs with your earlier files, {}",
             remedy
         ))
+    }
+}
+
+/// Records the MSP IDs of the channels' members, with which the next render compares its own.
+pub(super) fn record_msp_ids(network: &Network, lock: &mut Lock) {
+    for org in &network.orgs {
+        if let Some(org_lock) = lock.orgs.get_mut(&folder_key(&org.dir()))
+            && org_lock.msp_id != org.msp_id
+            && network.has_channel_member(&org.msp_id)
+        {
+            org_lock.msp_id.clone_from(&org.msp_id);
+        }
     }
 }
 
@@ -158,9 +171,22 @@ impl<'a> Edit<'a> {
         ))
     }
 
-    /// Whether an address has the host of one of our orderers, and a port that none of them offers.
+    /// Finds a channel that would lose the ports of all its anchor peers. One is enough for gossip.
+    fn closed_anchor_port(&self) -> Option<String> {
+        self.old_blocks.iter().find_map(|block| {
+            let orderer_addresses = block.orderer_addresses();
+            let mut anchors = block.addresses.clone();
+            anchors.retain(|address| !orderer_addresses.contains(address));
+            let first_anchor = anchors.first()?;
+            (self.is_refused && anchors.iter().all(|address| self.is_closed(address))).then(|| {
+                format!("its peers may still dial the anchor peer `{first_anchor}`, which would lose that port")
+            })
+        })
+    }
+
+    /// Whether an address has the host of one of our nodes, and a port that none of them offers.
     fn is_closed(&self, address: &HostPort) -> bool {
-        let Some(orderer) = self.network.node_at(address) else {
+        let Some(node) = self.network.node_at(address) else {
             // A removed orderer keeps its Service, and a partner can share our external host.
             let is_in_files = self
                 .network
@@ -174,8 +200,8 @@ impl<'a> Edit<'a> {
                 .any(|node| node.is_external_host(&address.host));
             return is_own_host && !is_in_files && !self.removes_orderer();
         };
-        !orderer.is_external_host(&address.host)
-            && !orderer.service_ports.iter().any(|port| {
+        !node.is_external_host(&address.host)
+            && !node.service_ports.iter().any(|port| {
                 port.port == address.port
                     && matches!(port.target, Listener::Grpc | Listener::Cluster)
             })

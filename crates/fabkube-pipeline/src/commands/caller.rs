@@ -41,6 +41,7 @@ pub struct CallerOptions<'a> {
 /// The channel, org and user that [`CallerOptions::select`] has chosen for a call.
 pub struct SelectedCaller {
     pub channel: String,
+    /// The org whose nodes are called: that of the user, if it has any.
     pub org: OrgId,
     pub user: Arc<Credentials>,
     /// A note for the user if the first matching user is revoked. It names who signs instead, if
@@ -69,9 +70,10 @@ impl CallerOptions<'_> {
         candidates.sort_by_key(|candidate| candidate.is_revoked);
         for candidate in &candidates {
             if let Some(credentials) = candidate.credentials {
+                let gateway_org = network.gateway_org(network.org(candidate.org), channel);
                 return Ok(SelectedCaller {
                     channel: channel.name.clone(),
-                    org: candidate.org,
+                    org: gateway_org.map_or(candidate.org, |org| org.id),
                     user: Arc::clone(credentials),
                     revocation_note: revocation_note(default_user, candidate.name),
                 });
@@ -145,7 +147,11 @@ impl CallerOptions<'_> {
         let mut members: Vec<_> = network
             .orgs
             .iter()
-            .filter(|org| org_joins_channel(network, org.id, channel) && !org.nodes.is_empty())
+            .filter(|org| {
+                network
+                    .gateway_org(org, channel)
+                    .is_some_and(|host| org_joins_channel(network, host.id, channel))
+            })
             .filter(|org| !needs_peers || org.kind == OrgKind::Peer)
             .collect();
         let chaincode_orgs = self.orgs_running_chaincode(network, channel);
@@ -154,7 +160,12 @@ impl CallerOptions<'_> {
             let may_write = !read_only_members.contains(&org.msp_id);
             let runs_chaincode = chaincode_orgs.contains(&org.id);
             let is_peer_org = org.kind == OrgKind::Peer;
-            std::cmp::Reverse((runs_chaincode, is_peer_org, may_write))
+            std::cmp::Reverse((
+                !org.nodes.is_empty(),
+                runs_chaincode,
+                is_peer_org,
+                may_write,
+            ))
         });
 
         let is_selected = |org: &&Org| self.org.is_none_or(|name| org.is_selected_by(name));

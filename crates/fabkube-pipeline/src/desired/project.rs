@@ -204,7 +204,7 @@ pub(super) fn application_and_job_namespaces(network: &Network) -> BTreeSet<Stri
         .orgs
         .iter()
         .flat_map(|org| &org.users)
-        .filter_map(|user| user.secret_namespace.as_deref());
+        .filter_map(|user| user.secret_namespace());
     let chaincode_job_namespaces = network
         .orgs
         .iter()

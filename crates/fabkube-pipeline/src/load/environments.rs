@@ -149,7 +149,7 @@ impl Footprint {
             org_dirs.insert(org.dir());
             namespaces.insert(org.namespace.clone());
             for user in &org.users {
-                if let Some(namespace) = user.secret_namespace.as_deref() {
+                if let Some(namespace) = user.secret_namespace() {
                     secret_namespaces.insert(namespace.to_owned());
                 }
             }

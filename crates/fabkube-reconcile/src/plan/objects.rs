@@ -277,8 +277,9 @@ impl<'a> Planner<'a> {
                 && let Some(package_id) = &server.package_id
                 && let Some(server_uses) = package_uses.get(package_id)
             {
+                let msp_id = self.msp_id_of_extra(object).unwrap_or_default();
                 for package_use in server_uses {
-                    if is_ended_by_other_steps(package_use, views) {
+                    if is_ended_by_other_steps(package_use, msp_id, views) {
                         must_defer = true;
                     } else {
                         let channel = package_use.channel.clone();
@@ -310,6 +311,16 @@ impl<'a> Planner<'a> {
             plan.add(step.deferred_if(must_defer));
         }
         plan
+    }
+
+    /// The MSP ID of the org that owns an object which the files no longer have.
+    fn msp_id_of_extra(&self, object: &ObjectKey) -> Option<&str> {
+        let ObjectState::Extra { org: name, .. } = self.observed.inventory.objects.get(object)?
+        else {
+            return None;
+        };
+        let org = self.desired.orgs.iter().find(|org| org.name == *name)?;
+        Some(&org.msp_id)
     }
 
     /// The objects of managed orgs that the files no longer have, each with its component.
@@ -459,15 +470,19 @@ fn reason_not_to_apply(object: &ObjectKey, state: &ObjectState) -> Option<Proble
     }
 }
 
-/// Whether other steps end this use: by a new definition, or because peers leave the channel.
-fn is_ended_by_other_steps(package_use: &PackageUse, views: &[ChannelView<'_>]) -> bool {
+/// Whether other steps end this use by an org: by its new approval, or because peers leave the
+/// channel.
+fn is_ended_by_other_steps(
+    package_use: &PackageUse,
+    msp_id: &str,
+    views: &[ChannelView<'_>],
+) -> bool {
     let Some(view) = views.iter().find(|view| view.name() == package_use.channel) else {
         return true;
     };
-    view.desired
-        .chaincodes
-        .iter()
-        .any(|chaincode| chaincode.name == package_use.chaincode)
+    view.desired.chaincodes.iter().any(|chaincode| {
+        chaincode.name == package_use.chaincode && view.desired.must_approve(msp_id, chaincode)
+    })
 }
 
 /// Refuses to delete an orderer that stays a consenter, because the channel would lose a vote.

@@ -352,9 +352,9 @@ impl<'a> ScopeBuilder<'a> {
     fn application_secret(&self, org: &Org, user_index: usize) -> Option<Value> {
         let public_material = self.material.public();
         let user = &org.users[user_index];
-        let namespace = user.secret_namespace.as_ref()?;
+        let namespace = user.secret_namespace()?;
         let (user_certs, keys) = self.material.user(org.id, user_index)?;
-        let gateway_org = self.network.gateway_org(org);
+        let gateway_org = profile::gateway_org(self.network, org);
         let address = profile::gateway_address(self.network, gateway_org, public_material)
             .unwrap_or_default();
 

@@ -55,7 +55,8 @@ pub enum OnUnknownKey {
     Ignore,
     /// The key is ignored with a warning (FK0105), for files in which cryptogen ignores it.
     Warn,
-    /// The key is an error if it, or a key above it, has one of these names. Otherwise like `Warn`.
+    /// The key is an error if it, or a key above it, has one of these names. `a.b` names a key `b`
+    /// anywhere below `a`. Otherwise like `Warn`.
     ErrorWithin(&'static [&'static str]),
     /// The key is an error (FK0104), as it is for configtxgen.
     Error,
@@ -139,7 +140,13 @@ impl Path<'_> {
     pub(crate) fn has_any_key(&self, keys: &[&str]) -> bool {
         match self {
             Path::Root => false,
-            Path::Key(parent, key) => keys.contains(key) || parent.has_any_key(keys),
+            Path::Key(parent, key) => {
+                let is_match = |pattern: &&str| match pattern.split_once('.') {
+                    Some((section, name)) => name == *key && parent.has_any_key(&[section]),
+                    None => pattern == key,
+                };
+                keys.iter().any(is_match) || parent.has_any_key(keys)
+            }
             Path::Index(parent, _) => parent.has_any_key(keys),
         }
     }

@@ -38,7 +38,7 @@ pub(crate) fn read_only_members(root: &ConfigGroup) -> ReadOnlyMembers {
     let write_rules =
         [CHANNEL_WRITERS, &policy_of_peers].map(|policy| required_signatures(root, &[], policy));
     let msp_ids: Vec<_> = orgs_in(root, "Application").filter_map(msp_id_of).collect();
-    ReadOnlyMembers::among(msp_ids.iter(), &write_rules)
+    ReadOnlyMembers::among(&msp_ids, &write_rules)
 }
 
 /// Messages about likely mistakes in ACLs and in the policies of orgs, by the key of each doubt.

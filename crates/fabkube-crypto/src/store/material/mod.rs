@@ -509,7 +509,8 @@ impl Material {
 
             let org_lock = lock.orgs.entry(lock::folder_key(&org.dir())).or_default();
             let is_channel_member = network.has_channel_member(&org.msp_id);
-            if is_channel_member {
+            // Only a render records another ID, because it has to report that change.
+            if is_channel_member && org_lock.msp_id.is_empty() {
                 org_lock.msp_id.clone_from(&org.msp_id);
             }
             org_lock.ca_key = org_certs.ca_key_to_pin(Usage::Identity, &org_lock.ca_key);

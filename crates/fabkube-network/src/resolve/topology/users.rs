@@ -22,7 +22,6 @@ impl OrgExpander<'_> {
             needs_tls: false,
             key_algorithm,
             settings: None,
-            secret_namespace: None,
         };
 
         // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
@@ -53,25 +52,16 @@ impl OrgExpander<'_> {
         for (name, settings) in named_users {
             // Keep a user with an invalid name, so that its other settings are checked too.
             let _ = check_file_name(self.cx, name, "user name", &name.place);
-            let namespace = &settings.secret_namespace;
-            if is_non_empty(namespace) {
-                self.check_secret_names(name, namespace);
-            }
             let user = User {
                 settings: Some(self.named_user(name, settings, node_ou_mode)),
-                secret_namespace: is_non_empty(namespace).then(|| namespace.value.clone()),
                 ..new_user(name, user_key_algorithm)
             };
-
+            // These settings may be for a user that `Count` has created.
             if let Some(counted_user) = users
                 .iter_mut()
-                .find(|counted| counted.common_name == user.common_name)
+                .find(|other| other.common_name == user.common_name)
             {
-                counted_user.secret_namespace = user.secret_namespace;
-                // A Secret needs no new certificate, whatever a CA has put into the existing one.
-                if settings.role.is_set() || !settings.attributes.is_empty() {
-                    counted_user.settings = user.settings;
-                }
+                *counted_user = user;
                 continue;
             }
             self.check_unique_user(&user, users.iter().chain([&admin]), &name.place);
@@ -125,6 +115,11 @@ impl OrgExpander<'_> {
                 .report_at(Code::RefusedIdentity, &settings.role.place, message, help);
         }
 
+        let namespace = &settings.secret_namespace;
+        if is_non_empty(namespace) {
+            self.check_secret_names(name, namespace);
+        }
+
         NamedUser {
             role: role.unwrap_or(UserRole::Client),
             attributes: settings
@@ -132,6 +127,7 @@ impl OrgExpander<'_> {
                 .iter()
                 .map(|(key, value)| (key.value.clone(), value.value.clone()))
                 .collect(),
+            secret_namespace: is_non_empty(namespace).then(|| namespace.value.clone()),
             place: name.place.clone(),
         }
     }

@@ -145,8 +145,8 @@ pub(super) fn referenced_policies(definition: &ChaincodeInChannel<'_>) -> Vec<St
         .chaincode
         .collections
         .iter()
-        .map(|collection| collection.endorsement.as_ref())
-        .filter(Option::is_some)
+        .filter_map(|collection| collection.endorsement.as_ref())
+        .map(Some)
         .chain([definition.channel_settings.endorsement.as_ref()])
         .filter_map(|endorsement| application_policy(endorsement).channel_config_policy_reference)
         .collect()
