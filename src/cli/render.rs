@@ -450,8 +450,8 @@ impl Args {
     }
 }
 
-/// Adds the problems of genesis blocks that need action to `problems`. Returns the other notes about
-/// the user's edits, which are only true once the build is saved.
+/// Adds the problems of genesis blocks that need action to `problems`. Returns the other notes
+/// about the user's edits, which are only true once the build is saved.
 fn report_block_warnings(build: &Build, problems: &mut Problems) -> Vec<Problem> {
     let block_problems = build.block_problems();
     // The note about removals asks for `apply`, which the Job or one of these problems also does.

@@ -425,8 +425,8 @@ fn read_values_files(
     Ok(trees)
 }
 
-/// Removes the patches of a file that is read again, as with `-f values.yaml`. `patch_files` collects
-/// the files whose patches apply so far.
+/// Removes the patches of a file that is read again, as with `-f values.yaml`. `patch_files`
+/// collects the files whose patches apply so far.
 fn remove_repeated_patches(tree: &mut YamlNode, file: UserPath, patch_files: &mut Vec<UserPath>) {
     let Some(patches) = tree.get_mut("patches") else {
         return;

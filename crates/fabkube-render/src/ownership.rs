@@ -1,5 +1,5 @@
-//! Makes the objects that a user adds part of the network, so that they leave the cluster with their
-//! files, whichever tool deploys them.
+//! Makes the objects that a user adds part of the network, so that they leave the cluster with
+//! their files, whichever tool deploys them.
 
 use crate::{Scope, Template, TemplateOrigin, metadata};
 use fabkube_network::{Network, names};
@@ -39,8 +39,8 @@ pub(crate) fn adopt(object: &mut Value, scope: &Scope, network: &Network) -> Opt
         for (key, text) in names::owner_labels(&network.name) {
             metadata::label(object, &key, &text);
         }
-        // `apply` does not render the objects of Jobs and flows, and spares them by their component.
-        // With `--org`, it selects objects by their org.
+        // `apply` does not render the objects of Jobs and flows, and spares them by their
+        // component. With `--org`, it selects objects by their org.
         for (variable, key) in [("agent", names::COMPONENT_LABEL), ("org", "org")] {
             if let Some(text) = label_of(scope, variable, key) {
                 metadata::label(object, key, &text);

@@ -102,7 +102,8 @@ impl<'a> Edit<'a> {
 
         let mut old_blocks = Vec::new();
         for block in &artifacts.blocks {
-            // A block that the user has copied back is new to the lock file, and is the running one.
+            // A block that the user has copied back is new to the lock file, and is the running
+            // one.
             if block.newest_block.is_none()
                 && !is_replaced(&block.channel)
                 && old_lock.channels.contains_key(&block.channel)

@@ -33,7 +33,8 @@ pub struct ProjectFacts {
     pub external_addresses: BTreeMap<NamespacedName, String>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
     pub jobs_run_fabkube: bool,
-    /// The fingerprints of the genesis blocks that the project has replaced. Only `status` sets them.
+    /// The fingerprints of the genesis blocks that the project has replaced. Only `status` sets
+    /// them.
     pub kept_blocks: BTreeSet<String>,
 }
 

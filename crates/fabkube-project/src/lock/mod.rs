@@ -93,8 +93,8 @@ pub struct Lock {
     /// a replaced block by its fingerprint. Channels without such changes have no entry.
     #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_history: BTreeMap<String, OrdererStates>,
-    /// With `addressing: domain`, the Service (`NAMESPACE/NAME`) of each host that an orderer has or
-    /// has had. Entries are only added, because a render cannot see the running channels.
+    /// With `addressing: domain`, the Service (`NAMESPACE/NAME`) of each host that an orderer has
+    /// or has had. Entries are only added, because a render cannot see the running channels.
     #[serde(rename = "ordererHosts", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_hosts: BTreeMap<String, String>,
     /// The edits since each genesis block that the Job's scripts cannot make, by channel name.

@@ -90,7 +90,8 @@ impl io::Write for Rendering {
     // The default implementation would skip the empty text with which a value is offered.
     fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         if let Some(expression) = OFFERED.take() {
-            // The parser does not report the style of a scalar, but `"{{ port }}"` must be a string.
+            // The parser does not report the style of a scalar, but `"{{ port }}"` must be a
+            // string.
             let is_text = self.text.ends_with(['"', '\'']) || ends_with_block_header(&self.text);
             let token = self.add(expression, if is_text { TEXT } else { TYPED });
             self.text += &token;
