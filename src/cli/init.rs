@@ -279,7 +279,6 @@ impl Args {
             namespace: project_args.namespace.clone(),
             fabric_version: project_args.fabric_version.clone(),
             registry: self.registry.clone(),
-            // Only `init` may read this: manifests must not depend on how fabkube was built.
         })
     }
 

@@ -414,9 +414,10 @@ fn normalize_line_endings(bytes: &mut Vec<u8>) {
     if !has_carriage_return {
         return;
     }
+    // As for git, a script with the escape character of colors is still a text.
     let is_binary = bytes
         .iter()
-        .any(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace());
+        .any(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace() && *byte != 0x1b);
     if is_binary {
         return;
     }

@@ -86,6 +86,14 @@ fn a_missing_endorsement_policy_is_an_error_only_for_our_member_and_if_it_is_use
     let said = project.stdout("check");
     assert_contains!(said, "warning[FK1125]");
     assert_contains!(said, "ask this member");
+
+    // The partner becomes an auditor, without which the commit is impossible.
+    let configtx = project
+        .read("configtx.yaml")
+        .replace("'Org3MSP.admin', 'Org3MSP.client'", "'Org3MSP.orderer'")
+        .replace("MAJORITY Endorsement", "ALL Endorsement");
+    project.write("configtx.yaml", &configtx);
+    assert_contains!(project.stdout("check"), "needs members that may not write");
 }
 
 #[test]

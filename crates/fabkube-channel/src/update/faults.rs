@@ -127,6 +127,12 @@ impl DesiredConfig {
         };
         // An unknown MSP ID was already reported when its policy was read, so do not repeat it.
         chaincode_problems.retain(|problem| problem.code != Code::EndorserOutsideChannel);
+        if chaincode_problems
+            .iter()
+            .all(|problem| problem.severity != Severity::Error)
+        {
+            chaincode_problems.extend(validation::auditor_warnings(network, channel));
+        }
         problems.extend(chaincode_problems);
         Faults {
             problems,

@@ -217,21 +217,28 @@ impl Caller {
         node: &'a DesiredNode,
         needed_block: Option<BlockPosition>,
     ) -> fabric_client::Result<SourceNode<'a>> {
+        let height_from_blocks = async |blocks: &BlockStream| {
+            let newest_block = blocks.get(BlockPosition::Newest).await?;
+            Ok(newest_block.number().saturating_add(1))
+        };
         let (height_result, block_client, peer) = match node.role {
             Role::Peer => {
                 let peer = self.live.peer_client(node, &self.user)?;
-                let height_result = peer.height(&self.channel).await;
-                (height_result, peer.blocks(&self.channel), Some(peer))
+                let block_client = peer.blocks(&self.channel);
+                // A peer answers the query for its height only to users of its own org.
+                let height_result = if self.user.identity().mspid == node.msp_id {
+                    peer.height(&self.channel).await
+                } else {
+                    height_from_blocks(&block_client).await
+                };
+                (height_result, block_client, Some(peer))
             }
             Role::Orderer => {
                 let block_client = self
                     .live
                     .orderer_client(node, &self.user)?
                     .blocks(&self.channel);
-                let height_result = block_client
-                    .get(BlockPosition::Newest)
-                    .await
-                    .map(|block| block.number().saturating_add(1));
+                let height_result = height_from_blocks(&block_client).await;
                 (height_result, block_client, None)
             }
         };

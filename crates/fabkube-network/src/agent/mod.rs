@@ -133,7 +133,8 @@ pub fn missing_image_problem(feature: &str, alternative: &command::SuggestedComm
     let help = advice!(
         "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load \
          docker-image fabkube:dev`) or push it, and write `fabkube: {{image: {{repository: \
-         fabkube, tag: dev}}}}` in values.yaml; {} works without an image",
+         fabkube, tag: dev}}}}` in values.yaml; `fabkube explain operator` names the image of a \
+         release; or do without this feature, and use {}",
         *alternative
     );
     Problem::new(

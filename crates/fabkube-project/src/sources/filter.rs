@@ -24,6 +24,8 @@ pub struct Filter {
     git_rules: GitRules,
     /// The files and folders that a `.gitignore` has left out so far.
     gitignored_paths: BTreeSet<PathBuf>,
+    /// The folder itself, and the submodules found so far, which git lists separately.
+    git_folders: BTreeSet<PathBuf>,
 }
 
 impl Filter {
@@ -44,6 +46,7 @@ impl Filter {
             git_rules: GitRules::from_gitignore_files(dir, &project_dir)?,
             project_dir,
             gitignored_paths: BTreeSet::new(),
+            git_folders: [PathBuf::new()].into(),
         })
     }
 
@@ -59,6 +62,7 @@ impl Filter {
     pub fn skips(&mut self, path: &Path) -> Result<bool, fabkube_fs::Error> {
         // Skip `.git` even as a file, as in a submodule: its content differs between clones.
         if path.ends_with(".git") {
+            self.git_folders.extend(path.parent().map(Path::to_owned));
             return Ok(true);
         }
 
@@ -107,7 +111,7 @@ impl Filter {
             .into())
     }
 
-    /// Warnings if a chaincode that consists of the sorted `files` differs from what git has.
+    /// Warnings if a chaincode that consists of `files` differs from what git has.
     pub fn git_warnings(&self, files: &[PathBuf]) -> impl Iterator<Item = Problem> {
         [
             self.tracked_files_warning(),
@@ -122,8 +126,21 @@ impl Filter {
     fn ignored_files_warning(&self, files: &[PathBuf]) -> Option<Problem> {
         const MAX_LISTED_FILES: usize = 3;
 
-        let mut ignored_files = self.dir.ignored_files().ok()?;
-        ignored_files.retain(|file| files.binary_search(file).is_ok());
+        let mut ignored_paths = BTreeSet::new();
+        for folder in &self.git_folders {
+            let dir = Dir::at_any_path(&self.dir.real_path().join(folder)).ok()?;
+            ignored_paths.extend(
+                dir.ignored_files()
+                    .ok()?
+                    .iter()
+                    .map(|path| folder.join(path)),
+            );
+        }
+        // Of an ignored repository, git lists only the folder.
+        let ignored_files: Vec<_> = files
+            .iter()
+            .filter(|file| file.ancestors().any(|path| ignored_paths.contains(path)))
+            .collect();
         // A repository that ignores the whole project merely surrounds it.
         if ignored_files.is_empty() || self.project_dir.committable_files().ok()?.is_empty() {
             return None;

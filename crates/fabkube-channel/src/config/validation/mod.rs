@@ -5,11 +5,13 @@
 
 mod evaluator;
 mod chaincodes;
+mod auditors;
 mod discovery;
 mod references;
 mod requirements;
 mod undo;
 
+pub(crate) use auditors::auditor_warnings;
 pub(crate) use chaincodes::{capability_problems, chaincode_problems};
 pub(crate) use discovery::discovery_problems;
 pub(crate) use evaluator::{Identity, IdentityKind, ValidationInputs};

@@ -5,7 +5,7 @@ use super::{ProfileReader, StorePath};
 use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
 use crate::resolve::endpoints::hosts::ResolvedHost;
-use crate::{CertificateSource, Consenter, HostPort, NodeId, OrdererConfig, Role};
+use crate::{CertificateSource, Consenter, HostPort, MemberOrg, NodeId, OrdererConfig, Role};
 use fabkube_diagnostics::{Code, Place, Problem};
 use fabkube_project::{configtx, is_non_empty};
 use fabkube_yaml::Spanned;
@@ -288,7 +288,13 @@ impl ProfileReader<'_> {
                 .iter()
                 .any(|member| member.local_org_id() == Some(node_id.org()));
             let org = &self.orgs[node_id.org().index()];
-            if is_in_ordering_org || report_if_msp_has_both_roles(self.cx, &org.domain) {
+            let has_both_roles = |member: &MemberOrg| {
+                member
+                    .local_org_id()
+                    .is_some_and(|id| self.orgs[id.index()].has_peers())
+                    && report_if_msp_has_both_roles(self.cx, &member.msp_id)
+            };
+            if is_in_ordering_org || config.orgs.iter().any(has_both_roles) {
                 continue;
             }
 
