@@ -19,8 +19,6 @@ pub fn pipeline_promotes_an_image() {
         panic!("the page has too few steps");
     };
 
-    // The program under test is already built.
-    project.terminal.stand_in("cargo", "");
     project.sh(
         "fabkube init e2e-gitlab --org Org1 --peers 1 --orderers 1 --database leveldb \
          --chaincode assets=assets:1.0",
@@ -115,13 +113,12 @@ fn run_job(project: &Project, name: &str, commit: &str) -> Result<(), String> {
         sh(&mut runner, &project.stdout(&print_variables).unwrap());
     }
 
-    for script in [&pipeline["default"]["before_script"], &job["script"]] {
-        for command in script.as_sequence().unwrap() {
-            let command = command.as_str().unwrap();
-            runner
-                .run(command)
-                .map_err(|output| format!("{command}\n{output}"))?;
-        }
+    // `before_script` only downloads fabkube, which tests/it/git/ci.rs tries.
+    for command in job["script"].as_sequence().unwrap() {
+        let command = command.as_str().unwrap();
+        runner
+            .run(command)
+            .map_err(|output| format!("{command}\n{output}"))?;
     }
     Ok(())
 }

@@ -143,6 +143,10 @@ impl Project {
             let Some(script) = step["run"].as_str() else {
                 continue;
             };
+            // tests/it/git/ci.rs tries the download.
+            if step["name"] == "Install fabkube" {
+                continue;
+            }
             let mut variables = String::new();
             for (variable, value) in step["env"].as_mapping().into_iter().flatten() {
                 let file = self.file_with(value.as_str().unwrap(), job["environment"].as_str());
