@@ -74,7 +74,7 @@ fn add_members_and_upgrade(network: &mut Network) {
     network.files.chaincode["version"] = "1.1".into();
     network.green();
     let committed = "peer lifecycle chaincode querycommitted -C trade -n store";
-    let definition = network.try_in_peer("org1-peer0", committed).unwrap();
+    let definition = within(60, || network.try_in_peer("org1-peer0", committed));
     assert!(
         definition.contains("Version: 1.1") && definition.contains("Org0MSP: false"),
         "{definition}"
