@@ -33,10 +33,10 @@ pub fn long_operator_and_scheduled_backup() {
 /// Empties a node, and kills the operator and all pods of a component while it recovers.
 fn harm(network: &Network, node: &str, component: &str) {
     network.lose_volume(node);
-    network.sh(&format!(
-        "kubectl -n $NS delete pod --now -l 'app.kubernetes.io/component in (operator, {component})'
-        fabkube status --wait --timeout 5m"
+    network.kill_pods(&format!(
+        "app.kubernetes.io/component in (operator, {component})"
     ));
+    network.sh("fabkube status --wait --timeout 5m");
 }
 
 /// Runs `work` beside a client that retries. Returns the keys whose writes were acknowledged.

@@ -200,6 +200,18 @@ impl Network {
         reason
     }
 
+    /// Deletes the pods that a selector matches, and waits until they are gone. kubectl's own wait
+    /// can hang if a StatefulSet quickly creates another pod with the same name.
+    #[track_caller]
+    pub fn kill_pods(&self, selector: &str) {
+        self.sh(&format!(
+            "kubectl -n $NS delete pods --now --wait=false -l '{selector}'"
+        ));
+        within(90, || {
+            self.try_sh("kubectl -n $NS get pods -o json | jq -e 'all(.items[]; .metadata.deletionTimestamp == null)'")
+        });
+    }
+
     /// Runs `fabkube apply`.
     pub fn apply(&self, options: &str) -> Result<String, String> {
         self.write();

@@ -47,7 +47,7 @@ fn try_each_edit(addressing: &str) {
 }
 
 fn restart_all_pods(network: &Network) {
-    network.sh("kubectl -n $NS delete pods -l '!job-name' --grace-period 2");
+    network.kill_pods("!job-name");
 }
 
 pub fn long_apply_finishes_edits_of_orderers() {
