@@ -62,12 +62,17 @@ pub(crate) fn tojson(
     let indent = indent.or(options.get("indent")?);
     options.assert_all_used()?;
     let json = json!(to_data(value)?);
-    let text = if indent.is_some_and(|indent| indent.is_true()) {
+    let text = if is_true(indent) {
         format!("{json:#}")
     } else {
         json.to_string()
     };
     Ok(Value::from_safe_string(escape_for_yaml(&text)))
+}
+
+/// Whether an optional argument is given, and true by Jinja's rules.
+fn is_true(argument: Option<Value>) -> bool {
+    argument.is_some_and(|value| value.is_true())
 }
 
 /// `value | quote`: a value as text in double quotes, as in Helm.
@@ -80,17 +85,21 @@ pub(crate) fn quote(state: &mut State, value: &Value) -> Result<Value, Error> {
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
 pub(crate) fn indent(
     text: String,
-    width: Option<u8>,
-    first: Option<bool>,
-    blank: Option<bool>,
+    width: Option<Value>,
+    first: Option<Value>,
+    blank: Option<Value>,
     options: Kwargs,
 ) -> Result<Value, Error> {
     // These are the line breaks of Python's `str.splitlines`, which include all of YAML's.
     const LINE_BREAKS: &str = "\n\r\u{b}\u{c}\u{1c}\u{1d}\u{1e}\u{85}\u{2028}\u{2029}";
 
-    let spaces = " ".repeat(width.or(options.get("width")?).unwrap_or(4).into());
-    let first = first.or(options.get("first")?).unwrap_or(false);
-    let blank = blank.or(options.get("blank")?).unwrap_or(false);
+    let width = width.or(options.get("width")?).unwrap_or(4.into());
+    let prefix = match width.as_str() {
+        Some(prefix) => prefix.to_owned(),
+        None => " ".repeat(u16::try_from(width)?.into()),
+    };
+    let first = is_true(first.or(options.get("first")?));
+    let blank = is_true(blank.or(options.get("blank")?));
     options.assert_all_used()?;
 
     let text = format!("{text}\n").replace("\r\n", "\n");
@@ -98,7 +107,7 @@ pub(crate) fn indent(
     for line in text.split_terminator(|c| LINE_BREAKS.contains(c)) {
         let is_first = lines.is_empty();
         let is_indented = (is_first && first) || (!is_first && (blank || !line.is_empty()));
-        lines.push([if is_indented { &spaces } else { "" }, line].concat());
+        lines.push([if is_indented { &prefix } else { "" }, line].concat());
     }
     Ok(Value::from_safe_string(lines.join("\n")))
 }
@@ -106,9 +115,16 @@ pub(crate) fn indent(
 /// `text | replace(old, new, count)`. Unlike with minijinja's own filter, a value stays a value if
 /// `new` comes from a macro.
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes it so")]
-pub(crate) fn replace(text: StringInput, old: String, new: String, count: Option<usize>) -> Value {
-    let count = count.unwrap_or(usize::MAX);
-    text.preserve_safety(text.as_str().replacen(&old, &new, count))
+pub(crate) fn replace(
+    text: StringInput,
+    old: String,
+    new: String,
+    count: Option<usize>,
+    options: Kwargs,
+) -> Result<Value, Error> {
+    let count = count.or(options.get("count")?).unwrap_or(usize::MAX);
+    options.assert_all_used()?;
+    Ok(text.preserve_safety(text.as_str().replacen(&old, &new, count)))
 }
 
 /// `list | join(separator, attribute)`. Unlike with minijinja's own filter, the result is a value

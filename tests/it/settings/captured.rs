@@ -48,6 +48,10 @@ const SETTINGS: &[(&str, &str)] = &[
         "peer: {config: {chaincode: {logging: {format: '@'}}}}",
         HOSTILE,
     ),
+    (
+        "{chaincode: {runtime: dind}, peer: {config: {chaincode: {builder: '@', golang: {runtime: '@'}, java: {runtime: '@'}, node: {runtime: '@'}}}}}",
+        HOSTILE,
+    ),
     ("peer: {image: {repository: '@', tag: '@'}}", "1.10"),
     ("image: {pullSecrets: ['@']}", "1.10"),
     ("backup: {claim: '@'}", "1.10"),
@@ -71,7 +75,9 @@ fn occurrences(value: &Value, text: &str) -> usize {
             })
             .sum(),
         Value::String(string) => {
-            usize::from(string == text || string.ends_with(&format!(":{text}")))
+            // In the name of an image, the text follows the registry or the repository.
+            let prefix = string.strip_suffix(text);
+            usize::from(prefix.is_some_and(|start| start.is_empty() || start.ends_with([':', '/'])))
         }
         _ => 0,
     }

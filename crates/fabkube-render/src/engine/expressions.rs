@@ -42,13 +42,15 @@ struct Expression {
 }
 
 impl Expression {
-    /// Recognizes a string, a list or a map as `tojson` writes it. As a token, it also fits between
-    /// quotes, and in a block scalar with any indentation.
+    /// Recognizes a string, a list or a map in JSON, on one line or as `tojson` indents it. As a
+    /// token, it also fits between quotes, and in a block scalar with any indentation.
     fn from_json(yaml: &str) -> Option<Self> {
         let data: serde_json::Value = serde_json::from_str(yaml).ok()?;
         let json = [data.to_string(), format!("{data:#}")]
             .into_iter()
-            .find(|json| json.starts_with(['"', '[', '{']) && escape_for_yaml(json) == yaml)?;
+            .find(|json| escape_for_yaml(json) == yaml)
+            .or_else(|| (!yaml.contains('\n')).then(|| yaml.to_owned()))
+            .filter(|json| json.starts_with(['"', '[', '{']))?;
         Some(Self {
             value: fabkube_yaml::to_value(&data).ok()?,
             json: Some(json),

@@ -188,6 +188,18 @@ fn indented_text_stays_in_its_block_scalar() {
 }
 
 #[test]
+fn filters_take_jinjas_arguments() {
+    for (expression, expected) in [
+        ("peer.name | indent('> ', 1)", "> aa"),
+        ("peer.name | replace('a', 'b', count=1)", "ba"),
+        ("['a', 1] | tojson | replace(',', ', ')", "[\"a\", 1]"),
+    ] {
+        let template = format!("data: \"{{{{ {expression} }}}}\"");
+        assert_eq!(data(&template, "aa"), expected, "{expression}");
+    }
+}
+
+#[test]
 fn quote_adds_quotes_only_inside_a_text() {
     let template = "data:\n  {{ 'a' | quote }}: echo {{ peer.name | quote }}\n";
     assert_eq!(data(template, "b; c"), json!({"a": "echo \"b; c\""}));
