@@ -41,7 +41,7 @@ pub fn note_orphaned_folders(
     let places = orphans.iter().map(|dir| store.place(dir));
     let problem = Problem::new(Code::OrphanedKeys, message).at_places(places);
     problems.push(problem.help(advice!(
-        "if the network has run with them, deploy their removal, and then run {}",
+        "if the network has run with them, deploy their removal, run {}, and delete their folder",
         command::fabkube("crypto revoke NAME")
     )));
     Ok(())
