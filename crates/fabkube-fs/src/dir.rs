@@ -414,10 +414,13 @@ fn normalize_line_endings(bytes: &mut Vec<u8>) {
     if !has_carriage_return {
         return;
     }
-    // As for git, a script with the escape character of colors is still a text.
+    // As for git, a script is still a text with the control characters of terminals, and with the
+    // final Ctrl-Z of DOS. Git tolerates a few others too, but those are common in blocks.
     let is_binary = bytes
+        .strip_suffix(b"\x1a")
+        .unwrap_or(bytes)
         .iter()
-        .any(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace() && *byte != 0x1b);
+        .any(|byte| byte.is_ascii_control() && !matches!(byte, 0x07..=0x0d | 0x1b));
     if is_binary {
         return;
     }

@@ -247,6 +247,13 @@ fn a_clean_checkout_has_the_tag_of_each_clone_or_a_warning_with_git() {
     assert_contains!(project.stdout("check"), "`chaincode/notes.txt`");
     project.write("chaincode/.gitignore", "notes.txt\n");
     assert_lacks!(project.stdout("check"), "FK1128");
+
+    let commit = "1".repeat(40);
+    let submodule = format!(
+        "mkdir chaincode/lib; git update-index --add --cacheinfo 160000,{commit},chaincode/lib"
+    );
+    run(&project, &submodule).ok();
+    assert_contains!(project.stdout("check"), "submodule `chaincode/lib`");
 }
 
 #[test]

@@ -39,17 +39,17 @@ pub(crate) fn read_metadata_files(
     }
 
     let mut files = Vec::new();
-    let filter = Filter::for_indexes(source_dir, source_folder)?;
+    let filter = &mut Filter::for_indexes(source_dir, source_folder)?;
     let exclude_nothing = |_: &Path| false;
-    for path in list_files(source_dir, metadata_dir, filter, exclude_nothing, problems)? {
-        // Fabric's packager skips hidden files.
-        let is_hidden = path
-            .file_name()
-            .is_some_and(|name| name.to_string_lossy().starts_with('.'));
-        if is_hidden {
-            continue;
-        }
+    let mut paths = list_files(source_dir, metadata_dir, filter, exclude_nothing, problems)?;
+    // Fabric's packager skips hidden files.
+    paths.retain(|path| {
+        path.file_name()
+            .is_some_and(|name| !name.to_string_lossy().starts_with('.'))
+    });
+    problems.extend(filter.git_warnings(&paths));
 
+    for path in paths {
         source_dir.check_not_disguised_by_link(&path)?;
         let content = source_folder.read_refusing_private_keys(source_dir, &path)?;
         let is_json = path
@@ -108,8 +108,8 @@ pub(crate) fn read(
         is_ignored_folder(path, language) || is_metadata_dir()
     };
     let mut archive_entries = read_metadata_files(folder, problems)?;
-    let filter = Filter::new(packed_dir, folder)?;
-    let packed_paths = list_files(packed_dir, Dir::itself(), filter, is_excluded, problems)?;
+    let filter = &mut Filter::new(packed_dir, folder)?;
+    let mut packed_paths = list_files(packed_dir, Dir::itself(), filter, is_excluded, problems)?;
 
     if let Some(problem) =
         packed_files_problem(packed_dir, &packed_paths, folder, language, build_files)?
@@ -123,14 +123,14 @@ pub(crate) fn read(
         (Some(go_module), Lifecycle::Instantiation) => format!("src/{}", go_module.name),
         _ => "src".to_owned(),
     };
+    packed_paths.retain(|path| is_accepted_source(&to_slash_path(path), language, lifecycle));
+    problems.extend(filter.git_warnings(&packed_paths));
+    problems.extend(filter.missing_submodule_warning());
     for path in packed_paths {
-        let slash_path = to_slash_path(&path);
-        if is_accepted_source(&slash_path, language, lifecycle) {
-            archive_entries.push((
-                format!("{archive_prefix}/{slash_path}"),
-                folder.read_refusing_private_keys(packed_dir, &path)?,
-            ));
-        }
+        archive_entries.push((
+            format!("{archive_prefix}/{}", to_slash_path(&path)),
+            folder.read_refusing_private_keys(packed_dir, &path)?,
+        ));
     }
     archive_entries.sort();
 
@@ -304,7 +304,7 @@ fn has_any_file(dir: &Dir, names: &[&str]) -> Result<bool, Stop> {
 fn list_files(
     root: &Dir,
     start_dir: &Path,
-    mut filter: Filter,
+    filter: &mut Filter,
     is_excluded: impl Fn(&Path) -> bool,
     problems: &mut Problems,
 ) -> Result<Vec<PathBuf>, Stop> {
@@ -338,7 +338,6 @@ fn list_files(
     }
 
     files.sort();
-    problems.extend(filter.git_warnings(&files));
     Ok(files)
 }
 

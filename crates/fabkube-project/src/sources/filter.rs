@@ -121,6 +121,23 @@ impl Filter {
         .flatten()
     }
 
+    /// A warning if this clone lacks a submodule of the chaincode. Git then shows no change.
+    pub fn missing_submodule_warning(&self) -> Option<Problem> {
+        // Git tracks no folders, except those of submodules.
+        let submodule = self.dir.tracked_files().ok()?.into_iter().find(|path| {
+            let is_included = self.docker_rules.last_match_excludes(path) != Some(true);
+            is_included
+                && self.dir.real_path().join(path).is_dir()
+                && self.dir.list(path).is_ok_and(|names| names.is_empty())
+        })?;
+        let message = format!(
+            "the chaincode lacks the submodule `{}`, so other clones render other manifests",
+            self.dir.display_path(&submodule).display()
+        );
+        let help = "run `git submodule update --init --recursive`";
+        Some(Problem::new(Code::IgnoredSourcesIncluded, message).help(help))
+    }
+
     /// A warning if git ignores some of `files`, for example because of the user's global rules.
     /// The checkout then seems clean, but other clones render other manifests.
     fn ignored_files_warning(&self, files: &[PathBuf]) -> Option<Problem> {

@@ -268,6 +268,7 @@ impl BuildSources {
         let archive_hasher = context.write_archive(Sha256::new())?;
         let mut warnings = listener::missing_server_warnings(&context)?;
         warnings.extend(filter.git_warnings(&context.files));
+        warnings.extend(filter.missing_submodule_warning());
 
         Ok(Self {
             dockerfile: context.recipe.dockerfile(&context)?,
@@ -299,6 +300,21 @@ impl BuildSources {
         let mut archive = tar::Archive::new(&*bytes);
         // BuildKit assumes that a file with the same size and time is unchanged.
         archive.set_preserve_mtime(false);
-        Ok(archive.unpack(dir)?)
+        archive.unpack(dir)?;
+
+        // The archive has no folders, so they have got their modes from the umask.
+        #[cfg(unix)]
+        for folder in self
+            .context
+            .files
+            .iter()
+            .flat_map(|file| file.ancestors().skip(1))
+        {
+            if folder != Path::new("") {
+                let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+                std::fs::set_permissions(dir.join(folder), mode)?;
+            }
+        }
+        Ok(())
     }
 }
