@@ -58,7 +58,6 @@ pub struct BackupIndex {
     /// The saved channels, by name. A channel is missing if its configuration could not be read.
     pub channels: BTreeMap<String, SavedChannel>,
     /// The height of each channel, by name, which the CronJob also knows without an administrator.
-    #[serde(default)]
     pub heights: BTreeMap<String, u64>,
     /// The records that the channels had at the time of the backup.
     pub records: Vec<Record>,
@@ -70,7 +69,6 @@ pub struct BackupIndex {
     #[serde(default)]
     pub flaws: Vec<Flaw>,
     /// The UIDs of the volume claims in the saved namespaces, which no copy of the network has.
-    #[serde(default)]
     pub claim_uids: BTreeSet<String>,
 }
 
