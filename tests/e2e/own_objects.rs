@@ -39,7 +39,22 @@ kind: PersistentVolumeClaim
 metadata: {name: data-db-0, labels: {app: db}}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 ---
-{apiVersion: v1, kind: Endpoints, metadata: {name: legacy}}";
+{apiVersion: v1, kind: Endpoints, metadata: {name: legacy}}
+---
+apiVersion: batch/v1
+kind: Job
+metadata: {name: migrate, labels: {app.kubernetes.io/component: backup}}
+spec:
+  template:
+    metadata: {labels: {app.kubernetes.io/managed-by: fabkube, app.kubernetes.io/instance: e2e-own}}
+    spec:
+      restartPolicy: Never
+      nodeSelector: {machine: none}
+      securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      containers:
+      - {name: db, image: db, securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}";
+
+const FOR_JOBS: &str = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: jobs}}";
 
 pub fn long_removed_or_named() {
     let files = Files {
@@ -50,6 +65,7 @@ pub fn long_removed_or_named() {
     network.sh(&format!(
         "kubectl apply -f - <<<'{DEFINITION}'; kubectl wait crd/mice.e2e.example.com --for condition=Established
         mkdir templates; echo '{REMOVED}' >templates/removed.yaml; echo '{KEPT}' >templates/kept.yaml
+        mkdir templates/job; echo '{FOR_JOBS}' >templates/job/quota.yaml.j2
         kubectl create secret generic login --dry-run=client -o yaml >templates/secret.yaml
         git init -q; echo templates/secret.yaml >.gitignore"
     ));
@@ -66,11 +82,15 @@ pub fn long_removed_or_named() {
     let command = output.split('`').find(|text| text.contains(" delete mice"));
     network.sh(command.unwrap());
 
+    let plan = "sed -i /v1.Endpoints/d ../clone/fabkube.lock; fabkube -C ../clone plan --frozen";
+    let output = network.exits(0, plan);
+    assert!(output.contains("lacks the kind `v1/Endpoints`"), "{output}");
+
     let output = network.exits(0, "fabkube destroy --delete-volumes --confirm $NS");
-    assert_eq!(output.matches("[FK1121]").count(), 1, "{output}");
+    assert_eq!(output.matches("[FK1121]").count(), 3, "{output}");
     network.exits(1, "kubectl -n $NS get statefulset/db");
     network.sh(
-        "kubectl -n $NS get pvc/data-db-0 secret/login endpoints/legacy
+        "kubectl -n $NS get pvc/data-db-0 secret/login endpoints/legacy job/migrate quota/jobs
         kubectl delete crd mice.e2e.example.com",
     );
 }

@@ -8,7 +8,7 @@ use fabkube_channel::KeptBlock;
 use fabkube_crypto::EntryRole;
 use fabkube_diagnostics::words::format_minute;
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_kubernetes::{Cluster, IN_CLUSTER};
+use fabkube_kubernetes::{Cluster, IN_CLUSTER, parse_unpruned_kind};
 use fabkube_network::{ChaincodeServer, Network};
 use fabkube_pipeline::Stores;
 use fabkube_pipeline::desired::{DesiredOrg, NamespacedName};
@@ -39,6 +39,8 @@ pub struct DeployTarget {
     pub(crate) ca_rotations: Replacements,
     /// The kinds of objects that the user's templates have ever added.
     user_kinds: BTreeSet<String>,
+    /// The new ones among those kinds that fabkube does not delete, if this run saves no lock file.
+    unrecorded_kinds: BTreeSet<String>,
 }
 
 impl DeployTarget {
@@ -53,8 +55,12 @@ impl DeployTarget {
             apply_inputs,
         } = prepared;
         let input = Rc::new(input);
+        let stores = &generated.stores;
+        let mut unrecorded_kinds = &stores.new_lock.user_kinds - &stores.old_lock.user_kinds;
+        unrecorded_kinds.retain(|kind| options.is_frozen && parse_unpruned_kind(kind).is_some());
         Self {
             options,
+            unrecorded_kinds,
             kept_blocks,
             network: generated.network,
             ca_rotations: generated.stores.old_lock.ca_rotations.clone(),
@@ -121,7 +127,23 @@ impl DeployTarget {
     pub(crate) async fn warn_of_leftovers(&self, user: &impl UserInterface) {
         if self.live.scope().applies_manifests() && self.options.org.is_none() {
             let wanted = self.apply_inputs.manifests.keys();
-            let warnings = self.live.leftover_warnings(&self.user_kinds, &wanted).await;
+            let mut warnings = self
+                .live
+                .leftover_warnings(&self.user_kinds, |found| {
+                    found.belongs_to_job || wanted.contains(&found.object)
+                })
+                .await;
+            warnings.extend(self.unrecorded_kinds.iter().map(|kind| {
+                let message = format!(
+                    "fabkube.lock lacks the kind `{kind}`, so nothing would name its objects once \
+                     their files are gone"
+                );
+                let help = advice!(
+                    "run {}, and commit fabkube.lock",
+                    command::fabkube("render")
+                );
+                Problem::new(Code::LeftoverObject, message).help(help)
+            }));
             user.show(Message::Warnings(&warnings));
         }
     }

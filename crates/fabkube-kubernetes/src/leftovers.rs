@@ -10,10 +10,13 @@ use kube::core::Request;
 use serde_json::Value;
 
 /// An object of a network that only the user deletes.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub struct UnprunedObject {
     pub object: ObjectKey,
     /// The name of its kind for kubectl, such as `certificates.cert-manager.io`.
     pub resource: String,
+    /// Whether it comes from a template of Jobs or flows, which `apply` does not render.
+    pub belongs_to_job: bool,
 }
 
 impl Cluster {
@@ -48,22 +51,19 @@ impl Cluster {
             .filter(|item| is_user_object(item, network))
             .map(|item| UnprunedObject {
                 object: ObjectKey::new(kind, namespace, name_of(item)),
-                resource: match group(api_version) {
-                    Some(group) => format!("{plural}.{group}"),
+                resource: match api_version.split_once('/') {
+                    Some((group, _)) => format!("{plural}.{group}"),
                     None => plural.to_owned(),
                 },
+                belongs_to_job: belongs_to_job(item),
             })
             .collect())
     }
 }
 
-fn group(api_version: &str) -> Option<&str> {
-    api_version.split_once('/').map(|(group, _)| group)
-}
-
 /// Splits `API_VERSION/KIND`; `None` if fabkube deletes that kind, or if the text could lead to
 /// another path of the API. A pull request can edit the lock file that it comes from.
-fn parse_unpruned_kind(text: &str) -> Option<(&str, &str)> {
+pub fn parse_unpruned_kind(text: &str) -> Option<(&str, &str)> {
     let (api_version, kind) = text.rsplit_once('/')?;
     let is_name = |part: &str| {
         part.starts_with(|c: char| c.is_ascii_alphanumeric())
@@ -71,9 +71,8 @@ fn parse_unpruned_kind(text: &str) -> Option<(&str, &str)> {
                 .chars()
                 .all(|c| c.is_ascii_alphanumeric() || ".-".contains(c))
     };
-    let is_pruned = PRUNED_KINDS
-        .iter()
-        .any(|(name, version)| *name == kind && group(version) == group(api_version));
+    // A cluster that serves another version of a kind may lack the one that fabkube deletes.
+    let is_pruned = PRUNED_KINDS.contains(&(kind, api_version));
     (api_version.splitn(2, '/').all(is_name) && !is_pruned).then_some((api_version, kind))
 }
 
@@ -81,11 +80,15 @@ fn parse_unpruned_kind(text: &str) -> Option<(&str, &str)> {
 /// such as Endpoints, but those objects have an owner or lack the checksum.
 fn is_user_object(live: &Value, network: &str) -> bool {
     tools::is_deletable(live, network)
-        && tools::manifest_checksum(live).is_some()
+        && (tools::manifest_checksum(live).is_some() || belongs_to_job(live))
         && !tools::is_manual_copy(live)
-        && label_value(live, names::COMPONENT_LABEL) != names::FLOW
         && live["metadata"]["ownerReferences"].is_null()
         && live["metadata"]["deletionTimestamp"].is_null()
+}
+
+/// Whether an object comes from a template of Jobs or flows, whose manifests have no checksum.
+fn belongs_to_job(live: &Value) -> bool {
+    label_value(live, names::COMPONENT_LABEL) == names::FLOW
 }
 
 #[cfg(test)]
@@ -104,5 +107,6 @@ mod tests {
             assert_eq!(parse_unpruned_kind(text), None, "{text}");
         }
         assert!(parse_unpruned_kind("serving.knative.dev/v1/Service").is_some());
+        assert!(parse_unpruned_kind("gateway.networking.k8s.io/v1alpha2/TLSRoute").is_some());
     }
 }

@@ -38,7 +38,7 @@ pub use backoff::Backoff;
 pub use exec::{Script, Stream};
 pub use inventory::{ComponentLabel, FoundObjects, SearchedNamespaces};
 pub use jobs::{JobStanding, OutdatedJobs};
-pub use leftovers::UnprunedObject;
+pub use leftovers::{UnprunedObject, parse_unpruned_kind};
 pub use logs::{LogRequest, PodSelector};
 pub use manifests::Manifests;
 pub use records::RestoreMarker;

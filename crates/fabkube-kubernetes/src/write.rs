@@ -232,8 +232,12 @@ impl Cluster {
         network: &str,
         namespaces: &BTreeSet<&str>,
     ) -> Result<(), Error> {
-        // fabkube gives no component to those of a user's templates.
-        let built_in_selector = format!("{},{}", network_selector(network), names::COMPONENT_LABEL);
+        // Those of a user's templates have the network's labels too, and stay.
+        let built_in_selector = format!(
+            "{},app.kubernetes.io/name={}",
+            network_selector(network),
+            names::FLOW_PROGRAM
+        );
         for namespace in namespaces {
             let job_selectors = [
                 built_in_selector.clone(),
@@ -258,8 +262,9 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until a network has no pods in a namespace, except those of `kept_workloads`, and
-    /// fails after `timeout`. Deletes pods that have no owner, because nothing else would.
+    /// Waits until a network has no pods in a namespace, except those of `kept_workloads` and of
+    /// a user's Jobs, and fails after `timeout`. Deletes pods that have no owner, because nothing
+    /// else would.
     pub async fn wait_for_no_pods(
         &self,
         network: &str,
@@ -270,9 +275,21 @@ impl Cluster {
         let pod_api = resource_api("v1", "Pod", namespace);
         let backoff = Backoff::new(timeout);
         let list_params = ListParams::default().labels(&network_selector(network));
+        let job_api = resource_api("batch/v1", "Job", namespace);
         loop {
             let mut remaining_pods: Vec<objects::DataObject> =
                 self.list(pod_api.url_path.clone(), &list_params).await?;
+            // The network's own Jobs are deleted by now.
+            let kept_jobs: Vec<objects::DataObject> = self
+                .list(job_api.url_path.clone(), &ListParams::default())
+                .await?;
+            remaining_pods.retain(|pod| {
+                let owner = pod.metadata.owner_references.first();
+                !owner.is_some_and(|owner| {
+                    owner.kind == "Job"
+                        && kept_jobs.iter().any(|job| job.metadata.name == owner.name)
+                })
+            });
             for workload in kept_workloads {
                 if workload.key.namespace == namespace {
                     remaining_pods.retain(|pod| !is_pod_of(workload, &pod.metadata.name));

@@ -7,12 +7,12 @@ use fabkube_pipeline::desired::ObjectKey;
 use std::collections::BTreeSet;
 
 impl NetworkClient {
-    /// A warning for each object of the network that is not `wanted`, and whose kind fabkube does
+    /// A warning for each object of the network that is not wanted, and whose kind fabkube does
     /// not delete. Searches the `kinds` of the lock file, and warns of those that it cannot list.
     pub async fn leftover_warnings(
         &self,
         kinds: &BTreeSet<String>,
-        wanted: &[ObjectKey],
+        is_wanted: impl Fn(&UnprunedObject) -> bool,
     ) -> Problems {
         let mut namespaces = self.scope().project_namespaces();
         namespaces.retain(|namespace| self.project.can_own_namespace(&self.desired, namespace));
@@ -25,12 +25,11 @@ impl NetworkClient {
             });
 
         let mut warnings = Problems::new();
+        // Each API version of a kind finds the same objects.
+        let mut leftovers = BTreeSet::new();
         for result in run_concurrently(searches).await {
             match result {
-                Ok(mut found) => {
-                    found.retain(|unpruned| !wanted.contains(&unpruned.object));
-                    warnings.extend(found.iter().map(leftover_warning));
-                }
+                Ok(found) => leftovers.extend(found.into_iter().filter(|found| !is_wanted(found))),
                 Err(Error::NotFound(_)) => {}
                 Err(error) => {
                     let message = format!("objects of your templates may be left over: {error}");
@@ -40,12 +39,14 @@ impl NetworkClient {
                 }
             }
         }
+        warnings.extend(leftovers.iter().map(leftover_warning));
         warnings
     }
 }
 
-fn leftover_warning(UnprunedObject { object, resource }: &UnprunedObject) -> Problem {
-    let ObjectKey { kind, key } = object;
+fn leftover_warning(leftover: &UnprunedObject) -> Problem {
+    let ObjectKey { kind, key } = &leftover.object;
+    let resource = &leftover.resource;
     let message = format!(
         "the {kind} `{}` is left over, because fabkube does not delete this kind",
         key.qualified()

@@ -83,7 +83,7 @@ impl Args {
                 );
                 report::line(live.heading());
                 self.destroy(&live, &lock, project_args).await?;
-                let leftovers = live.leftover_warnings(&lock.user_kinds, &[]).await;
+                let leftovers = live.leftover_warnings(&lock.user_kinds, |_| false).await;
                 project_args.reporter.print_problems(&leftovers);
                 Ok(())
             })

@@ -275,6 +275,9 @@ pub const COMPONENT_LABEL: &str = "app.kubernetes.io/component";
 /// The value of the component label for flows, and for the Jobs in the manifests.
 pub const FLOW: &str = "flow";
 
+/// The value of the label `app.kubernetes.io/name` on all built-in Jobs and Workflows.
+pub const FLOW_PROGRAM: &str = "fabric-flow";
+
 /// The label that marks the Jobs in the manifests and their objects; its value is the network's
 /// name. Other tools replace the standard labels.
 pub const JOB_LABEL: &str = "fabkube/job";

@@ -63,7 +63,7 @@ fn job_pod(
         &cx.inputs.values.settings.jobs.image,
         settings::NO_DEFAULT_TAG,
     );
-    let labels = names::network_wide_labels(&cx.network_name, "fabric-flow", names::FLOW);
+    let labels = names::network_wide_labels(&cx.network_name, names::FLOW_PROGRAM, names::FLOW);
     let managed_parts = pod::ManagedParts {
         extra_hosts: Some(ips_by_host),
         ..pod::ManagedParts::new(labels, image)
