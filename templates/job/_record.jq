@@ -102,12 +102,14 @@ def refused_edits($record):
     | .subject + (if .reason | IN("", $next) then "" else " (\(.reason))" end)] | join(", "))
     + (if length > 3 then " and \(length - 3) more" else "" end);
 
-# Whether the files have an edit that no update may be able to make: a fatal one, another MSP ID, or
-# another consensus type with other consenters. Digests cannot tell more, but `fabkube plan` can.
+# Whether the files have an edit that no update may be able to make: a fatal one, another MSP ID,
+# another address of a consenter, or another consensus type with other consenters. Digests cannot
+# tell more, but `fabkube plan` can.
 def is_doubtful($record):
   (($record | keys) - (.digests | keys)) as $removed | ((.digests | keys) - ($record | keys)) as $added
   | [(.digests | keys[]) as $subject | select(is_changed($record; $subject)) | $subject] as $changed
   | .is_fatal
+    or ($changed - $added | map(select(startswith("identity of /Channel/Orderer consenter "))) != [])
     or ([$removed, $added | map(select(startswith("retired keys of "))) | length] | min > 0)
     or (is_changed($record; "/Channel/Orderer ConsensusType")
       and ($removed + (if .is_bft then $added else $changed end) | map(select(contains(" consenter "))) != []));

@@ -2,7 +2,7 @@
 //! before the Job can refuse that edit, and a channel needs these orderers until `apply` has
 //! replaced them.
 
-use crate::{Addressing, HostPort, Network, OrgKind, Role, addresses, names, previous_nodes};
+use crate::{Addressing, HostPort, Network, Role, addresses, names, previous_nodes};
 use fabkube_project::lock::Lock;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,8 +45,10 @@ impl Network {
                 && self.org_namespaces().contains(&namespace)
                 && names::check_dns_label(name).is_ok()
                 && addresses::check_host(host).is_ok()
-                && !addresses::is_service_fqdn(host)
-                && self.may_be_host_of(host, name)
+                && !self.may_name_service(host)
+                && self
+                    .nodes()
+                    .all(|node| node.role == Role::Orderer || node.name != name)
                 && !taken_hosts.contains(&addresses::normalize_host(host))
             {
                 hosts.insert(
@@ -58,17 +60,12 @@ impl Network {
         hosts
     }
 
-    /// Whether a host is in the domain of an ordering org, or begins with the `Hostname` in the
-    /// name of this Service.
-    fn may_be_host_of(&self, host: &str, service_name: &str) -> bool {
-        let is_in_own_domain = self.orgs.iter().any(|org| {
-            org.kind == OrgKind::Orderer
-                && host.ends_with(&format!(".{}", org.domain.to_lowercase()))
-        });
-        is_in_own_domain
-            || host
-                .split_once('.')
-                .is_some_and(|(hostname, _)| service_name.ends_with(&format!("-{hostname}")))
+    /// Whether the cluster's DNS may resolve a host to one of its Services.
+    fn may_name_service(&self, host: &str) -> bool {
+        host.split('.').any(|label| label == "svc")
+            || self.nodes().any(|node| {
+                host == node.name || host == format!("{}.{}", node.name, node.namespace)
+            })
     }
 
     /// The normalized hosts of all present nodes, including those of other companies.

@@ -411,8 +411,10 @@ impl Config {
             new_tls_keys: replaced.map(|(consenter, _)| newest(consenter)).collect(),
             state: ConsensusState::Normal,
             breakage_risks: BTreeMap::new(),
+            renamed_orgs: Vec::new(),
             approval_policies: BTreeMap::new(),
             commit_policy: self.majority(PrincipalRole::Peer),
+            writers: self.majority(PrincipalRole::Admin),
         }
     }
 

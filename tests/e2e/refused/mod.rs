@@ -76,4 +76,14 @@ pub fn long_apply_finishes_edits_of_orderers() {
     }
     network.green();
     network.transact("bus");
+
+    network.files.orgs.insert(2, 1);
+    network.green();
+    network
+        .files
+        .replacements
+        .push(("Name: Org2MSP", "Name: Bank"));
+    network.write();
+    let said = network.exits(0, "fabkube plan");
+    assert!(said.contains("FK1123"), "{said}");
 }

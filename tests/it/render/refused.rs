@@ -62,7 +62,9 @@ fn older_nodes_and_a_lost_namespace_get_the_note() {
     for (files, reason) in [(older, "lacks the capability"), (files, "would shut out")] {
         let project = edited_copy(&original, &files, true);
         assert_contains!(project.stderr("render"), reason);
-        assert_lacks!(project.stderr("render"), NOTE);
+        // No network can run with nodes that are too old for its genesis block.
+        let is_repeated = project.stderr("render").contains(NOTE);
+        assert_eq!(is_repeated, files.fabric == "2.4");
     }
 }
 
@@ -150,4 +152,66 @@ fn another_port_of_the_anchor_peer_gets_the_note_only_with_a_refused_edit() {
     assert_lacks!(edited_copy(&original, &files, true).stderr("render"), NOTE);
     files.capability = "V2_5";
     assert_contains!(edited_copy(&original, &files, true).stderr("render"), NOTE);
+}
+
+#[test]
+fn a_host_in_another_domain_stays_with_its_former_orderer_or_gets_the_note() {
+    let original = Project::empty();
+    original.ok("init . --org Org1 --peers 1 --orderers 1");
+    original.write("values.yaml", "{addressing: domain, network: {name: p}}");
+    let edit = |project: &Project, old, new| {
+        for file in ["crypto-config.yaml", "configtx.yaml"] {
+            project.write(file, &project.read(file).replace(old, new));
+        }
+    };
+    edit(
+        &original,
+        "Hostname: orderer0",
+        "{Hostname: orderer0, SANS: [raft0.corp.io]}",
+    );
+    edit(
+        &original,
+        "Host: orderer0.example.com",
+        "Host: raft0.corp.io",
+    );
+    original.ok("render");
+
+    let project = Project::copy_of(original.path());
+    edit(&project, "orderer0", "orderer1");
+    assert_contains!(project.stderr("render"), "`raft0.corp.io` would lead to");
+
+    edit(&original, "orderer0", "orderer1");
+    edit(&original, "raft0", "raft1");
+    assert_lacks!(original.stderr("render"), NOTE);
+    assert_contains!(original.stdout(HOSTS), "raft0.corp.io orderer-orderer0.");
+}
+
+#[test]
+fn earlier_edits_neither_hide_nor_cause_the_note() {
+    let mut files = original_files("domain");
+    let project = edited_copy(&rendered(&files), &files, true);
+    let has_note = |files: &Files| {
+        files.write(project.path(), "p");
+        project.stderr("render").contains(NOTE)
+    };
+    let with_other_port = |files: &Files| {
+        let mut files = files.clone();
+        files.replacements.push(("8050", "9050"));
+        files
+    };
+
+    assert!(has_note(&with_other_port(&files)));
+    has_note(&files);
+    files.capability = "V2_5";
+    assert!(!has_note(&files));
+    assert!(has_note(&with_other_port(&files)));
+
+    let mut files = Files::default();
+    let project = edited_copy(&rendered(&files), &files, true);
+    files.orderers = vec![1];
+    files.write(project.path(), "p");
+    assert_contains!(project.stderr("render"), NOTE);
+    files.orderers = vec![1, 2];
+    files.write(project.path(), "p");
+    assert_lacks!(project.stderr("render"), NOTE);
 }

@@ -4,6 +4,7 @@
 use super::current::{ConsensusState, RunningConfig, TargetConfig};
 use super::desired::DesiredConfig;
 use super::setting_key::{SettingKey, SettingPart};
+use super::start::{RenamedOrg, renamed_orgs};
 use super::{changes, checks};
 use crate::config::consensus::{self, OrdererType, consenters, is_bft};
 use crate::config::membership::Membership;
@@ -50,11 +51,15 @@ pub struct Comparison {
     pub state: ConsensusState,
     /// Whose peers must endorse the commit of a chaincode definition.
     pub commit_policy: Rule,
+    /// Whose transactions and updates the orderers accept.
+    pub writers: Rule,
     /// Who must endorse a member's approvals, by MSP ID.
     pub approval_policies: BTreeMap<String, Rule>,
     /// The reasons why changing the channel to match the files needs consent, each by a key that
     /// stays the same across releases.
     pub breakage_risks: BTreeMap<String, String>,
+    /// The orgs whose `Name` in the files differs from that in the channel, which they keep.
+    pub renamed_orgs: Vec<RenamedOrg>,
 }
 
 /// Why the change of a setting needs consent. Names are those of organizations.
@@ -211,8 +216,14 @@ impl RunningConfig {
             new_tls_keys: old_keys_by_new.into_keys().collect(),
             state: consensus_state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.root_group),
+            writers: required_signatures(&self.root_group, &[], "Writers"),
             approval_policies: implicit_collection_policies(&self.root_group),
             breakage_risks: objections.doubts,
+            renamed_orgs: if desired_config.is_followed() {
+                Vec::new()
+            } else {
+                renamed_orgs(desired_config.root_group(), &target.root_group)
+            },
         })
     }
 

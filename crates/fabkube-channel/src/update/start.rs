@@ -10,7 +10,7 @@ use crate::config::block::unsigned_update_transaction;
 use crate::config::consensus::{consensus_type_of, is_bft};
 use crate::config::delta;
 use crate::config::orgs::{msp_id_of, org_section_paths};
-use fabkube_diagnostics::Problems;
+use fabkube_diagnostics::{Code, Problem, Problems, help_with_new_network_hint};
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdateEnvelope};
 use std::collections::BTreeMap;
 
@@ -35,10 +35,25 @@ pub struct ChannelStart {
     pub anchor_transactions: BTreeMap<String, Vec<u8>>,
 }
 
-/// An org with the same MSP ID, but another `Name`, in a genesis block and in the files.
+/// An org with the same MSP ID, but another `Name`, in a channel and in the files.
+#[derive(Clone, Debug)]
 pub struct RenamedOrg {
+    pub msp_id: String,
     pub old_name: String,
     pub new_name: String,
+}
+
+impl RenamedOrg {
+    /// The note that no update gives the new name to a channel.
+    pub fn note(&self, channel: &str) -> Problem {
+        let Self {
+            old_name, new_name, ..
+        } = self;
+        let message =
+            format!("`Name: {new_name}` has no effect: `{channel}` keeps the name `{old_name}`");
+        let help = help_with_new_network_hint(format!("write `Name: {old_name}` again"));
+        Problem::new(Code::OrgKeepsName, message).help(help)
+    }
 }
 
 impl ChannelStart {
@@ -162,7 +177,7 @@ impl ChannelStart {
 }
 
 /// The orgs that `desired` has, and that `target` has under another name.
-fn renamed_orgs(desired: &ConfigGroup, target: &ConfigGroup) -> Vec<RenamedOrg> {
+pub(super) fn renamed_orgs(desired: &ConfigGroup, target: &ConfigGroup) -> Vec<RenamedOrg> {
     let mut renamed = Vec::new();
     for section in org_section_paths(desired) {
         let section: Vec<_> = section.iter().map(String::as_str).collect();
@@ -174,6 +189,7 @@ fn renamed_orgs(desired: &ConfigGroup, target: &ConfigGroup) -> Vec<RenamedOrg> 
                     .find(|(_, old)| msp_id_of(old) == msp_id_of(org))
             {
                 renamed.push(RenamedOrg {
+                    msp_id: msp_id_of(org).unwrap_or_default(),
                     old_name: old_name.clone(),
                     new_name: new_name.clone(),
                 });

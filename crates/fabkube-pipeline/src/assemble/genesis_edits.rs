@@ -4,9 +4,10 @@
 
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
+use super::outages::Outage;
 use crate::desired::{digest, sanitize_subject};
 use crate::{Generated, Stores};
-use fabkube_channel::{Comparison, Faults, RenamedOrg, RunningConfig, Setting};
+use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command, help_with_new_network_hint};
@@ -16,6 +17,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The [`part_name`] of Fabric's value `ConsensusType`.
 const CONSENSUS_TYPE: &str = "the consensus type or its options";
+
+/// The [`part_name`] of all consenters.
+const CONSENTERS: &str = "the consenters";
 
 /// The edit that has corrected a fault with which the genesis block cannot work.
 const CORRECTED_FAULT: &str = "a corrected fault";
@@ -70,21 +74,16 @@ pub(crate) fn find_edits_by_channel(
 pub(super) fn renamed_org_notes(channels: &[PreparedChannel<'_>]) -> Vec<Problem> {
     let mut notes = BTreeMap::new();
     for PreparedChannel { channel, edits, .. } in channels {
-        for RenamedOrg { old_name, new_name } in edits.renamed_orgs() {
-            let message = format!(
-                "`Name: {new_name}` has no effect: `{}` keeps the name `{old_name}`",
-                channel.name
-            );
-            let place = channel
+        for renamed in &edits.initial_state.renamed_orgs {
+            // Another company chooses the name in its export.
+            let own_org = channel
                 .config
                 .orgs()
-                .find(|(_, org)| org.name == *new_name)
-                .map_or(&channel.place, |(_, org)| &org.place);
-            let help = help_with_new_network_hint(format!("write `Name: {old_name}` again"));
-            let note = Problem::new(Code::OrgKeepsName, message)
-                .at(place)
-                .help(help);
-            notes.entry(new_name).or_insert(note);
+                .find(|(_, org)| org.name == renamed.new_name && org.local_org_id().is_some());
+            if let Some((_, org)) = own_org {
+                let note = renamed.note(&channel.name).at(&org.place);
+                notes.entry(&renamed.new_name).or_insert(note);
+            }
         }
     }
     notes.into_values().collect()
@@ -152,12 +151,19 @@ fn combine_by_part(digests_by_subject: &BTreeMap<&str, &str>) -> ChannelEdits {
 /// have one name.
 fn part_name(subject: &str) -> String {
     if subject.starts_with("/Channel/Orderer consenter ") {
-        "the consenters".to_owned()
+        CONSENTERS.to_owned()
     } else if subject == "/Channel/Orderer ConsensusType" {
         CONSENSUS_TYPE.to_owned()
     } else {
         sanitize_subject(subject)
     }
+}
+
+/// Whether the edits of a channel change its orderers or their addresses.
+pub(super) fn affect_orderers(edits: &ChannelEdits) -> bool {
+    edits.keys().any(|part| {
+        part == CONSENTERS || part.ends_with(" Endpoints") || part.ends_with(" OrdererAddresses")
+    })
 }
 
 /// The way to get an edit into a running network. Later variants take precedence in a message.
@@ -238,6 +244,7 @@ pub(crate) fn corrected_fault_notes(
 pub(crate) fn undeployable_edits_note(
     generated: &Generated,
     bundle_content: &BundleContent,
+    outage: Option<&Outage>,
 ) -> Option<Problem> {
     let Generated {
         network, stores, ..
@@ -246,7 +253,10 @@ pub(crate) fn undeployable_edits_note(
 
     let mut edited_channels = Vec::new();
     let mut edited_parts = BTreeSet::new();
-    let mut most_drastic_remedy = Remedy::Apply;
+    let mut most_drastic_remedy = match outage {
+        Some(outage) if !outage.can_be_applied => Remedy::UndoEdit,
+        _ => Remedy::Apply,
+    };
     for (name, edits) in &stores.new_lock.edits_since_genesis {
         let channel = network.channel(name)?;
         let old_edits = reported_edits(stores, name);

@@ -210,6 +210,7 @@ impl Build {
         problems.extend(genesis_edits::undeployable_edits_note(
             generated,
             &self.content,
+            self.outage.as_ref(),
         ));
         if generated.stores.has_had_drafts() {
             for problem in &mut problems {
@@ -219,7 +220,7 @@ impl Build {
 
         if let Some(outage) = &self.outage {
             if !outage.can_be_applied {
-                // These notes would advise `apply`.
+                // The note about the outage replaces these.
                 problems.retain(|problem| problem.severity != Severity::Note);
             }
             problems.push(outage.note());

@@ -4,6 +4,7 @@
 //! The last render stands for the running network, so the note ends with the render that records
 //! the edit in the lock file.
 
+use super::genesis_edits;
 use crate::Generated;
 use fabkube_channel::{BlockContent, KeptBlock, read_genesis_block};
 use fabkube_diagnostics::advice::Advice;
@@ -156,7 +157,7 @@ impl<'a> Edit<'a> {
             .old_blocks
             .iter()
             .flat_map(BlockContent::capabilities)
-            .find(|name| self.is_refused && version.predates_capability(name))?;
+            .find(|name| version.predates_capability(name))?;
         Some(format!(
             "its nodes would restart with Fabric {version}, which lacks the capability `{capability}`"
         ))
@@ -164,8 +165,9 @@ impl<'a> Edit<'a> {
 
     fn closed_port(&self) -> Option<String> {
         let address = self
-            .old_orderer_addresses()
-            .into_iter()
+            .old_blocks
+            .iter()
+            .flat_map(|block| self.old_orderer_addresses(block))
             .find(|address| self.is_refused && self.is_closed(address))?;
         Some(format!(
             "its channels dial `{address}`, but the orderer would lose that port"
@@ -208,27 +210,35 @@ impl<'a> Edit<'a> {
             })
     }
 
-    /// The orderers' addresses in the last render: those of the blocks, with the later changes.
-    fn old_orderer_addresses(&self) -> Vec<HostPort> {
-        let mut addresses = Vec::new();
-        for block in &self.old_blocks {
-            let mut of_channel = block.orderer_addresses();
-            let history = self.old_lock.orderer_history.get(&block.channel);
-            for (address, states) in history.into_iter().flatten() {
-                if !states.contains(REMOVED_STATE) {
-                    of_channel.extend(address.parse::<HostPort>());
-                } else if self
-                    .old_lock
-                    .edits_since_genesis
-                    .contains_key(&block.channel)
-                {
-                    // The history also keeps removals that were undone, but then no edit is left.
-                    of_channel.retain(|other| other.to_string() != *address);
-                }
+    /// The addresses of a channel's orderers in the last render: those of its block, with the later
+    /// changes.
+    fn old_orderer_addresses(&self, block: &BlockContent) -> Vec<HostPort> {
+        // The history also keeps removals that were undone, but then no such edit is left.
+        let edits = self.old_lock.edits_since_genesis.get(&block.channel);
+        let has_lost_orderers = edits.is_some_and(genesis_edits::affect_orderers);
+
+        let mut addresses = block.orderer_addresses();
+        let history = self.old_lock.orderer_history.get(&block.channel);
+        for (address, states) in history.into_iter().flatten() {
+            if !states.contains(REMOVED_STATE) {
+                addresses.extend(address.parse::<HostPort>());
+            } else if has_lost_orderers {
+                addresses.retain(|other| other.to_string() != *address);
             }
-            addresses.extend(of_channel);
         }
         addresses
+    }
+
+    /// The hosts that have led to a node of the last render with `addressing: domain`.
+    fn old_hosts(&self, node: &PreviousNode<'a>) -> Vec<&'a str> {
+        let service = format!("{}/{}", node.namespace, node.name);
+        let mut hosts = vec![node.common_name];
+        for (host, old_service) in &self.old_lock.orderer_hosts {
+            if *old_service == service {
+                hosts.push(host);
+            }
+        }
+        hosts
     }
 
     fn removes_orderer(&self) -> bool {
@@ -236,39 +246,49 @@ impl<'a> Edit<'a> {
     }
 
     fn override_to_new_orderer(&self) -> Option<String> {
-        let node_at = |address: &str| self.network.node_at(&address.parse().ok()?);
-        let old_addresses = self.old_orderer_addresses();
         let overrides = self.generated.artifacts.orderer_history.overrides();
         overrides.iter().find_map(|entry| {
-            let successor = node_at(entry.to)?;
-            let is_same_node = node_at(entry.from).is_some_and(|node| node.id == successor.id);
-            let was_in_use = self.removes_orderer()
-                || old_addresses
-                    .iter()
-                    .any(|address| address.to_string() == entry.from);
-            (was_in_use && !is_same_node && !self.has_had_channels(successor)).then(|| {
+            let from: HostPort = entry.from.parse().ok()?;
+            let successor = self.network.node_at(&entry.to.parse().ok()?)?;
+            let is_same_node = self
+                .network
+                .node_at(&from)
+                .is_some_and(|node| node.id == successor.id);
+            let is_harmful = !is_same_node
+                && self.old_blocks.iter().any(|block| {
+                    self.has_dialled(block, &from) && !self.has_had_channel(successor, block)
+                });
+            is_harmful.then(|| {
                 format!(
-                    "a restarted peer would dial `{}` in place of `{}`, before it has the channel",
-                    successor.name, entry.from
+                    "a restarted peer would dial `{}` in place of `{from}`, before it has the channel",
+                    successor.name
                 )
             })
         })
     }
 
+    /// Whether a channel had an orderer's address in the last render.
+    fn has_dialled(&self, block: &BlockContent, address: &HostPort) -> bool {
+        // The history also has the address of an orderer that had left the channel and returned.
+        let history = self.old_lock.orderer_history.get(&block.channel);
+        let is_in_history = history.is_some_and(|states| states.contains_key(&address.to_string()));
+        let is_removed_now = self.removed_nodes.iter().any(|node| {
+            address.host.starts_with(&format!("{}.", node.name))
+                || self.old_hosts(node).contains(&address.host.as_str())
+        });
+        (is_in_history && is_removed_now) || self.old_orderer_addresses(block).contains(address)
+    }
+
     /// Whether an orderer has been in a channel from its start. The Job joins no later one.
-    fn has_had_channels(&self, orderer: &Node) -> bool {
+    fn has_had_channel(&self, orderer: &Node, block: &BlockContent) -> bool {
         self.remaining_nodes
             .iter()
             .any(|old| old.is_same_workload(orderer))
-            && self
-                .old_blocks
-                .iter()
-                .flat_map(BlockContent::orderer_addresses)
-                .any(|address| {
-                    self.network
-                        .node_at(&address)
-                        .is_some_and(|node| node.id == orderer.id)
-                })
+            && block.orderer_addresses().iter().any(|address| {
+                self.network
+                    .node_at(address)
+                    .is_some_and(|node| node.id == orderer.id)
+            })
     }
 
     /// Finds an orderer whose host would lead to another StatefulSet, with an empty volume.
@@ -278,10 +298,13 @@ impl<'a> Edit<'a> {
             .iter()
             .filter(|old| old.is_orderer())
             .find_map(|old| {
-                let new = hosts.get(old.common_name)?;
+                let old_hosts = self.old_hosts(old);
+                let (host, new) = old_hosts
+                    .iter()
+                    .find_map(|host| hosts.get_key_value(host))?;
                 Some(format!(
-                    "`{}` would lead to `{}`, which lacks the ledgers of `{}`",
-                    old.common_name, new.name, old.name
+                    "`{host}` would lead to `{}`, which lacks the ledgers of `{}`",
+                    new.name, old.name
                 ))
             })
     }

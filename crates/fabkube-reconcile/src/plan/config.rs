@@ -43,6 +43,24 @@ impl ChangedSetting<'_> {
 }
 
 impl<'a> Planner<'a> {
+    /// A note for each of our orgs whose new `Name` a channel does not get. The build has reported
+    /// those that the genesis block has, but cannot know the names of later members.
+    pub(super) fn renamed_org_notes(&self, view: &ChannelView<'a>) -> Vec<Problem> {
+        let Some(comparison) = view.comparison else {
+            return Vec::new();
+        };
+        let is_in_genesis = |name: &String| {
+            view.genesis_settings
+                .is_some_and(|settings| settings.keys().any(|key| key.group.last() == Some(name)))
+        };
+        comparison
+            .renamed_orgs
+            .iter()
+            .filter(|org| self.signs_for(&org.msp_id) && !is_in_genesis(&org.old_name))
+            .map(|org| org.note(view.name()))
+            .collect()
+    }
+
     /// Plans the updates of a channel, in the order of their groups. `lost_orderers` comes from
     /// [`Self::lost_orderers`].
     pub(super) fn plan_config_updates(

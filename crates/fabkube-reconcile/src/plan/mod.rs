@@ -116,6 +116,11 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         }
     }
     plan.warnings = objects::trial_pod_warnings(observed);
+    plan.warnings.extend(
+        views
+            .iter()
+            .flat_map(|view| planner.renamed_org_notes(view)),
+    );
     plan.has_silent_nodes = planner
         .managed_nodes()
         .any(|node| observed.ledgers(node).is_none());

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  current: sample-job-939112edd7
+  current: sample-job-ea1c8f16c5

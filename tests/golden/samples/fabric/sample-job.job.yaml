@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-939112edd7
+  name: sample-job-ea1c8f16c5
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "74c5f8b22698fc000255441b482a06f091e6d8388b72e1bd0eeafc618bbf2f45"
+            - "c32d018a45791f57827d013c761002027dab9fa26f2d404abf8c2ddb223aca50"
           env:
             - name: NAMESPACE
               value: fabric

@@ -116,6 +116,11 @@ fn apply_is_advised_only_for_edits_that_it_can_make_with_jq() {
         replacements: vec![("Org2MSP", "BankMSP")],
         ..Files::default()
     };
+    let other_port = Files {
+        replacements: vec![("7050", "9050")],
+        values: serde_json::json!({"addressing": "domain"}),
+        ..Files::default()
+    };
     let renamed_orderer = Files {
         orderers: vec![1],
         ..Files::default()
@@ -123,6 +128,7 @@ fn apply_is_advised_only_for_edits_that_it_can_make_with_jq() {
     for (files, advises_apply) in [
         (other_msp_id, false),
         (Files::bft(), false),
+        (other_port, false),
         (renamed_orderer, true),
     ] {
         let job = Job::of(project_with(&Files::default()));

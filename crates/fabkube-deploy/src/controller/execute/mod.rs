@@ -282,7 +282,8 @@ impl Executor<'_> {
     }
 
     /// The consenters of a channel that still run, although the files no longer have them. Each is
-    /// described like another orderer of its org, whose ports and TLS CA it shares.
+    /// described like another orderer of its org, whose ports and TLS CA it shares. A host need not
+    /// resemble the name of its node, so the list has each combination, and TLS refuses wrong ones.
     fn former_consenters(&self, channel: &str) -> Vec<DesiredNode> {
         let observed_channel = self.observed.channels.get(channel);
         let Some(Ok(config)) = observed_channel.and_then(|channel| channel.comparison.as_ref())
@@ -298,21 +299,25 @@ impl Executor<'_> {
             .values()
             .filter_map(Setting::consenter_address);
 
+        let hosts: Vec<_> = addresses
+            .filter_map(|address| Some(address.rsplit_once(':')?.0))
+            .collect();
+
         let mut consenters = Vec::new();
-        for (host, _port) in addresses.filter_map(|address| address.rsplit_once(':')) {
-            // A host begins with the name of its Service, or with the node's `Hostname`.
-            let label = host.split('.').next().unwrap_or_default();
-            for sibling in orderers_by_org.values() {
-                // The name of an org can end with `.NAMESPACE`, which the names of its nodes lack.
-                let prefix = format!("{}-", sibling.org.split('.').next().unwrap_or_default());
-                let name = format!("{prefix}{}", label.strip_prefix(&prefix).unwrap_or(label));
-                let key = NamespacedName::new(&sibling.key.namespace, &name);
-                if self.observed.workloads.contains_key(&key) && desired.node(&key).is_none() {
-                    consenters.push(DesiredNode {
-                        key,
-                        host: host.to_owned(),
+        for sibling in orderers_by_org.values() {
+            // The name of an org can end with `.NAMESPACE`, which the names of its nodes lack.
+            let prefix = format!("{}-", sibling.org.split('.').next().unwrap_or_default());
+            for (key, workload) in &self.observed.workloads {
+                if workload.is_node
+                    && key.namespace == sibling.key.namespace
+                    && key.name.starts_with(&prefix)
+                    && desired.node(key).is_none()
+                {
+                    consenters.extend(hosts.iter().map(|host| DesiredNode {
+                        key: key.clone(),
+                        host: (*host).to_owned(),
                         ..(*sibling).clone()
-                    });
+                    }));
                 }
             }
         }

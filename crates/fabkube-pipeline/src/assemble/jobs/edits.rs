@@ -3,7 +3,7 @@
 use super::chaincodes::SHARED_CHANNEL_REASON;
 use crate::desired::{Digests, org_joins_channel, sanitize_subject};
 use fabkube_channel::{
-    ChannelStart, DesiredConfig, EditablePart, Faults, RenamedOrg, RunningConfig, SettingPart,
+    ChannelStart, DesiredConfig, EditablePart, Faults, RunningConfig, SettingPart,
 };
 use fabkube_diagnostics::Problems;
 use fabkube_network::{Channel, Consensus, CreatedBy, Network, Org, OrgKind, Rule};
@@ -43,7 +43,8 @@ pub(crate) fn can_deploy(
     let mut digests = Digests::default();
     digests.add_config(config, network.fabric_version);
     faults.corrected_genesis_fault.is_none()
-        && edits.renamed_orgs().is_empty()
+        // The scripts take a renamed org for another one, except in a shared channel.
+        && (edits.is_shared || edits.initial_state.renamed_orgs.is_empty())
         && edits.refused_edits(&digests).is_empty()
 }
 
@@ -76,16 +77,6 @@ impl<'a> JobEdits<'a> {
             .editable_parts
             .iter()
             .zip(self.signing_namespaces.iter().copied())
-    }
-
-    /// The orgs whose new `Name` the scripts would take for another org. In a shared channel, they
-    /// find members by their MSP IDs.
-    pub(crate) fn renamed_orgs(&self) -> &[RenamedOrg] {
-        if self.is_shared {
-            &[]
-        } else {
-            &self.initial_state.renamed_orgs
-        }
     }
 
     /// The settings that differ between the genesis block and the files, and that the scripts
