@@ -17,15 +17,13 @@ impl ReadOnlyMembers {
     /// Finds the members of which neither an administrator nor a client satisfies one of the
     /// `write_rules`. A rule that admits no member sets none apart, and so does not count.
     pub fn among(msp_ids: &[String], write_rules: &[Rule]) -> Self {
-        use PrincipalRole::{Admin, Client, Member};
-
         let mut read_only_ids = BTreeSet::new();
         for rule in write_rules {
             let (admitted, refused): (Vec<_>, Vec<_>) = msp_ids.iter().partition(|msp_id| {
-                rule.is_satisfiable_by(|principal| {
-                    principal.msp_id == **msp_id
-                        && matches!(principal.role, Member | Admin | Client)
-                })
+                // A transaction has only one signature.
+                [PrincipalRole::Admin, PrincipalRole::Client]
+                    .into_iter()
+                    .any(|role| rule.unsatisfied_principals(role, &[msp_id]).is_none())
             });
             if !admitted.is_empty() {
                 read_only_ids.extend(refused.into_iter().cloned());

@@ -20,7 +20,12 @@ fn init(options: &str) -> Project {
 
 #[test]
 fn an_auditor_approves_nothing_however_it_is_kept_from_writing() {
-    for own_writers in [None, Some("'Org0MSP.orderer'"), Some("'Org1MSP.admin'")] {
+    for own_writers in [
+        None,
+        Some("'Org0MSP.orderer'"),
+        Some("'Org1MSP.admin'"),
+        Some("AND('Org0MSP.admin', 'Org0MSP.admin')"),
+    ] {
         let mut files = with_auditor_and_shop();
         if own_writers.is_some() {
             files
@@ -49,12 +54,33 @@ fn the_help_gives_an_auditor_no_rights() {
         "help: write `orgs: [Org1]`"
     );
 
+    files.chaincode["orgs"] = json!(["Org0"]);
+    files.channels.push("other");
+    files.chaincode["channels"] = json!(["trade", "other"]);
+    assert_contains!(
+        project_with(&files).refusal("render"),
+        "help: write `{name: trade, orgs: [Org1]}`"
+    );
+
     let mut files = with_auditor_and_shop();
+    files.signature_policies.truncate(2);
+    assert_contains!(
+        project_with(&files).stdout("check"),
+        "names only the orgs that run"
+    );
     files.signature_policies.truncate(1);
     assert_contains!(
         project_with(&files).refusal("render"),
         "names only the others"
     );
+}
+
+#[test]
+fn a_member_that_only_sends_need_not_read() {
+    let mut files = with_auditor_and_shop();
+    let readers = "'Org0MSP.member', 'Org1MSP.member', 'Org2MSP.client'";
+    files.signature_policies.push(("Readers", readers));
+    project_with(&files).ok("check --deny-warnings");
 }
 
 #[test]
@@ -104,7 +130,9 @@ fn each_way_to_give_peers_and_orderers_one_msp_gets_the_same_message() {
     let same_org = ("[*Orderer]", "[*Org1]");
     let under_peer_orgs = "PeerOrgs: [{Name: Org1, Domain: org1.example.com, EnableNodeOUs: true, \
                            Specs: [{Hostname: peer0}, {Hostname: orderer0}]}]";
+    let under_orderer_orgs = under_peer_orgs.replace("PeerOrgs", "OrdererOrgs");
     for ((old, new), crypto_config) in [
+        ((PEERS, ORDERERS), Some(under_orderer_orgs.as_str())),
         (same_org, None),
         (same_org, Some(under_peer_orgs)),
         (("[*Org1]", "[*Orderer]"), None),

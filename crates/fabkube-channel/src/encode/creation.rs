@@ -233,11 +233,14 @@ fn check_can_set_anchor_peers(member: &MemberOrg, network: &Network, problems: &
         );
     } else if member.anchor_peers.is_empty() {
         let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
-        let first_peer = member
-            .local_org_id()
-            .and_then(|id| network.org(id).nodes.first());
-        let host = first_peer.map_or("HOST", |peer| &peer.common_name);
-        let help = format!("add one of its peers: `AnchorPeers: [{{Host: {host}, Port: 7051}}]`");
+        let own_peers = member.local_org_id().map(|id| &network.org(id).nodes[..]);
+        let add_peer =
+            |host| format!("add one of its peers: `AnchorPeers: [{{Host: {host}, Port: 7051}}]`");
+        let help = match own_peers {
+            Some([]) => "skip this org: a member without peers needs no anchor peers".to_owned(),
+            Some([peer, ..]) => add_peer(peer.common_name.as_str()),
+            None => add_peer("HOST"),
+        };
         problems.push(
             Problem::new(Code::NoAnchorPeer, message)
                 .at(&member.place)

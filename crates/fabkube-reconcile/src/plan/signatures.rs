@@ -79,13 +79,21 @@ impl<'a> Planner<'a> {
             missing_signers.retain(|msp_id| !self.signs_for(msp_id));
         }
 
-        // The agent of an auditor can sign, but only a partner can send the update.
+        // An auditor can sign, but only another agent or another company can send the update.
         let may_write = |msp_id: &&str| view.desired.may_write(msp_id);
-        if missing_signers.is_none() && !self.own_admins_plus([]).iter().any(may_write) {
+        // Orderers accept the updates of a member that only an ACL of peers keeps from writing.
+        let can_send = |msp_id: &&str| {
+            may_write(msp_id)
+                || view.comparison.is_some_and(|comparison| {
+                    Rule::missing_admins([&comparison.writers], &[msp_id]).is_none()
+                })
+        };
+        if missing_signers.is_none() && !self.own_admins_plus([]).iter().any(can_send) {
             missing_signers = self
                 .scope
                 .partners()
                 .map(|partner| partner.msp_id.as_str())
+                .chain(view.desired.external_msp_ids.iter().map(String::as_str))
                 .find(|msp_id| may_write(msp_id) && member_msp_ids.contains(msp_id))
                 .map(|sender| [sender].into());
         }

@@ -175,7 +175,14 @@ impl Requirements<'_> {
             // This project does not depend on the administrators of other companies.
             let relies_on_external_signers = is_external && kind != IdentityKind::Admin;
             let has_project_signers = !signers_assuming(Assumption::ProjectOnly).is_empty();
-            if !has_project_signers && !relies_on_external_signers {
+            // Administrators read a channel only at their own org's peers.
+            let has_nothing_to_read = kind == IdentityKind::Admin
+                && section == "Application"
+                && evaluator
+                    .signers(&[IdentityKind::Peer], Assumption::ProjectOnly)
+                    .iter()
+                    .all(|peer| peer.msp_id != msp_id);
+            if (!has_project_signers && !relies_on_external_signers) || has_nothing_to_read {
                 continue;
             }
 

@@ -121,7 +121,7 @@ impl ProfileReader<'_> {
         }
 
         // The network has no orderers, so the matching node is a peer.
-        if self.report_if_peer_org_orders(orderer_host) {
+        if self.report_if_org_has_both_roles(orderer_host, Role::Orderer) {
             return true;
         }
         let message = format!(
@@ -135,12 +135,16 @@ impl ProfileReader<'_> {
         true
     }
 
-    /// Whether `orderer_host` is in the domain of a peer org that also orders. If so, it is
-    /// reported.
-    pub(super) fn report_if_peer_org_orders(&self, orderer_host: &str) -> bool {
+    /// Whether the host of a node with this role belongs to an org of the other role, whose MSP
+    /// configtx.yaml uses for both. If so, it is reported.
+    pub(super) fn report_if_org_has_both_roles(&self, host: &str, role: Role) -> bool {
         self.orgs
             .iter()
-            .filter(|org| org.has_peers() && orderer_host.ends_with(&format!(".{}", org.domain)))
+            .filter(|org| org.role() != role)
+            .filter(|org| {
+                let mut node_hosts = org.nodes.iter().flat_map(|node| &node.cryptogen_sans);
+                addresses::is_in_domain(host, &org.domain) || node_hosts.any(|san| san == host)
+            })
             .any(|org| report_if_msp_has_both_roles(self.cx, &org.domain))
     }
 

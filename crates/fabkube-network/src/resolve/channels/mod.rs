@@ -313,9 +313,9 @@ impl ProfileReader<'_> {
             // Avoid a follow-on error: the host may name a node that was dropped as invalid.
             ResolvedHost::Unknown if self.has_dropped_orgs_or_nodes() => None,
             ResolvedHost::Unknown => {
-                let is_reported = role == Role::Orderer
-                    && (self.report_if_orderer_is_peer(&written_address.host)
-                        || self.report_if_peer_org_orders(&written_address.host));
+                let host = &written_address.host;
+                let is_reported = self.report_if_org_has_both_roles(host, role)
+                    || (role == Role::Orderer && self.report_if_orderer_is_peer(host));
                 if !is_reported {
                     self.report_unknown_host(&written_address, role, place);
                 }

@@ -123,8 +123,9 @@ impl ChaincodeValidation<'_> {
 /// Suggests an `endorsementPolicy` that needs a peer of each org in `member_peers`.
 fn endorsement_policy_help(member_peers: &[&ChannelSigner]) -> String {
     if member_peers.is_empty() {
-        return "add the collection's members to `orgs` of the chaincode, and name them in the \
-                collection's `endorsementPolicy`"
+        return "no member of the collection runs the chaincode: add an org that runs it to the \
+                collection's `policy`, or a member that has peers and may write to the chaincode's \
+                `orgs`; then name it in the collection's `endorsementPolicy`"
             .to_owned();
     }
 

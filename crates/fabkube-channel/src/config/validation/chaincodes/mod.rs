@@ -214,7 +214,23 @@ impl ChaincodeValidation<'_> {
         }
         self.check_commit(&approvers)?;
         if chaincode.init_required {
-            self.check_acl(&approvers, "peer/Propose", APPLICATION_WRITERS)?;
+            // The first org that runs the chaincode makes this call.
+            let caller = channel_settings
+                .orgs
+                .iter()
+                .find(|id| self.can_run_chaincodes(**id));
+            self.check_acl(
+                caller.copied().as_slice(),
+                "peer/Propose",
+                APPLICATION_WRITERS,
+            )
+            .map_err(|obstacle| Obstacle {
+                help: format!(
+                    "list only members that may call the chaincode in its `orgs`; or, {}",
+                    obstacle.help
+                ),
+                ..obstacle
+            })?;
             self.check_endorsement("`Init`", channel_settings.endorsement.as_ref())?;
         }
         Ok(())
@@ -287,25 +303,42 @@ impl ChaincodeValidation<'_> {
 
     /// Advises to keep the chaincode from a member that may not write, if others can run it.
     fn with_help_for_auditor(&self, mut obstacle: Obstacle, member: &MemberOrg) -> Obstacle {
-        let writer_names: Vec<_> = self
-            .definition
-            .channel_settings
-            .orgs
-            .iter()
-            .map(|id| self.network.org(*id))
-            .filter(|org| org.has_peers() && !self.read_only_members.contains(&org.msp_id))
-            .map(|org| org.short_name.as_str())
-            .collect();
-        if self.read_only_members.contains(&member.msp_id) && !writer_names.is_empty() {
-            obstacle.help = format!(
-                "write `orgs: [{}]` for the chaincode in network.yaml, because a member that only \
-                 reads cannot run it; or, if `{}` is meant to write, {}",
-                writer_names.join(", "),
-                member.msp_id,
-                obstacle.help
-            );
+        let names_of_possible_runners = |orgs: &[OrgId]| -> Vec<_> {
+            orgs.iter()
+                .filter(|id| self.can_run_chaincodes(**id))
+                .map(|id| self.network.org(*id).short_name.as_str())
+                .collect()
+        };
+        let mut names = names_of_possible_runners(&self.definition.channel_settings.orgs);
+        if names.is_empty() {
+            names = names_of_possible_runners(&self.channel.members);
         }
+        if !self.read_only_members.contains(&member.msp_id) || names.is_empty() {
+            return obstacle;
+        }
+
+        let orgs = format!("orgs: [{}]", names.join(", "));
+        // The auditor may be an endorser in the chaincode's other channels.
+        let setting = if self.definition.chaincode.channels.len() > 1 {
+            format!(
+                "`{{name: {}, {orgs}}}` in the `channels` of",
+                self.channel.name
+            )
+        } else {
+            format!("`{orgs}` for")
+        };
+        obstacle.help = format!(
+            "write {setting} the chaincode in network.yaml, because a member that only reads cannot \
+             run it; or, if `{}` is meant to write, {}",
+            member.msp_id, obstacle.help
+        );
         obstacle
+    }
+
+    /// Whether one of the project's orgs has peers, and may write.
+    fn can_run_chaincodes(&self, id: OrgId) -> bool {
+        let org = self.network.org(id);
+        org.has_peers() && !self.read_only_members.contains(&org.msp_id)
     }
 
     /// Checks that the channel has the policies to which the definition refers.
@@ -379,6 +412,15 @@ impl ChaincodeValidation<'_> {
 
         let help = if self.mentions_org_outside_channel(endorsement) {
             "correct the MSP IDs in this policy: only members of the channel can endorse"
+        } else if self
+            .channel
+            .members
+            .iter()
+            .any(|id| !self.can_run_chaincodes(*id))
+        {
+            "members that may not write or have no peers cannot endorse, but count towards a \
+             majority: make this policy a `Signature` rule that names only the orgs that run the \
+             chaincode (`fabkube explain channels`)"
         } else {
             "add orgs to `orgs` of the chaincode, add peers, or set a policy that these peers \
              satisfy; each peer counts once, and `.peer` needs `EnableNodeOUs` (`fabkube explain \
