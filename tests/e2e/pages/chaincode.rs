@@ -114,7 +114,12 @@ fn ledger(project: &mut Project) {
     let report =
         project.json("fabkube bench -o json --duration 3s --clients 5 store copy key0 key0 0s");
     assert_eq!(report["limit"]["cause"], "key-conflicts", "{report}");
-    assert_eq!(report["failed"], count_invalid(project) - earlier);
+    // If one endorser is a block ahead of the other, the call fails before it reaches the ledger.
+    let disagreements = report["failures"]["endorsers disagree"]["calls"]
+        .as_u64()
+        .unwrap_or_default();
+    let invalid = (count_invalid(project) - earlier) as u64;
+    assert_eq!(report["failed"], invalid + disagreements, "{report}");
 
     let history = within(60, || {
         project.in_peer("-n $NS org1-peer0-0", "store history key0")
