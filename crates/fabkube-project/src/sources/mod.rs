@@ -304,13 +304,15 @@ impl BuildSources {
 
         // The archive has no folders, so they have got their modes from the umask.
         #[cfg(unix)]
-        for folder in self
-            .context
-            .files
-            .iter()
-            .flat_map(|file| file.ancestors().skip(1))
         {
-            if folder != Path::new("") {
+            let folders: std::collections::BTreeSet<_> = self
+                .context
+                .files
+                .iter()
+                .flat_map(|file| file.ancestors().skip(1))
+                .filter(|folder| *folder != Path::new(""))
+                .collect();
+            for folder in folders {
                 let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
                 std::fs::set_permissions(dir.join(folder), mode)?;
             }
