@@ -87,6 +87,21 @@ fn revoking_covers_all_certificates_of_a_key() {
 }
 
 #[test]
+fn the_note_about_a_former_user_ends_with_its_revocation() {
+    let project = Project::empty();
+    project.ok("init . --org Org1");
+    project.write("values.yaml", "orgs: {Org1: {users: {ann: {}, bob: {}}}}");
+    project.ok("render");
+    project.write("values.yaml", "");
+
+    project.ok("crypto revoke ann@org1.example.com");
+    let said = project.stderr("crypto verify");
+    assert_contains!(said, "no longer have `bob@org1.example.com`, but");
+    project.ok("crypto revoke bob@org1.example.com");
+    assert_lacks!(project.stderr("crypto verify"), "FK0343");
+}
+
+#[test]
 fn revoking_covers_certificates_in_deleted_folders_and_on_other_branches() {
     let [ours, theirs] = [Project::sample_with_stores(), Project::sample_with_stores()];
     let mut user_certificates = vec![certificate(&ours, USER)];

@@ -1,8 +1,12 @@
 //! Reports folders of orgs, nodes and users that the user's files do not name, for example former
 //! ones. They are not used.
 
+use crate::msp::folder::MspFolder;
+use crate::msp::revocations::Revocations;
 use crate::store::layout;
-use crate::x509::profile::Member;
+use crate::store::reader::IssuedCerts;
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::{Member, Usage};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_network::{Network, Org, OrgKind};
@@ -11,7 +15,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Adds a note with the folders of orgs, nodes and users that the user's files do not name, if
-/// there are any.
+/// there are any. Revoked nodes and users need no note.
 pub fn note_orphaned_folders(
     network: &Network,
     store: &Store,
@@ -27,6 +31,9 @@ pub fn note_orphaned_folders(
             orphans.push(dir);
         }
     }
+    for org in &network.orgs {
+        remove_revoked_members(&mut orphans, org, store)?;
+    }
     if orphans.is_empty() {
         return Ok(());
     }
@@ -41,9 +48,33 @@ pub fn note_orphaned_folders(
     let places = orphans.iter().map(|dir| store.place(dir));
     let problem = Problem::new(Code::OrphanedKeys, message).at_places(places);
     problems.push(problem.help(advice!(
-        "if the network has run with them, deploy their removal, run {}, and delete their folder",
+        "if the network has run with them, deploy their removal; then revoke a node or user with \
+         {}, or delete the folder of an organization",
         command::fabkube("crypto revoke NAME")
     )));
+    Ok(())
+}
+
+/// Takes the folders of an org's members out of `dirs` if each of their certificates is revoked, or
+/// is from a replaced CA.
+fn remove_revoked_members(dirs: &mut Vec<PathBuf>, org: &Org, store: &Store) -> Result<(), Stop> {
+    let org_dir = org.dir();
+    if !dirs.iter().any(|dir| dir.starts_with(&org_dir)) {
+        return Ok(());
+    }
+
+    // The checks of the org have already reported the problems of its MSP.
+    let msp = MspFolder::read(store, &layout::org_msp_dir(org), &mut Problems::new())?;
+    let revocations = Revocations::from_msp(&msp);
+    let is_valid = |certificate: &Certificate| {
+        msp.has_issued(certificate, Usage::Identity) && !revocations.is_revoked(certificate)
+    };
+    let issued_certs = IssuedCerts::read(store, org)?;
+    dirs.retain(|dir| {
+        let name = dir.file_name().unwrap_or_default().to_string_lossy();
+        let certificates = issued_certs.for_holder(&name);
+        !dir.starts_with(&org_dir) || certificates.is_empty() || certificates.iter().any(is_valid)
+    });
     Ok(())
 }
 
