@@ -119,6 +119,7 @@ fn main() -> ExitCode {
         trial(pages::upgrade::long_from_solo_to_bft),
         trial(partner::joins_and_signs),
         trial(refused::long_apply_finishes_edits_of_orderers),
+        trial(refused::long_apply_finishes_reverted_renames),
         trial(refused::long_edits_with_domains_and_policies),
         trial(refused::long_edits_with_services),
         trial(scenarios::long_bft),

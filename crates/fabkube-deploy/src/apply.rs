@@ -23,6 +23,7 @@ pub async fn plan(
 ) -> Result<Plan, Error> {
     target.adopt_cluster_ca_stages().await?;
     target.take_back_running_blocks(user).await?;
+    target.adopt_removed_orderers(user).await?;
     for proposal in received_proposals {
         let observed = target.observe_own_network().await?;
         let handler = ProposalHandler::new(&target.live, &target.apply_inputs, &observed);
@@ -74,6 +75,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
     async fn run(&mut self, received_proposals: Vec<SignableUpdate>) -> Result<(), Error> {
         self.target.adopt_cluster_ca_stages().await?;
         self.target.take_back_running_blocks(self.user).await?;
+        self.target.adopt_removed_orderers(self.user).await?;
         self.target.suggest_pinning_kube_context(self.user).await;
         for proposal in received_proposals {
             self.review_and_sign(proposal).await?;

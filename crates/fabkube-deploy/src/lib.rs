@@ -7,6 +7,7 @@
 mod apply;
 mod prepare;
 mod proposals;
+mod removed_orderers;
 mod running_blocks;
 mod stages;
 mod state;

@@ -9,7 +9,7 @@ use fabkube_kubernetes::Manifests;
 use fabkube_network::{CreatedBy, Network, Org};
 use fabkube_pipeline::desired::{Desired, ManifestChecksums, ProjectFacts};
 use fabkube_pipeline::{Build, DraftPolicy, Generated};
-use fabkube_project::lock::{Lock, Replacements};
+use fabkube_project::lock::{Lock, RemovedOrderers, Replacements};
 use fabkube_project::store::Store;
 use fabkube_project::{Project, clock};
 use fabkube_reconcile::status::RenderedFiles;
@@ -54,6 +54,8 @@ pub struct DeployOptions {
     pub ca_rotations: Option<Replacements>,
     /// The kept genesis blocks with which the running network has started.
     pub running_blocks: Vec<KeptBlock>,
+    /// The orderers that the cluster still runs, if the lock file does not know all of them.
+    pub removed_orderers: Option<RemovedOrderers>,
     /// The only org that may change, by any of its names (`--org`); `None` for all orgs.
     pub org: Option<String>,
 }
@@ -69,6 +71,7 @@ impl DeployOptions {
             may_create_shared_channels: false,
             ca_rotations: None,
             running_blocks: Vec::new(),
+            removed_orderers: None,
             org: None,
         }
     }
@@ -94,6 +97,7 @@ impl DeployOptions {
                 DraftPolicy::FollowFiles
             },
             running_blocks: &self.running_blocks,
+            removed_orderers: self.removed_orderers.as_ref(),
             ..fabkube_pipeline::BuildOptions::new(&self.project, mode)
         }
     }

@@ -353,6 +353,7 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
 
     ObservedWorkload {
         manifest_checksum: workload.manifest_checksum(),
+        orderer_hosts: workload.orderer_hosts(),
         mounts: objects::required_secrets_and_config_maps(&spec.template.spec.volumes),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
         package_id: package_id_variable.map(|variable| variable.value.clone()),

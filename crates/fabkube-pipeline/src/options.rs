@@ -4,7 +4,7 @@ use fabkube_channel::KeptBlock;
 use fabkube_crypto::KeyRequirement;
 use fabkube_diagnostics::{NoProgress, Progress};
 use fabkube_project::Project;
-use fabkube_project::lock::{LockPolicy, Replacements};
+use fabkube_project::lock::{LockPolicy, RemovedOrderers, Replacements};
 
 /// How a build treats missing keys, genesis blocks and node ports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +46,8 @@ pub struct BuildOptions<'a> {
     pub drafts: DraftPolicy,
     /// The kept genesis blocks with which the running network has started. The build uses these.
     pub running_blocks: &'a [KeptBlock],
+    /// The orderers that the cluster still runs, if the lock file does not know all of them.
+    pub removed_orderers: Option<&'a RemovedOrderers>,
     pub progress: &'a dyn Progress,
 }
 
@@ -60,6 +62,7 @@ impl<'a> BuildOptions<'a> {
             ca_rotations: None,
             drafts: DraftPolicy::Keep,
             running_blocks: &[],
+            removed_orderers: None,
             progress: &NoProgress,
         }
     }

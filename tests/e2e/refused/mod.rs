@@ -50,6 +50,38 @@ fn restart_all_pods(network: &Network) {
     network.kill_pods("!job-name");
 }
 
+pub fn long_apply_finishes_reverted_renames() {
+    for addressing in ["domain", "service"] {
+        let mut files = Files {
+            orgs: [(1, 1)].into(),
+            ..Files::default()
+        };
+        files.values["addressing"] = addressing.into();
+        let mut network = Network::new(&format!("revert-{addressing}"), files.clone());
+        network.apply("").unwrap();
+        network.sh("cp fabkube.lock ..");
+        network.files.orderers = vec![1];
+        network.apply("--allow-destructive").unwrap();
+        network.transact("car");
+
+        // As after `git revert`, the lock file no longer knows the only running orderer.
+        network.sh("cp ../fabkube.lock .; rm -r crypto-config/ordererOrganizations/*/*/orderer1.*");
+        network.files = files;
+        assert!(network.pipe().unwrap_err().contains("fabkube apply"));
+        let said = network.exits(0, "fabkube plan --skip-manifests");
+        assert!(said.contains("git checkout COMMIT"), "{said}");
+        network.apply("--allow-destructive").unwrap();
+        network.sh("fabkube plan -o json | jq -e '.steps == []'
+            kubectl -n $NS get configmap org1-peer-config -o yaml | grep 'from.*orderer1'");
+        network.transact("bus");
+        network.has_asset("car");
+
+        // `apply` waits until the new peer is past the blocks that name only the reverted orderer.
+        network.files.orgs.insert(2, 1);
+        network.apply("").unwrap();
+    }
+}
+
 pub fn long_apply_finishes_edits_of_orderers() {
     let mut network = Network::new(
         "renamed",

@@ -87,6 +87,30 @@ fn pods_keep_a_former_orderers_host_until_it_means_something_else() {
 }
 
 #[test]
+fn an_orderer_of_which_only_the_removal_is_known_gets_an_override() {
+    let project = edited_copy(&rendered(&Files::default()), &Files::default(), true);
+    let history = "ordererHistory: {trade: {'reverted.example.com:7050': [removed]}}\n";
+    project.write("fabkube.lock", &(project.read("fabkube.lock") + history));
+    assert_contains!(
+        project.stdout("render -s ConfigMap/org1-peer-config"),
+        "reverted.example.com:7050"
+    );
+}
+
+#[test]
+fn an_orderer_names_its_hosts_for_apply() {
+    for addressing in ["service", "domain"] {
+        let manifest =
+            rendered(&original_files(addressing)).stdout("render -s StatefulSet/orderer-orderer1");
+        assert_eq!(
+            manifest.contains("fabkube/hosts: orderer1.example.com\n"),
+            addressing == "domain",
+            "{manifest}"
+        );
+    }
+}
+
+#[test]
 fn a_preview_without_the_job_replaces_no_block() {
     let files = Files {
         orgs: [(1, 1)].into(),

@@ -2,11 +2,12 @@
 //! means.
 
 use super::consensus::consenters;
-use super::orgs::orgs_in;
+use super::orgs::{msp_id_of, orgs_in};
 use fabkube_network::HostPort;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::peer::AnchorPeers;
+use std::collections::BTreeMap;
 
 /// The addresses of all consenters, orderer endpoints and anchor peers in a channel's
 /// configuration. Skips entries that are not `host:port`.
@@ -28,6 +29,20 @@ pub(crate) fn orderer_addresses(group: &ConfigGroup) -> Vec<HostPort> {
     }
     addresses.extend(consenter_addresses(group));
     addresses
+}
+
+/// The addresses at which peers dial orderers, by the MSP ID of their org. If no org has endpoints,
+/// each gets the addresses of the whole channel.
+pub(super) fn endpoints_by_orderer_org(group: &ConfigGroup) -> BTreeMap<String, Vec<HostPort>> {
+    let mut endpoints: BTreeMap<_, _> = orgs_in(group, "Orderer")
+        .filter_map(|org| Some((msp_id_of(org)?, addresses_in_value(org, "Endpoints"))))
+        .collect();
+    if endpoints.values().all(Vec::is_empty) {
+        for addresses in endpoints.values_mut() {
+            *addresses = addresses_in_value(group, "OrdererAddresses");
+        }
+    }
+    endpoints
 }
 
 fn consenter_addresses(group: &ConfigGroup) -> Vec<HostPort> {

@@ -1,9 +1,10 @@
 //! Who takes part in a running channel.
 
+use super::addresses::endpoints_by_orderer_org;
 use super::consensus::{OrdererType, consenters, orderer_type};
 use super::orgs::{all_orgs, msp_id_of, msp_of};
 use fabkube_crypto::{MspFolder, Revocations, key_fingerprint};
-use fabkube_network::Role;
+use fabkube_network::{HostPort, Role};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::peer::AnchorPeers;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,8 @@ pub struct Membership {
     pub consensus: OrdererType,
     /// The fingerprint of each consenter's TLS key; empty if its certificate is invalid.
     pub consenter_keys: Vec<String>,
+    /// The addresses at which peers dial the orderers, by MSP ID.
+    pub orderer_endpoints: BTreeMap<String, Vec<HostPort>>,
     /// The number of anchor peers, by MSP ID.
     pub anchor_peer_counts: BTreeMap<String, usize>,
     /// The certificates that each member has revoked, as [`Revocations::revoked_cert_names`] names
@@ -58,6 +61,7 @@ impl Membership {
         Self {
             consensus: orderer_type(root).unwrap_or_default(),
             consenter_keys,
+            orderer_endpoints: endpoints_by_orderer_org(root),
             anchor_peer_counts,
             revoked_certs,
         }

@@ -354,9 +354,10 @@ impl OrdererHistory {
         for channel in self.own_channels.values() {
             for (address, states) in &channel.states_since_genesis {
                 // For an orderer of the genesis block, every recorded state is a change. For one
-                // that was added later, the first state is not.
+                // that was added later, the first state is not, unless only its removal is known.
                 let is_in_genesis = channel.genesis_endpoints.contains_key(address);
-                let has_changed = is_in_genesis || states.len() > 1;
+                let has_changed =
+                    is_in_genesis || states.len() > 1 || states.contains(REMOVED_STATE);
                 if has_changed {
                     changed_addresses.insert(address.as_str());
                 }

@@ -135,6 +135,10 @@ pub(crate) fn provision_keys_and_blocks(
         drafts.replace_outdated(&material, &mut stored_channels, stores, problems)?;
     }
 
+    if let Some(removed_orderers) = options.removed_orderers {
+        stores.new_lock.record_removed_orderers(removed_orderers);
+    }
+
     let encoding = EncodingInput::new(network, material.public(), AddressForm::Deployed);
     let channels_getting_new_block: Vec<_> =
         stored_channels.channels_without_block(network).collect();

@@ -4,9 +4,11 @@
 mod blocks;
 mod holders;
 mod merge;
+mod removed_orderers;
 
 pub use blocks::ChannelLock;
 pub use holders::{CertificateLock, HolderLock};
+pub use removed_orderers::RemovedOrderers;
 
 use fabkube_diagnostics::{
     Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,

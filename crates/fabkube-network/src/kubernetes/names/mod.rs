@@ -329,6 +329,9 @@ pub const BUNDLE_CHECKSUM: &str = "checksum/files";
 /// The annotation by which fabkube sees that an object has its current manifest.
 pub const MANIFEST_CHECKSUM: &str = "checksum/manifest";
 
+/// The annotation of an orderer's StatefulSet with the hosts that lead to it, separated by spaces.
+pub const ORDERER_HOSTS: &str = "fabkube/hosts";
+
 /// The name of the Lease that a run holds while it changes a namespace, so that only one does.
 pub const LEASE: &str = "fabkube";
 

@@ -124,6 +124,7 @@ fn healthy() -> Case {
     let config = Membership {
         consensus: OrdererType::Raft,
         consenter_keys: ORDERERS.map(String::from).into(),
+        orderer_endpoints: [].into(),
         anchor_peer_counts: [("a".into(), 1), ("b".into(), 1)].into(),
         revoked_certs: [("a".into(), ["01 of ca".into()].into())].into(),
     };
