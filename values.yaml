@@ -112,13 +112,14 @@ defaults:
     className: ""
   # Kubernetes tolerations.
   tolerations: []
-  # Whether to run the peers of an org, and the orderers, on different machines: `soft` (if possible), `hard` (always; a pod
-  # waits until a machine is free) or `none`. For the replicas of a chaincode, `hard` works like `soft`, so that rollouts can finish.
+  # Whether to run the peers of an org, the orderers, and other replicas on different machines: `soft` (if possible), `hard` (always; a pod
+  # waits until a machine is free) or `none`. With `soft` and `hard`, they also prefer different zones. For the replicas of a chaincode,
+  # `hard` works like `soft`, so that rollouts can finish.
   podAntiAffinity: soft
   # Kubernetes affinity. A `podAntiAffinity` in it replaces the setting above.
   affinity: {}
-  # Kubernetes topologySpreadConstraints. One without a `labelSelector` counts the pod's group in its namespace: the peers of its org,
-  # the orderers, or the replicas of its chaincode.
+  # Kubernetes topologySpreadConstraints. They replace the preference for different zones. One without a `labelSelector` counts the pod's
+  # group in its namespace: the peers of its org, the orderers, or the replicas of its chaincode.
   topologySpreadConstraints: []
   # The name of a PriorityClass.
   priorityClassName: ""

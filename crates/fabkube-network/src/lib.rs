@@ -109,7 +109,7 @@ pub(crate) use overrides::Overrides;
 pub use patch::Patch;
 pub use period::Period;
 pub use pod::PodSecurity;
-pub(crate) use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, PodOptions};
+pub(crate) use pod::{AffinityNamespaces, AntiAffinity, HostAlias, PodOptions};
 pub(crate) use ports::SessionAffinity;
 pub use ports::{Listener, Port, ServicePort};
 pub use resolve::{cluster_domain, parse_fabric_version, resolve, resolve_standalone_org};

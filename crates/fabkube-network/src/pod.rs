@@ -81,10 +81,13 @@ pub struct HostAlias {
     pub place: Place,
 }
 
-/// A rule that keeps related pods on different machines.
+/// A rule that keeps related pods on different machines, and in different zones.
 #[derive(Clone, Debug, Serialize)]
 pub struct AntiAffinity {
-    pub strength: AffinityMode,
+    /// The labels of machines whose values the pods must not share. A pod waits if it has to.
+    pub required_topologies: Vec<&'static str>,
+    /// The labels of machines whose values the pods share only if there is no other choice.
+    pub preferred_topologies: Vec<&'static str>,
     /// Selects all pods that should be separate, including this one.
     pub selector: Labels,
     /// The namespaces in which `selector` looks for pods.
@@ -101,16 +104,6 @@ pub enum AffinityNamespaces {
     /// All namespaces. A list of them would grow with the network, and a selector needs labels that
     /// a Namespace may lack.
     Cluster,
-}
-
-/// How strict an anti-affinity is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum AffinityMode {
-    /// Pods share a machine if there is no other.
-    Soft,
-    /// Without another machine, the pod waits for one.
-    Hard,
 }
 
 /// The levels of Kubernetes' Pod Security Standards, the strictest first.

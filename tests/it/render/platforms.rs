@@ -171,6 +171,7 @@ fn spread_constraint_without_a_selector_counts_its_group() {
         peer,
         "DoNotSchedule labelSelector: matchLabels: app.kubernetes.io/component: peer org: org1"
     );
+    assert_lacks!(peer, "topology.kubernetes.io/zone");
 }
 
 #[test]

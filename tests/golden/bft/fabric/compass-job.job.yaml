@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-60e7b39811
+  name: compass-job-1922e8592d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "24e882ec81be6f7f4d5062f9256067d42e253cdd6885fe464beb6cad63e8a173"
+              value: "d2b3179d6972e269f38d3c1ec6a1fe2cab8c6627185e9a3e1c05666f45f7d8f0"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fff092c5c3e137d220c8
+    checksum/manifest: sha256-a9e052747b6afcbf2bec
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -144,6 +144,13 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: compass
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: compass
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:3.1.5

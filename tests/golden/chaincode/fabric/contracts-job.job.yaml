@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-1a3b527092
+  name: contracts-job-9ac7a30e6a
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "bc595610e08e06f19111ba3637128235a66fa6cc55d06fef64f7d0d7c4dc70c0"
+              value: "48e3edacf83f188767d2efa27396cc5367583509d7d40efba0a162ce65992b75"
           resources:
             requests:
               cpu: 50m

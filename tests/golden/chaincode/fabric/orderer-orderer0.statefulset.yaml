@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d218e3e5d6a2ae1ca4b0
+    checksum/manifest: sha256-d88f9c8d17d9731ab33d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -137,6 +137,13 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: contracts
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: contracts
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

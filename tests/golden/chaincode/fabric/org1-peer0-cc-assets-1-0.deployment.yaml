@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e9e63e0194942bd6261f
+    checksum/manifest: sha256-9b837e5f7925f41f3878
 spec:
   replicas: 1
   strategy:
@@ -63,6 +63,12 @@ spec:
                   matchLabels:
                     app: org1-peer0-cc-assets-1-0
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app: org1-peer0-cc-assets-1-0
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.0

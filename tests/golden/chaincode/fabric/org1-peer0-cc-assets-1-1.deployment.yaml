@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-dd5bbbbb840e64005f8f
+    checksum/manifest: sha256-468fbef6e99a0ec61559
 spec:
   replicas: 1
   strategy:
@@ -63,6 +63,12 @@ spec:
                   matchLabels:
                     app: org1-peer0-cc-assets-1-1
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app: org1-peer0-cc-assets-1-1
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.1

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c62211f8f98aef04a45d
+    checksum/manifest: sha256-accd38530929a126a3b7
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -63,6 +63,13 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org1
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: peer
+                    org: org1
+                topologyKey: topology.kubernetes.io/zone
       initContainers:
         - name: couchdb
           restartPolicy: Always

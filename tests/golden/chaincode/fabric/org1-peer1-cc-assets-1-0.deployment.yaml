@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f3df4e5d33a2a4887085
+    checksum/manifest: sha256-a12037d7b4a1b9d8c16f
 spec:
   replicas: 1
   strategy:
@@ -63,6 +63,12 @@ spec:
                   matchLabels:
                     app: org1-peer1-cc-assets-1-0
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app: org1-peer1-cc-assets-1-0
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.0

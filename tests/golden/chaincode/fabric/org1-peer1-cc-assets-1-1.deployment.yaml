@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1cc82e871433737e3072
+    checksum/manifest: sha256-56ed708df7b14c3358bb
 spec:
   replicas: 1
   strategy:
@@ -63,6 +63,12 @@ spec:
                   matchLabels:
                     app: org1-peer1-cc-assets-1-1
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app: org1-peer1-cc-assets-1-1
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.1

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-299d42f222be855f67bc
+    checksum/manifest: sha256-7f69862945a8bc3c51e6
 spec:
   replicas: 1
   strategy:
@@ -63,6 +63,12 @@ spec:
                   matchLabels:
                     app: org2-cc-assets-1-0
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app: org2-cc-assets-1-0
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.0

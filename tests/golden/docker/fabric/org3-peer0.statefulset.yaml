@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3e2b899cb721b0573ec2
+    checksum/manifest: sha256-218623202a4e87d45645
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -63,6 +63,13 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org3
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: peer
+                    org: org3
+                topologyKey: topology.kubernetes.io/zone
       initContainers:
         - name: dind
           restartPolicy: Always

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-bdebde4b63
+  name: workshop-job-0596d8d52f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9109b22222268f70b4a5f7c040789e7148c4473eeceb11585f576cf45a3530a0"
+              value: "2fcbaa358646065008f91f33b36eb7ca02a4431060e84d49edd4473b2b6cf92d"
           resources:
             requests:
               cpu: 50m

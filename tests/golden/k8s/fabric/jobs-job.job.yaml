@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-63be0f453b
+  name: jobs-job-142ad257a4
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3a12c7e405aec3896bb6cff1037c3cf0ecc580dcb7025f4f03581c18a172bf7e"
+              value: "d266bfd5d0b225c2e8341187ff1f0882301d3824af458506bfd4843f5e75b498"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b131b9dfa6c7e84a6767
+    checksum/manifest: sha256-250e8fa828eeab07583a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -137,6 +137,13 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: jobs
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: jobs
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-80367a77896db1670c59
+    checksum/manifest: sha256-d3578a6ced4571a64c4c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -63,6 +63,13 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org1
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: peer
+                    org: org1
+                topologyKey: topology.kubernetes.io/zone
       initContainers:
         - name: k8s-builder
           image: ghcr.io/hyperledger-labs/fabric-builder-k8s/k8s-fabric-peer:0.15.2

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fdb50e87fd788814aa4b
+    checksum/manifest: sha256-587e2cc93190f4bb0a4d
 spec:
   replicas: 3
   serviceName: kafka-zookeeper-headless
@@ -62,6 +62,12 @@ spec:
                   matchLabels:
                     app: kafka-zookeeper
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app: kafka-zookeeper
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: zookeeper
           image: docker.io/apache/kafka:3.9.1

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b4075731b56958dbc96a
+    checksum/manifest: sha256-861556456256dc458333
 spec:
   replicas: 3
   serviceName: kafka-headless
@@ -63,6 +63,12 @@ spec:
                   matchLabels:
                     app: kafka
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app: kafka
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: kafka
           image: docker.io/apache/kafka:3.9.1

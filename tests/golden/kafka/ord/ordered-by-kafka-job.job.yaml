@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-c9789a3b1e
+  name: ordered-by-kafka-job-8509317837
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7256b91af74d86522b7efe4858df69fccb72bf18bc39b60583759cead1bb0fa5"
+              value: "2e4b88eb3b1a2aceb2047077b3fceefec32bf5cc61bea67113520372aca25ef4"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-dd0f59c37a0b191094ae
+    checksum/manifest: sha256-2b9ffeb07cc1ced68d4a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -160,6 +160,14 @@ spec:
                     app.kubernetes.io/instance: ordered-by-kafka
                 namespaceSelector: {}
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: ordered-by-kafka
+                namespaceSelector: {}
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:1.4.12

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-09d0fe3dd80d2136ac80
+    checksum/manifest: sha256-4a47ba5d779ae43b4853
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -160,6 +160,14 @@ spec:
                     app.kubernetes.io/instance: ordered-by-kafka
                 namespaceSelector: {}
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: ordered-by-kafka
+                namespaceSelector: {}
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:1.4.12

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-05f0828cdf
+  name: ordered-by-kafka-job-a171109ee1
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "001f5cdf9026f9f80efd1384618fcfa81d8e29bd43ea6ab74f975e85322439a4"
+              value: "2d8e660f8ea66fbbf6cfb4b3612104c90ed974711237fabc215faf99c211cdc8"
           resources:
             requests:
               cpu: 50m

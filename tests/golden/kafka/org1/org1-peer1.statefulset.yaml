@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-583b01db4f8fc2819bb7
+    checksum/manifest: sha256-688c47ae43b932fc7203
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -65,6 +65,13 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org1
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: peer
+                    org: org1
+                topologyKey: topology.kubernetes.io/zone
       initContainers:
         - name: dind
           restartPolicy: Always

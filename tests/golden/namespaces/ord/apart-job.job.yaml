@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-a34f730963
+  name: apart-job-46840f923e
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c16b17389a03d19c13053ec2beaea1a01724322a4b81bd6e3473f3db0f65507c"
+              value: "2d88bcc30701e84a631e88b15fba0ce48bce5db798a3074d0eda45e8a6153bec"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-810ce37f55d2920dcc17
+    checksum/manifest: sha256-2043a491077de6a7bb6c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -138,6 +138,14 @@ spec:
                     app.kubernetes.io/instance: apart
                 namespaceSelector: {}
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: apart
+                namespaceSelector: {}
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

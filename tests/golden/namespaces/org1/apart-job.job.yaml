@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-5c6e9092f9
+  name: apart-job-ca3a814069
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "979ce69726f43c1c3349bb59dde390c9032fd587e1468a505b9da4545a07f6ec"
+              value: "3d2c88c8c4aff8bec531107f10649e39988ac6f548b6d6ad5d8db62d6a72ec78"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2741035c21131506c61f
+    checksum/manifest: sha256-a5518b81de3c9f14bdf3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -63,6 +63,13 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org1
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: peer
+                    org: org1
+                topologyKey: topology.kubernetes.io/zone
       initContainers:
         - name: couchdb
           restartPolicy: Always

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6fc221e9694aa1f6e170
+    checksum/manifest: sha256-17d8659caaac0e1f69c0
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -137,6 +137,13 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: sample
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: sample
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

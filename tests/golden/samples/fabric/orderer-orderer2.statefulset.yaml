@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-54ea2433e39a482c2aa2
+    checksum/manifest: sha256-febb1a9bb6b3fe909ab3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -137,6 +137,13 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: sample
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: sample
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1487146aa837f2baf012
+    checksum/manifest: sha256-ed186b8d65608b550ad2
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -63,6 +63,13 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org2
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: peer
+                    org: org2
+                topologyKey: topology.kubernetes.io/zone
       initContainers:
         - name: couchdb
           restartPolicy: Always

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  current: sample-job-ea1c8f16c5
+  current: sample-job-a2fdcdb495

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-ea1c8f16c5
+  name: sample-job-a2fdcdb495
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "742d7a0be41c4fdaa8f0b4e881d1b338ecd088b5ece9e82471d79648f3873db7"
+              value: "f5515d198ae468071c0c6466e96d667ca0c3271c246b96e99a557337b5a2ca28"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f76d85d3b1437d824ab7
+    checksum/manifest: sha256-b483ba45e72989b61720
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -126,6 +126,13 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: solo
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: solo
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:1.4.12

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-d43f01cf47
+  name: solo-job-b012841807
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "8f2b33cb4b847b9a9c439edb79e915578335be7339ae1f954042c4bd02229b19"
+              value: "53667c1d2aecc6b2b8bee3830ba43b96909dd146e85da3b62e53da0c4033ed88"
           resources:
             requests:
               cpu: 50m

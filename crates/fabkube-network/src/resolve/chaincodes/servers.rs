@@ -8,8 +8,8 @@ use crate::resolve::context::Context;
 use crate::resolve::pod::{self, settings};
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{
-    AffinityMode, AffinityNamespaces, Chaincode, ChaincodeServer, ChaincodeTls, EnvVar, Image,
-    ImageBuild, OrgId, PackageContent, Stage, names,
+    AffinityNamespaces, Chaincode, ChaincodeServer, ChaincodeTls, EnvVar, Image, ImageBuild, OrgId,
+    PackageContent, Stage, names,
 };
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_fs::key_detection;
@@ -215,7 +215,10 @@ impl ServerBuilder<'_> {
         if let Some(anti_affinity) = &mut workload.template.pod.anti_affinity {
             // Hard anti-affinity could block a rollout, in which the new pod starts before the old
             // one stops. `matchLabelKeys` would avoid that, but needs Kubernetes 1.31.
-            anti_affinity.strength = AffinityMode::Soft;
+            let required_topologies = anti_affinity.required_topologies.drain(..);
+            anti_affinity
+                .preferred_topologies
+                .splice(..0, required_topologies);
         }
         if settings.pod_anti_affinity.is(PodAntiAffinity::Hard) {
             self.cx.report_at(

@@ -15,8 +15,8 @@ mod tolerations;
 use crate::pod::{COMMON_VOLUMES, OPTIONAL_VOLUMES, RESERVED_ANNOTATIONS, RESERVED_CONTAINERS};
 use crate::resolve::context::Context;
 use crate::{
-    AffinityMode, AffinityNamespaces, AntiAffinity, EnvVar, Image, Labels, PodOptions, PodSecurity,
-    PodTemplate, Workload, managed, names,
+    AffinityNamespaces, AntiAffinity, EnvVar, Image, Labels, PodOptions, PodSecurity, PodTemplate,
+    Workload, managed, names,
 };
 use fabkube_diagnostics::Code;
 use fabkube_project::choices::PodAntiAffinity;
@@ -394,19 +394,29 @@ fn default_label_selector(managed_parts: &ManagedParts<'_>) -> Mapping {
     Mapping::from_iter([(Value::from("matchLabels"), Value::Mapping(match_labels))])
 }
 
-/// The anti-affinity that spreads a pod's siblings over machines; `None` if it has no siblings, if
-/// the setting is `none`, or if the user's `affinity` has its own `podAntiAffinity`.
+/// The anti-affinity that spreads a pod's siblings over machines and zones; `None` if it has no
+/// siblings, if the setting is `none`, or if the user's `affinity` has its own `podAntiAffinity`.
 fn anti_affinity(
     cx: &Context<'_>,
     node_settings: &NodeSettings,
     siblings: Option<&Siblings>,
 ) -> Option<AntiAffinity> {
+    const MACHINE: &str = "kubernetes.io/hostname";
+    const ZONE: &str = "topology.kubernetes.io/zone";
+
     let choice = settings::parse_choice(cx, &node_settings.pod_anti_affinity, "anti-affinity");
-    let strength = match choice.unwrap_or(PodAntiAffinity::Soft) {
+    let mut required_topologies = Vec::new();
+    let mut preferred_topologies = Vec::new();
+    match choice.unwrap_or(PodAntiAffinity::Soft) {
         PodAntiAffinity::None => return None,
-        PodAntiAffinity::Hard => AffinityMode::Hard,
-        PodAntiAffinity::Soft => AffinityMode::Soft,
-    };
+        PodAntiAffinity::Hard => required_topologies.push(MACHINE),
+        PodAntiAffinity::Soft => preferred_topologies.push(MACHINE),
+    }
+    // Zones are never required, because a volume ties its node to one. A topology spread
+    // constraint would not do, because it counts the pods of only one namespace.
+    if node_settings.topology_spread_constraints.is_empty() {
+        preferred_topologies.push(ZONE);
+    }
 
     let has_user_rule = node_settings
         .affinity
@@ -416,7 +426,8 @@ fn anti_affinity(
         return None;
     }
     siblings.map(|siblings| AntiAffinity {
-        strength,
+        required_topologies,
+        preferred_topologies,
         selector: siblings.selector.clone(),
         namespaces: siblings.namespaces,
     })

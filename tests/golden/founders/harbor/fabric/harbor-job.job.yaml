@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-f6f5a99235
+  name: harbor-job-82234d9ddf
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "78e12fe28a53a25e353c6fc706390b78b9bae1ba211c195750d54aafbe7b1af4"
+              value: "d7581bf800cef12c9126ed7bac600452024a4d038400b6f6e88cbdf2e135b4d9"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d387f1ed9f27df0992da
+    checksum/manifest: sha256-cbb2d269821c6872625e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -137,6 +137,13 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: harbor
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: orderer
+                    app.kubernetes.io/instance: harbor
+                topologyKey: topology.kubernetes.io/zone
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

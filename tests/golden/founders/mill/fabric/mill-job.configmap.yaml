@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-434d7ad0ab
+  current: mill-job-9c0ebf61e5

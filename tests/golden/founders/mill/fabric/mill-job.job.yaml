@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-434d7ad0ab
+  name: mill-job-9c0ebf61e5
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3fee14e2a868a3c04b2a2e3f410521cd3c84208c9261a504ba0e5a66bafec4e4"
+              value: "f12f4489c8e33f11e3d399ac1f2877a5b7f6f2fa7722baf04b90d8e272be7ce3"
           resources:
             requests:
               cpu: 50m

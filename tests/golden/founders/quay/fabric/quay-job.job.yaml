@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-40f644f1d5
+  name: quay-job-89d5f48314
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "dae3a0f7b880d32a812605cf935ee4ff1c35cdebde2c2d89796284cd8ddca44c"
+              value: "7f8a95d1c664771f1675a4fd9bee31ba9e7a07691656db3e18348c5d234d5a80"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-38851fbeecc20618646f
+    checksum/manifest: sha256-34d243667541cc092813
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -63,6 +63,13 @@ spec:
                     app.kubernetes.io/component: peer
                     org: quay
                 topologyKey: kubernetes.io/hostname
+            - weight: 100
+              podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/component: peer
+                    org: quay
+                topologyKey: topology.kubernetes.io/zone
       initContainers:
         - name: couchdb
           restartPolicy: Always

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-8e08a84686
+  name: harbor-job-4c71442698
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "27f2ad3fd00d73b77b44279d4f2979e4b61cabbfa60267d80b276debee41a5ed"
+              value: "a8f6a2889ebc5a2c9b67409dec67cfc0e5c0f5f724835be237ca6e9edb9b70b5"
           resources:
             requests:
               cpu: 50m

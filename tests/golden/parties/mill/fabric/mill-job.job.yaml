@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-23461bbad3
+  name: mill-job-1cc089f64d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "bb0bf2ccb7a95b64a3f1b35f9d5b0ef06aed9abd0ea1bd0fb2a32efde05c4ce5"
+              value: "21469d7a7d36812cf5c56fc4e689fcde82c3cd095702cb4cd16e351b3309b561"
           resources:
             requests:
               cpu: 50m
