@@ -542,8 +542,7 @@ pub struct Namespace {
     pub create: bool,
     /// The strictest Pod Security level that all its pods meet; it is among the labels.
     pub pod_security: PodSecurity,
-    /// The PodDisruptionBudget for the orderers of all orgs in the namespace. The budgets of all
-    /// namespaces together allow only what each channel's consensus survives.
+    /// The PodDisruptionBudget for the orderers of all orgs in the namespace; `None` if it has none.
     pub orderers_budget: Option<DisruptionBudget>,
     /// The Secret with the system channel's genesis block, if orderers in this namespace start
     /// with it.

@@ -281,6 +281,24 @@ pub struct DisruptionBudget {
     pub max_unavailable: usize,
 }
 
+impl DisruptionBudget {
+    /// A budget for pods that keep working without `tolerated_failures` of them. It always allows
+    /// one eviction, because a drain, and the automatic upgrade of a machine, would never end.
+    pub(crate) fn new(
+        name: String,
+        labels: Labels,
+        selector: Labels,
+        tolerated_failures: usize,
+    ) -> Self {
+        Self {
+            name,
+            labels,
+            selector,
+            max_unavailable: tolerated_failures.max(1),
+        }
+    }
+}
+
 /// A Service for several pods.
 #[derive(Clone, Debug, Serialize)]
 pub struct SharedService {

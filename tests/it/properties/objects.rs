@@ -100,5 +100,9 @@ pub fn namespaces_and_orderer_budgets_are_consistent(case: &Case) {
         .map(|service| service.consensus.tolerated_failures(orderers))
         .min()
         .unwrap();
-    assert_eq!((covered, evicted), (orderers, survived as u64), "{name}");
+    let allowed = survived.max(budgets.len());
+    assert_eq!((covered, evicted), (orderers, allowed as u64), "{name}");
+    for budget in budgets {
+        assert_ne!(budget["spec"]["maxUnavailable"], 0, "{name}");
+    }
 }

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-9ac7a30e6a
+  name: contracts-job-e918e4b75d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-0596d8d52f
+  name: workshop-job-53963e3262
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

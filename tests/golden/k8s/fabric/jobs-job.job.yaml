@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-142ad257a4
+  name: jobs-job-9c8d48ffae
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-b012841807
+  name: solo-job-53918fb768
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -312,19 +312,18 @@ fn genesis_secret(cx: &Context<'_>, genesis: &Genesis) -> GenesisSecret {
 }
 
 /// The disruption budget for all orderers of a namespace, whichever org they belong to.
-fn orderers_budget(cx: &Context<'_>, max_unavailable: usize) -> DisruptionBudget {
-    DisruptionBudget {
-        name: names::node_group(&cx.network_name, Role::Orderer),
-        labels: names::node_labels(&cx.network_name, Role::Orderer, None),
-        selector: names::orderers_selector(&cx.network_name),
-        max_unavailable,
-    }
+fn orderers_budget(cx: &Context<'_>, tolerated_failures: usize) -> DisruptionBudget {
+    DisruptionBudget::new(
+        names::node_group(&cx.network_name, Role::Orderer),
+        names::node_labels(&cx.network_name, Role::Orderer, None),
+        names::orderers_selector(&cx.network_name),
+        tolerated_failures,
+    )
 }
 
 /// Divides `total` among namespaces with `orderer_counts` orderers each. A budget applies to one
-/// namespace, but the consensus spans all of them, so the budgets must add up to what it tolerates.
-/// Each namespace gets one while they last, the largest first: a machine cannot be drained if a pod
-/// on it must never be evicted.
+/// namespace, but the consensus spans all of them, so the shares add up to what it tolerates.
+/// Each namespace gets one while they last, the largest first.
 fn divide_disruption_budget(total: usize, orderer_counts: &[usize]) -> Vec<usize> {
     let mut shares = vec![0; orderer_counts.len()];
     for _ in 0..total {

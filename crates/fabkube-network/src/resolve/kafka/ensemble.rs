@@ -55,11 +55,8 @@ impl StatefulSetSpec<'_> {
             replicas: self.replicas,
             heap: read_heap_size(cx, heap),
             storage: settings::storage(cx, &pod_settings.storage),
-            budget: (self.replicas > 1).then(|| DisruptionBudget {
-                name: self.name.to_owned(),
-                labels,
-                selector,
-                max_unavailable: self.max_unavailable,
+            budget: (self.replicas > 1).then(|| {
+                DisruptionBudget::new(self.name.to_owned(), labels, selector, self.max_unavailable)
             }),
         }
     }
