@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-1922e8592d
+  name: compass-job-151a9a391e
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d2b3179d6972e269f38d3c1ec6a1fe2cab8c6627185e9a3e1c05666f45f7d8f0"
+              value: "96810ba7b6df92abf3f2b79dc693362dd9ff6a26fcbaf8c9fcb8c1ff7ea8db81"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b622e6ac3a6f3d0a468a
+    checksum/manifest: sha256-1fcd0043fea106f2af3e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -151,6 +151,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: compass
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:3.1.5

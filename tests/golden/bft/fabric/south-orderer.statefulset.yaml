@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a9e052747b6afcbf2bec
+    checksum/manifest: sha256-63f89a7f598f081754a2
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -151,6 +151,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: compass
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:3.1.5

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6eb07f0db49f56e46239
+    checksum/manifest: sha256-f71cbeb3781099a02cfe
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -151,6 +151,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: compass
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:3.1.5

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-e918e4b75d
+  name: contracts-job-02aac1decd
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "48e3edacf83f188767d2efa27396cc5367583509d7d40efba0a162ce65992b75"
+              value: "e72386cf69f93507601c886044882a7c3ac958e65ca1672209d951f46b457016"
           resources:
             requests:
               cpu: 50m

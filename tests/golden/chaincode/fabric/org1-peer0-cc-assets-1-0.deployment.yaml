@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9b837e5f7925f41f3878
+    checksum/manifest: sha256-088713ad41d598677f24
 spec:
   replicas: 1
   strategy:
@@ -69,6 +69,10 @@ spec:
                   matchLabels:
                     app: org1-peer0-cc-assets-1-0
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.0

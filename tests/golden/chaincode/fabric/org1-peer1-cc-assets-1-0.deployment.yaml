@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a12037d7b4a1b9d8c16f
+    checksum/manifest: sha256-d0af5cf291a9972ff77d
 spec:
   replicas: 1
   strategy:
@@ -69,6 +69,10 @@ spec:
                   matchLabels:
                     app: org1-peer1-cc-assets-1-0
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.0

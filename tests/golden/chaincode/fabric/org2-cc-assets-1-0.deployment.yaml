@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7f69862945a8bc3c51e6
+    checksum/manifest: sha256-7f8f08897379fdedae2b
 spec:
   replicas: 1
   strategy:
@@ -69,6 +69,10 @@ spec:
                   matchLabels:
                     app: org2-cc-assets-1-0
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.0

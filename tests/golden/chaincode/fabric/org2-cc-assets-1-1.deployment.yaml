@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-757646bb72292cc47558
+    checksum/manifest: sha256-a92af0673a4eb07c3238
 spec:
   replicas: 1
   strategy:
@@ -69,6 +69,10 @@ spec:
                   matchLabels:
                     app: org2-cc-assets-1-1
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: chaincode
           image: registry.example.com/contracts/assets:1.1

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8f0eff8f9589a79280ce
+    checksum/manifest: sha256-d0d9fc40f70cb4774faa
 spec:
   replicas: 1
   strategy:
@@ -69,6 +69,10 @@ spec:
                   matchLabels:
                     app: org2-cc-audit-1-0
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: chaincode
           image: registry.example.com/contracts/audit:3.2

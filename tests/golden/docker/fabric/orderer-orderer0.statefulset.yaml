@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c844eb5a9415895134ca
+    checksum/manifest: sha256-e9f830fb16b81992c018
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -144,6 +144,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: workshop
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-dfc20e8e3c1fd277f142
+    checksum/manifest: sha256-cffa481a9dfd974dcba4
 spec:
   replicas: 1
   strategy:
@@ -40,6 +40,10 @@ spec:
       serviceAccountName: org2-docker
       automountServiceAccountToken: false
       enableServiceLinks: false
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: dind
           image: docker.io/library/docker:28.5.1-dind

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-53963e3262
+  name: workshop-job-c02536c5ab
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2fcbaa358646065008f91f33b36eb7ca02a4431060e84d49edd4473b2b6cf92d"
+              value: "4cddd01bd26227479feb652fd6d73078b1f857e811e44ce15b7b04cabb7ce1cb"
           resources:
             requests:
               cpu: 50m

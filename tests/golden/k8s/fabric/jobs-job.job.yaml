@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-9c8d48ffae
+  name: jobs-job-3dba1a887b
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d266bfd5d0b225c2e8341187ff1f0882301d3824af458506bfd4843f5e75b498"
+              value: "a59e9fb1036adda207879421155d2c4c3a32706f25c430bf12f41f025ab683f5"
           resources:
             requests:
               cpu: 50m

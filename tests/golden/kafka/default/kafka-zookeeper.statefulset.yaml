@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-587e2cc93190f4bb0a4d
+    checksum/manifest: sha256-dff16c664fe065832ae6
 spec:
   replicas: 3
   serviceName: kafka-zookeeper-headless
@@ -68,6 +68,10 @@ spec:
                   matchLabels:
                     app: kafka-zookeeper
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: zookeeper
           image: docker.io/apache/kafka:3.9.1

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-861556456256dc458333
+    checksum/manifest: sha256-c04cd5dc3ef1afadfc86
 spec:
   replicas: 3
   serviceName: kafka-headless
@@ -69,6 +69,10 @@ spec:
                   matchLabels:
                     app: kafka
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: kafka
           image: docker.io/apache/kafka:3.9.1

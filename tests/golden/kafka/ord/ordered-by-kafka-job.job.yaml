@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-8509317837
+  name: ordered-by-kafka-job-5bb63d9ae3
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2e4b88eb3b1a2aceb2047077b3fceefec32bf5cc61bea67113520372aca25ef4"
+              value: "dcfcc7f94c42c35e95d03fc27ddd8898f8db394911a1430f49dcce313565cc09"
           resources:
             requests:
               cpu: 50m

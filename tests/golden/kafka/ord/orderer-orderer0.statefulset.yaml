@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2b9ffeb07cc1ced68d4a
+    checksum/manifest: sha256-c228c99dc0b1109791b0
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -168,6 +168,10 @@ spec:
                     app.kubernetes.io/instance: ordered-by-kafka
                 namespaceSelector: {}
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:1.4.12

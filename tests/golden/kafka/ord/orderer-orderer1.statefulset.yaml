@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4a47ba5d779ae43b4853
+    checksum/manifest: sha256-3a55f6fc40e81568ac9d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -168,6 +168,10 @@ spec:
                     app.kubernetes.io/instance: ordered-by-kafka
                 namespaceSelector: {}
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:1.4.12

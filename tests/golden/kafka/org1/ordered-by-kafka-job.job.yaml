@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-a171109ee1
+  name: ordered-by-kafka-job-fa6f72bb41
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2d8e660f8ea66fbbf6cfb4b3612104c90ed974711237fabc215faf99c211cdc8"
+              value: "2facc6a91094d38fa1fc3a0baf021174a8f3481086f896fe62a319ebae1a1642"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-43527197319a01aa5d95
+    checksum/manifest: sha256-1c96869f296986a77291
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -72,6 +72,10 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org1
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       initContainers:
         - name: dind
           restartPolicy: Always

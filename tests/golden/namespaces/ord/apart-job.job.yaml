@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-46840f923e
+  name: apart-job-7e196405a5
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2d88bcc30701e84a631e88b15fba0ce48bce5db798a3074d0eda45e8a6153bec"
+              value: "c14ac6320caefa1be6e4558d9cf007457e734ce708c9ac10118ef63b9e1a91bb"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2043a491077de6a7bb6c
+    checksum/manifest: sha256-2c961fdc04551f6d7c82
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -146,6 +146,10 @@ spec:
                     app.kubernetes.io/instance: apart
                 namespaceSelector: {}
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5581547f86b397f96b95
+    checksum/manifest: sha256-befd162c17b87c4dea0a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -146,6 +146,10 @@ spec:
                     app.kubernetes.io/instance: apart
                 namespaceSelector: {}
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3762e2283d73f5faaef8
+    checksum/manifest: sha256-a6e1fa776174f3a808e5
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -146,6 +146,10 @@ spec:
                     app.kubernetes.io/instance: apart
                 namespaceSelector: {}
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

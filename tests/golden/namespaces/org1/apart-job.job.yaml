@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-ca3a814069
+  name: apart-job-0a8d819907
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3d2c88c8c4aff8bec531107f10649e39988ac6f548b6d6ad5d8db62d6a72ec78"
+              value: "63717a9a59f3b11c9d427a66d0abdb4628271c4b029fc42945cd9e21ed9e2593"
           resources:
             requests:
               cpu: 50m

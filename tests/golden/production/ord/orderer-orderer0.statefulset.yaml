@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0a663bf4f78d42c9a2f3
+    checksum/manifest: sha256-e9601b648a318428979d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -155,6 +155,10 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/component: orderer
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c385775c0be43ec05b54
+    checksum/manifest: sha256-0c5a51496b2c311df88c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -155,6 +155,10 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/component: orderer
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-78f91f296a
+  name: trade-job-6b15152789
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -67,6 +67,10 @@ spec:
           operator: Equal
           value: fabric
           effect: NoSchedule
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:
@@ -92,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "79ac750def282972a73e0cf8747b5e95dde3d010490ff41db780d7c23c2887de"
+              value: "f1316e4a8d8d61e7bc8a2b1aea9a9d212ca321fda0dea460baefea5937067979"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7516662fda4a013034a3
+    checksum/manifest: sha256-3a11ed8227b6d2cbf914
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -65,6 +65,10 @@ spec:
           operator: Equal
           value: fabric
           effect: NoSchedule
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-cb8cca59096f3649f376
+    checksum/manifest: sha256-e58a0a1d2acf36d52a5f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -80,6 +80,10 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/component: peer
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:

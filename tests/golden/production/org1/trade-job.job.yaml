@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-9ba5547c36
+  name: trade-job-3fc14d2652
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -67,6 +67,10 @@ spec:
           operator: Equal
           value: fabric
           effect: NoSchedule
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:
@@ -92,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c63de7ab8495f477eb033d65df73c2ea426bdaccf19d0a66f1dd14be4d4e2144"
+              value: "5f20fe72353d2954f00d659c8d17eb65e0684cf628f2e816cf51aed55c0732e0"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ca3d63c4e3a27581b9f0
+    checksum/manifest: sha256-1cd566cd68d602f65a9a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -65,6 +65,10 @@ spec:
           operator: Equal
           value: fabric
           effect: NoSchedule
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b713fe74411b753f4e58
+    checksum/manifest: sha256-23ecd1dc7a9f87e52ae0
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -80,6 +80,10 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/component: peer
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ca7e0dab40b429a1bc3c
+    checksum/manifest: sha256-ccc0853ae0a0b2aed777
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -80,6 +80,10 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/component: peer
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-5ebebc8775
+  name: trade-job-2675a23d37
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -67,6 +67,10 @@ spec:
           operator: Equal
           value: fabric
           effect: NoSchedule
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       hostAliases:
         - ip: "203.0.113.7"
           hostnames:
@@ -92,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "b68558ddcc3a298bc9dfdde02e34280e393c731902977a7c578bb1937e710f07"
+              value: "a69243322683e6e23ea3a5c2f7b02d6f06d74ccf2f8087b2c4cd6d70afa6b31c"
           resources:
             requests:
               cpu: 50m

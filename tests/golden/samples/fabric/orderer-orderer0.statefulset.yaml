@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-17d8659caaac0e1f69c0
+    checksum/manifest: sha256-d51f5da1260eaf0720aa
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -144,6 +144,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: sample
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f88ba99043193586fe66
+    checksum/manifest: sha256-0dfbce1dba5e706cc13b
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -70,6 +70,10 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org1
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       initContainers:
         - name: couchdb
           restartPolicy: Always

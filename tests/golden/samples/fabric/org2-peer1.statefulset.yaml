@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ed186b8d65608b550ad2
+    checksum/manifest: sha256-b80db1248b546d02b556
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -70,6 +70,10 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org2
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       initContainers:
         - name: couchdb
           restartPolicy: Always

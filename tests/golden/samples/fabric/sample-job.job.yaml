@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-a2fdcdb495
+  name: sample-job-8de16e9e3f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -78,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f5515d198ae468071c0c6466e96d667ca0c3271c246b96e99a557337b5a2ca28"
+              value: "c5c04ea667f2ac8fb44b88ccfa743c3abb3a66e440dde63ee68927fefe8b4f75"
           resources:
             requests:
               cpu: 50m

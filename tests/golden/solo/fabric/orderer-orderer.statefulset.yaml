@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b483ba45e72989b61720
+    checksum/manifest: sha256-9eaee737e578a51e8331
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -133,6 +133,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: solo
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:1.4.12

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0de52a21e3887dbab003
+    checksum/manifest: sha256-f225f5ac5500d598bb5d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -70,6 +70,10 @@ spec:
                     app.kubernetes.io/component: peer
                     org: org2
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       initContainers:
         - name: dind
           restartPolicy: Always

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-53918fb768
+  name: solo-job-7419055782
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "53667c1d2aecc6b2b8bee3830ba43b96909dd146e85da3b62e53da0c4033ed88"
+              value: "b66e3242c69be21c7abf3ac085fc932bb5074b39b094d6af17b92838b30f2e9a"
           resources:
             requests:
               cpu: 50m

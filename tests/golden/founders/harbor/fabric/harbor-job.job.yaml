@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-82234d9ddf
+  name: harbor-job-aa7b7e0f30
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d7581bf800cef12c9126ed7bac600452024a4d038400b6f6e88cbdf2e135b4d9"
+              value: "6798a4a1dba2010bc0c7b4839a18571375bcd068d8038f91f9bd1a2d7262f37b"
           resources:
             requests:
               cpu: 50m

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-9c0ebf61e5
+  current: mill-job-e9c4e6d8a5

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-9c0ebf61e5
+  name: mill-job-e9c4e6d8a5
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f12f4489c8e33f11e3d399ac1f2877a5b7f6f2fa7722baf04b90d8e272be7ce3"
+              value: "5a172a25f0ca6bd4ac6bb2afada5d549d486eaa73efdea41222869b6296d06fd"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7c9326d01e54b9f12b9c
+    checksum/manifest: sha256-5f0caa9cabe0937ad871
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -70,6 +70,10 @@ spec:
                     app.kubernetes.io/component: peer
                     org: mill
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       initContainers:
         - name: couchdb
           restartPolicy: Always

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8f0e7fba83bc2e093b74
+    checksum/manifest: sha256-be7b97bffcfdd0296651
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -144,6 +144,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: mill
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-89d5f48314
+  name: quay-job-b127c2c3bb
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7f8a95d1c664771f1675a4fd9bee31ba9e7a07691656db3e18348c5d234d5a80"
+              value: "ae85fffd62844a6b378086c4eb8a92daf00c11500660544f3bcecaebd8b94213"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-4c71442698
+  name: harbor-job-a1f88aa56d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a8f6a2889ebc5a2c9b67409dec67cfc0e5c0f5f724835be237ca6e9edb9b70b5"
+              value: "a08c79277c637db4553895ac989faee230d1f8812ef187270494f535bac6432f"
           resources:
             requests:
               cpu: 50m

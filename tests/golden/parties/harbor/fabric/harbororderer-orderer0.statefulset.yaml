@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-41f432749693256c9652
+    checksum/manifest: sha256-6c0396b4651c91d600a3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -144,6 +144,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: harbor
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7f85636f5d64f11a9f5b
+    checksum/manifest: sha256-dbaeba8a04d5c3e79d39
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -144,6 +144,10 @@ spec:
                     app.kubernetes.io/component: orderer
                     app.kubernetes.io/instance: harbor
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: orderer
           image: docker.io/hyperledger/fabric-orderer:2.5.16

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-1cc089f64d
+  name: mill-job-33b8129aca
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -55,6 +55,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: main
           image: docker.io/hyperledger/fabric-tools:2.5.16
@@ -76,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "21469d7a7d36812cf5c56fc4e689fcde82c3cd095702cb4cd16e351b3309b561"
+              value: "9b45fa9cd0f5ee3ab25b217a6e8f2d91bf48fb32c77f0bd3eff7314cb9243d8d"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d56eeffe5c5944f2b5f8
+    checksum/manifest: sha256-8517720726c0e29ff1c2
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -70,6 +70,10 @@ spec:
                     app.kubernetes.io/component: peer
                     org: mill
                 topologyKey: topology.kubernetes.io/zone
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       initContainers:
         - name: couchdb
           restartPolicy: Always
