@@ -1,6 +1,7 @@
 # Runs an orderer.
 # Arguments: DATA_FOLDER [remove-old-logs] [no-repair]
 data=$1
+. ./_open-files.sh
 . ./_ledgers.sh
 check_block_folder "$data" "$data/chains"
 

@@ -2,6 +2,7 @@
 # Arguments: DATA_FOLDER REBUILD_FILE UNJOIN_FOLDER DATABASE [rebuild] STEP...
 ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
 catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait
+. ./_open-files.sh
 . ./_ledgers.sh
 check_block_folder "$1" "$ledgers/chains/chains"
 shift 4

@@ -21,6 +21,9 @@ pub enum StateDatabase {
 #[derive(Clone, Debug, Serialize)]
 pub struct CouchDb {
     pub image: Image,
+    /// Whether the image is from the default repository, in any registry. Only then is its entry
+    /// point known.
+    pub is_published_image: bool,
     /// The name of CouchDB's administrator.
     pub user: String,
     pub env: Vec<EnvVar>,

@@ -1,6 +1,6 @@
 //! Pods on platforms with meshes, proxies, IPv6 and their own security rules.
 
-use crate::support::Project;
+use crate::support::{Project, read, root};
 
 fn with_chaincode(name: &str) -> Project {
     let project = Project::sample_with_stores();
@@ -201,4 +201,20 @@ fn cluster_domain_may_end_with_a_dot() {
         rendered(&project, "clusterDomain: cluster.local.", "Job/*"),
         rendered(&project, "{}", "Job/*")
     );
+}
+
+#[test]
+fn another_couchdb_image_starts_unchanged_unless_the_guides_patch_is_used() {
+    let project = Project::sample_with_stores();
+    let wraps_couchdb = |values: &str| {
+        rendered(&project, values, "StatefulSet/org1-peer0").contains("exec /docker-entrypoint.sh")
+    };
+    assert!(wraps_couchdb("image: {registry: mirror.example.com}"));
+    let own_image = "couchdb: {image: {repository: corp/couchdb}}\n";
+    assert!(!wraps_couchdb(own_image));
+
+    let page = read(&root().join("docs/guides/peers.md"));
+    let (_, section) = page.split_once("### Open files").unwrap();
+    let patch = section.split("```").nth(1).unwrap();
+    assert!(wraps_couchdb(&patch.replacen("yaml\n", own_image, 1)));
 }

@@ -63,6 +63,7 @@ fn a_users_script_is_inserted_without_comments_and_without_jinja() {
 /// Runs a script in a folder after `stubs`, which replace programs, and returns its output.
 fn run(folder: &Project, stubs: &str, name: &str, arguments: &[&str]) -> String {
     let script = format!("{stubs}\n{}", text(name))
+        .replace(". ./_open-files.sh", &text("_open-files.sh"))
         .replace(". ./_ledgers.sh", &text("_ledgers.sh"))
         // `exec` cannot call a function.
         .replace("\nexec peer", "\npeer");
@@ -74,6 +75,27 @@ fn run(folder: &Project, stubs: &str, name: &str, arguments: &[&str]) -> String 
         .unwrap();
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn the_limit_of_open_files_rises_as_far_as_it_may_and_never_falls() {
+    let stub = "trap 'echo $soft' EXIT
+        ulimit() {
+          case $1:$2 in
+            -Sn:) echo $soft ;;
+            -Hn:) echo $hard ;;
+            *) [ $2 -le $hard ] && soft=$2 ;;
+          esac
+        }";
+    for (before, after) in [
+        ("soft=1024 hard=524288", "65536\n"),
+        ("soft=1024 hard=4096", "4096\n"),
+        ("soft=1048576 hard=1048576", "1048576\n"),
+        ("soft=unlimited hard=unlimited", "unlimited\n"),
+    ] {
+        let stubs = format!("{before}; {stub}");
+        assert_eq!(run(&Project::empty(), &stubs, "_open-files.sh", &[]), after);
+    }
 }
 
 /// Returns the commands that a peer runs, or why it does not start.

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-151a9a391e
+  name: compass-job-75bdd7e8f2
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "96810ba7b6df92abf3f2b79dc693362dd9ff6a26fcbaf8c9fcb8c1ff7ea8db81"
+              value: "f7b622c835cf3c6f3694e8f58b6b207e51f266fddfa8785d9d56d27c09c6a36f"
           resources:
             requests:
               cpu: 50m

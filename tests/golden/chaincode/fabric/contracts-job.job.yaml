@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-02aac1decd
+  name: contracts-job-1751ddd1e7
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e72386cf69f93507601c886044882a7c3ac958e65ca1672209d951f46b457016"
+              value: "429eae2e443ff0a6ce506e524a0d8ff9bb3fb19849a3c33e8a42cb3262d2ebb4"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-3dba1a887b
+  name: jobs-job-73703affe6
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a59e9fb1036adda207879421155d2c4c3a32706f25c430bf12f41f025ab683f5"
+              value: "db57aa175cf89b1f884b7d79db51ccfdbe044b5ea84dff6d3aba62de14a88a88"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-5bb63d9ae3
+  name: ordered-by-kafka-job-164294ea1e
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

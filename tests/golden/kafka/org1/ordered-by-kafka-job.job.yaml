@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-fa6f72bb41
+  name: ordered-by-kafka-job-0452a8688f
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2facc6a91094d38fa1fc3a0baf021174a8f3481086f896fe62a319ebae1a1642"
+              value: "3bf150ce9f9c81929978ac561ef70440fe9e9bb3e1af9e6e3d5a083517dc7ed1"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-7e196405a5
+  name: apart-job-c04b9c77a4
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-0a8d819907
+  name: apart-job-864b7b0f46
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "63717a9a59f3b11c9d427a66d0abdb4628271c4b029fc42945cd9e21ed9e2593"
+              value: "e09cfce39b003c8d68f8ed85f53be4cfa1bfffa63192a1537e72c4871a1edda6"
           resources:
             requests:
               cpu: 50m

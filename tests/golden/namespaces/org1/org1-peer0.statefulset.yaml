@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7c9f2eb84da1e485c92c
+    checksum/manifest: sha256-29a4a0eb573a136bacbe
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -79,6 +79,11 @@ spec:
           restartPolicy: Always
           image: docker.io/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              masked peer/_couchdb-start.sh
           env:
             - name: COUCHDB_USER
               valueFrom:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8e5750941bcdd739e670
+    checksum/manifest: sha256-24eb8471d206803b8edf
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -79,6 +79,11 @@ spec:
           restartPolicy: Always
           image: docker.io/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              masked peer/_couchdb-start.sh
           env:
             - name: COUCHDB_USER
               valueFrom:

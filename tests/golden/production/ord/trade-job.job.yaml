@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-6b15152789
+  name: trade-job-fa88111e91
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e58a0a1d2acf36d52a5f
+    checksum/manifest: sha256-c4dbc0a11ae9191e16f9
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -93,6 +93,11 @@ spec:
           restartPolicy: Always
           image: registry.example.com/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              masked peer/_couchdb-start.sh
           env:
             - name: COUCHDB_USER
               valueFrom:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ba84f7f42184ea190cf5
+    checksum/manifest: sha256-71c96bf1cfb67b1e08df
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -93,6 +93,11 @@ spec:
           restartPolicy: Always
           image: registry.example.com/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              masked peer/_couchdb-start.sh
           env:
             - name: COUCHDB_USER
               valueFrom:

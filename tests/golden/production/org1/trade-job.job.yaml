@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-3fc14d2652
+  name: trade-job-b8547b9389
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5f20fe72353d2954f00d659c8d17eb65e0684cf628f2e816cf51aed55c0732e0"
+              value: "bf201124f3f3cf42177710aa0e8419b6010604a2c02b4de3ec5ea608fc8a2ae7"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ccc0853ae0a0b2aed777
+    checksum/manifest: sha256-c6ceae22b3765c7e3e05
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -93,6 +93,11 @@ spec:
           restartPolicy: Always
           image: registry.example.com/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              masked peer/_couchdb-start.sh
           env:
             - name: COUCHDB_USER
               valueFrom:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-2675a23d37
+  name: trade-job-e9928b0b26
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a69243322683e6e23ea3a5c2f7b02d6f06d74ccf2f8087b2c4cd6d70afa6b31c"
+              value: "95cf4e57d4d1c4d07ce0cb11e71bce2814663e5029943030f58368df3af9cf03"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d51f5da1260eaf0720aa
+    checksum/manifest: sha256-3223a443f72b21e72235
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -160,7 +160,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "da930e111a8f7e6d3389e37ba0aa286688e8342831b279942274885a9fbeb8e1"
+            - "30d2431cf588db1adb1bdb1513f6cc1a01a33fb1250ffda523ca594ace70f354"
             - /var/hyperledger/production/orderer
             - remove-old-logs
           env:
@@ -277,7 +277,7 @@ spec:
                   fieldPath: metadata.annotations['config/orderer.yaml']
         - name: fabkube-scripts
           configMap:
-            name: orderer-orderer-scripts-85b11bb90f
+            name: orderer-orderer-scripts-e837e5ab6f
         - name: msp
           secret:
             secretName: orderer-orderer0-msp

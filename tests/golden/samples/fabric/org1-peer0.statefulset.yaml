@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0dfbce1dba5e706cc13b
+    checksum/manifest: sha256-a2808e70c08796186e86
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -79,6 +79,15 @@ spec:
           restartPolicy: Always
           image: docker.io/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              if [ "$(ulimit -Sn)" -lt 65536 ]; then
+                ulimit -Sn 65536 || ulimit -Sn "$(ulimit -Hn)"
+              fi 2>/dev/null
+
+              exec /docker-entrypoint.sh couchdb
           env:
             - name: COUCHDB_USER
               valueFrom:
@@ -153,7 +162,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "7a512cb57b7df5908a59bdae0cafbcec62c73045d09a759ae41c7c5784f8ed0b"
+            - "fb3d8d4a87419e7f52a5b7ee0758937d5d4a18b3559cd79528cb1f54194b38b3"
             - /var/hyperledger/production
             - /var/hyperledger/production/rebuild
             - /var/hyperledger/production/unjoin
@@ -306,7 +315,7 @@ spec:
                 path: awaited
         - name: fabkube-scripts
           configMap:
-            name: org1-peer-scripts-f29bdaacb6
+            name: org1-peer-scripts-a726edc05a
         - name: msp
           secret:
             secretName: org1-peer0-msp

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-8de16e9e3f
+  name: sample-job-26a646ff5f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c5c04ea667f2ac8fb44b88ccfa743c3abb3a66e440dde63ee68927fefe8b4f75"
+              value: "f77630d76925c1d86652040943550264d3feeb285afadcf8074ca61aedc04a0b"
           resources:
             requests:
               cpu: 50m

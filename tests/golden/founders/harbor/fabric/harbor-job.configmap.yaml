@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-aa7b7e0f30
+  current: harbor-job-b8dcc8b26c

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-aa7b7e0f30
+  name: harbor-job-b8dcc8b26c
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "6798a4a1dba2010bc0c7b4839a18571375bcd068d8038f91f9bd1a2d7262f37b"
+              value: "a9fe6bbdf04b453765c996e33840636a9efe415c7fd665b0ec47a02bd6336e4f"
           resources:
             requests:
               cpu: 50m

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-e9c4e6d8a5
+  current: mill-job-9b6e3c3a06

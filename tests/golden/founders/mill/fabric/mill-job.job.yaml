@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-e9c4e6d8a5
+  name: mill-job-9b6e3c3a06
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5a172a25f0ca6bd4ac6bb2afada5d549d486eaa73efdea41222869b6296d06fd"
+              value: "e598f0bf9ac716e3500a1c8602ce106ae35c0fdfd6aadefa3d478fe87c2c969c"
           resources:
             requests:
               cpu: 50m

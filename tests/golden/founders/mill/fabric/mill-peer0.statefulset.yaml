@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5f0caa9cabe0937ad871
+    checksum/manifest: sha256-db66dffbf8524648d23a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -79,6 +79,11 @@ spec:
           restartPolicy: Always
           image: docker.io/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              masked peer/_couchdb-start.sh
           env:
             - name: COUCHDB_USER
               valueFrom:

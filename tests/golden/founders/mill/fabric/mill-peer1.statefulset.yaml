@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-bc9ff0472a9edbe7c911
+    checksum/manifest: sha256-bc4c32a7dd215093f819
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -79,6 +79,11 @@ spec:
           restartPolicy: Always
           image: docker.io/library/couchdb:3.4.2
           imagePullPolicy: IfNotPresent
+          args:
+            - sh
+            - -c
+            - |
+              masked peer/_couchdb-start.sh
           env:
             - name: COUCHDB_USER
               valueFrom:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-b127c2c3bb
+  name: quay-job-cc296d769a
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "ae85fffd62844a6b378086c4eb8a92daf00c11500660544f3bcecaebd8b94213"
+              value: "f7535f944fed3422086263df837bad45843363b763d091d5c792c19aaa9125e4"
           resources:
             requests:
               cpu: 50m

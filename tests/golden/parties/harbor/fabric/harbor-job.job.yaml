@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-a1f88aa56d
+  name: harbor-job-183919d433
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a08c79277c637db4553895ac989faee230d1f8812ef187270494f535bac6432f"
+              value: "3a948065a898ef24ca08f24f1b9944819d556ad3a0c046ebb2a8b1cdfa6c3821"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-33b8129aca
+  name: mill-job-daf385a9e9
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9b45fa9cd0f5ee3ab25b217a6e8f2d91bf48fb32c77f0bd3eff7314cb9243d8d"
+              value: "e46a05223dfd61d24c49978187dd4b738f78e52882b6835ead89d73cb472e84f"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: org2-peer-scripts-f29bdaacb6
+  name: org1-peer-scripts-a726edc05a
   namespace: fabric
   labels:
     app.kubernetes.io/component: peer
@@ -11,17 +11,21 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
-    org: org2
+    org: org1
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a6754c3c7ebc0b780337
+    checksum/manifest: sha256-ec210f690e34dc151f05
 data:
   start.sh: |
     ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
     catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait
+    if [ "$(ulimit -Sn)" -lt 65536 ]; then
+      ulimit -Sn 65536 || ulimit -Sn "$(ulimit -Hn)"
+    fi 2>/dev/null
+
 
     check_block_folder() {
       for block_file in "$2"/*/blockfile_[0-9]*; do

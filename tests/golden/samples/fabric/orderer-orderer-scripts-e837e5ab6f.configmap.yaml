@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: orderer-orderer-scripts-85b11bb90f
+  name: orderer-orderer-scripts-e837e5ab6f
   namespace: fabric
   labels:
     app.kubernetes.io/component: orderer
@@ -17,10 +17,14 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8706ac97152ed06bbcd9
+    checksum/manifest: sha256-c7ad9496bca573122d22
 data:
   start.sh: |
     data=$1
+    if [ "$(ulimit -Sn)" -lt 65536 ]; then
+      ulimit -Sn 65536 || ulimit -Sn "$(ulimit -Hn)"
+    fi 2>/dev/null
+
 
     check_block_folder() {
       for block_file in "$2"/*/blockfile_[0-9]*; do
