@@ -98,3 +98,17 @@ fn genesis_block_is_only_in_orderer_namespaces() {
     assert_contains!(secret, "namespace: ord\n");
     assert_contains!(secret, "sha256:");
 }
+
+#[test]
+fn each_release_gets_the_pause_between_attempts_in_the_form_that_it_reads() {
+    let project = Project::other_sample_with_stores("solo");
+    for (version, pause) in [
+        ("1.4.6", "10000000000"),
+        ("1.4.7", "10s"),
+        ("2.0", "10000000000"),
+        ("2.1", "10s"),
+    ] {
+        let config = project.stdout(&format!("render -s ConfigMap/* --fabric-version {version}"));
+        assert_contains!(config, &format!("reConnectBackoffThreshold: {pause}\n"));
+    }
+}

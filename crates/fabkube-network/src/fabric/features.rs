@@ -45,6 +45,9 @@ pub struct Features {
     /// Every peer fetches blocks from orderers itself; earlier, an elected peer of each org passed
     /// them on (`core.yaml`, 2.2.0).
     pub every_peer_pulls_blocks: bool,
+    /// Peers read `reConnectBackoffThreshold` as a number of nanoseconds, and ignore a duration
+    /// such as `10s` (before 1.4.7, and in 2.0; `core/deliverservice`).
+    pub reads_backoff_as_nanoseconds: bool,
     /// Peers limit the requests to each service, and can distribute implicit collections (2.1; in
     /// 2.0 only `qscc` has a limit).
     pub has_concurrency_limits: bool,
@@ -92,6 +95,8 @@ impl FabricVersion {
             can_list_instantiated_chaincodes: before(3, 0),
             has_ccaas_builder: self >= FabricVersion::new(2, 4, 1),
             every_peer_pulls_blocks: since(2, 2),
+            reads_backoff_as_nanoseconds: self < FabricVersion::new(1, 4, 7)
+                || (since(2, 0) && before(2, 1)),
             has_concurrency_limits: since(2, 1),
             can_query_approved: since(2, 2),
             has_snapshots: since(2, 3),

@@ -108,8 +108,8 @@ impl Status {
 }
 
 /// The lines since a peer's last connection to an orderer; none if it no longer tries to connect.
-/// Fabric logs a success only at some levels, and its pause between attempts grows to an hour, so
-/// an outage ends when the next attempt is overdue.
+/// Fabric logs a success only at some levels, and `peer.config` can allow long pauses between
+/// attempts, so an outage ends when the next attempt is overdue.
 fn ongoing_orderer_outage(lines: &[String], now: OffsetDateTime) -> &[String] {
     let outage = lines
         .rsplit(|line| ORDERER_SUCCESSES.iter().any(|text| line.contains(text)))

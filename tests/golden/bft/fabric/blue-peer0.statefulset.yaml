@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-19af467de69f237c6ac1
+    checksum/manifest: sha256-b658530e24d6fae93a46
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: compass
         org: blue
       annotations:
-        checksum/config: "aa79fa9ab7bb2bcc05cb24db0af713b3e5e68768637c520aa72fc8f33be2257b"
+        checksum/config: "0c156628262d5feb744354026a5cf35f976e781e03fac4ad5329b1a2ca969e27"
         checksum/material: "3c9db9f5114d4d8e5cf9c6049502c36e200ba03f4e15cf80e34026ed13c2d67a"
     spec:
       serviceAccountName: blue-peer0

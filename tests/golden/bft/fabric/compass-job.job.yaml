@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-75bdd7e8f2
+  name: compass-job-46ce27a3d0
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f7b622c835cf3c6f3694e8f58b6b207e51f266fddfa8785d9d56d27c09c6a36f"
+              value: "e8dbe6c36c90f5d60779d769f4091b3ed66b922beec6c63a8b72df72eb838d41"
           resources:
             requests:
               cpu: 50m

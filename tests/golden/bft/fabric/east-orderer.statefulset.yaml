@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1fcd0043fea106f2af3e
+    checksum/manifest: sha256-1f3e329fb39634881076
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -59,7 +59,7 @@ spec:
             Backoff:
               BaseDelay: 1s
               Multiplier: 1.6
-              MaxDelay: 2m
+              MaxDelay: 10s
             Throttling:
               Rate: 0
               InactivityTimeout: 5s

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-30ddab8a87d1c38194c3
+    checksum/manifest: sha256-2d236eb49d8e1a1bda95
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: compass
         org: red
       annotations:
-        checksum/config: "aa79fa9ab7bb2bcc05cb24db0af713b3e5e68768637c520aa72fc8f33be2257b"
+        checksum/config: "0c156628262d5feb744354026a5cf35f976e781e03fac4ad5329b1a2ca969e27"
         checksum/material: "713e2a792d34212a0fb0c02808a61a043a7dfff57018d447d7a9ff6185be168f"
     spec:
       serviceAccountName: red-peer0

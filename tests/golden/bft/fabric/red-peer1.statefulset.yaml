@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-492a68d0c66c57a297d8
+    checksum/manifest: sha256-2188459e2621a853b20c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: compass
         org: red
       annotations:
-        checksum/config: "aa79fa9ab7bb2bcc05cb24db0af713b3e5e68768637c520aa72fc8f33be2257b"
+        checksum/config: "0c156628262d5feb744354026a5cf35f976e781e03fac4ad5329b1a2ca969e27"
         checksum/material: "3b5188ce7f7120f35d0caaa493132daac709aab00b2839e5b4d47e86b5af172e"
     spec:
       serviceAccountName: red-peer1

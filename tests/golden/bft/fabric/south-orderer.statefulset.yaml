@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-63f89a7f598f081754a2
+    checksum/manifest: sha256-d8986505a9e3db22258d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -59,7 +59,7 @@ spec:
             Backoff:
               BaseDelay: 1s
               Multiplier: 1.6
-              MaxDelay: 2m
+              MaxDelay: 10s
             Throttling:
               Rate: 0
               InactivityTimeout: 5s

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f71cbeb3781099a02cfe
+    checksum/manifest: sha256-fe9b9134c9f929df20dd
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -59,7 +59,7 @@ spec:
             Backoff:
               BaseDelay: 1s
               Multiplier: 1.6
-              MaxDelay: 2m
+              MaxDelay: 10s
             Throttling:
               Rate: 0
               InactivityTimeout: 5s

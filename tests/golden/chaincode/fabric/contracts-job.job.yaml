@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-1751ddd1e7
+  name: contracts-job-dad57daefb
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "429eae2e443ff0a6ce506e524a0d8ff9bb3fb19849a3c33e8a42cb3262d2ebb4"
+              value: "49b6931905a568af181f734b4f198f4f331e207e9899247617985ca5ae22ac7f"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-506ef48d2fa808d83acd
+    checksum/manifest: sha256-835e3c8027878beea623
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: contracts
         org: org1
       annotations:
-        checksum/config: "8c0bdd4422db766ef98e442ced3cc1f319e2dea6f7d90b379d861ee407825992"
+        checksum/config: "45a6adb16da60628144f84f08e4738f44285ddbfc8054586621ef53e1158bf47"
         checksum/material: "a8cd5aed956c684f353f682b5064d9c464a11ed63899183ec8bb070081f94434"
     spec:
       serviceAccountName: org1-peer0

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2e56621e25197fe81e7f
+    checksum/manifest: sha256-5d84afd412a573262ff1
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: contracts
         org: org1
       annotations:
-        checksum/config: "8c0bdd4422db766ef98e442ced3cc1f319e2dea6f7d90b379d861ee407825992"
+        checksum/config: "45a6adb16da60628144f84f08e4738f44285ddbfc8054586621ef53e1158bf47"
         checksum/material: "4c7b3f512f16056cd6d8f57864e58b2f3768a05c24e77a07708be08f3c270560"
     spec:
       serviceAccountName: org1-peer1

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4b6da12aa08d722cf7ab
+    checksum/manifest: sha256-5ed4bfdcf004172fedc3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org1
       annotations:
-        checksum/config: "be6352c990fb9d9a8ba3e4a2180ea04320ed49f973ef7f54d750ac356d50ce46"
+        checksum/config: "00ce7ce8cdac94506a55d83ec08e097bb65fb174d2bbc371371c5255ca00b432"
         checksum/material: "0268a62235c9abe79067f7de26433c302be4a49223009a0572d062d8e357bff0"
     spec:
       serviceAccountName: org1-peer0

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-dd224910d01c8aaaada7
+    checksum/manifest: sha256-aa3ec32676793f7a47ee
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org2
       annotations:
-        checksum/config: "be6352c990fb9d9a8ba3e4a2180ea04320ed49f973ef7f54d750ac356d50ce46"
+        checksum/config: "00ce7ce8cdac94506a55d83ec08e097bb65fb174d2bbc371371c5255ca00b432"
         checksum/material: "5477d021f3997b465e8380c52cb8364601325bb3c38c4ab0bf3330af8a2cfe43"
     spec:
       serviceAccountName: org2-peer0

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6c2bd3bd7020942359d8
+    checksum/manifest: sha256-ae462d4136f797faea13
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: workshop
         org: org3
       annotations:
-        checksum/config: "be6352c990fb9d9a8ba3e4a2180ea04320ed49f973ef7f54d750ac356d50ce46"
+        checksum/config: "00ce7ce8cdac94506a55d83ec08e097bb65fb174d2bbc371371c5255ca00b432"
         checksum/material: "cfdf4a93a5f368c504da6b9697c1fa9c695604c9b47b30d0c70b7a6844882091"
     spec:
       serviceAccountName: org3-peer0

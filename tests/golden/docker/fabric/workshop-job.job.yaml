@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-c02536c5ab
+  name: workshop-job-526aa94bdf
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "4cddd01bd26227479feb652fd6d73078b1f857e811e44ce15b7b04cabb7ce1cb"
+              value: "c4f55f82d2cb64a41ce778285ea60db0a670b8f06ba7a7884cda67bf44336d22"
           resources:
             requests:
               cpu: 50m

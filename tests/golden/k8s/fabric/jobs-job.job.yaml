@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-73703affe6
+  name: jobs-job-b2dbace6f4
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "db57aa175cf89b1f884b7d79db51ccfdbe044b5ea84dff6d3aba62de14a88a88"
+              value: "523a93c6554ebce4804b91e8e3985faef38ba6860bf5d3fd1a5d5fb365c4ef03"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f0ed9dddff6f6b9dd401
+    checksum/manifest: sha256-84daa2a70953142b50a8
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: jobs
         org: org1
       annotations:
-        checksum/config: "ea24348be3390fca6dd6c9735830e8f39c07675d2afee71685c143298901cf62"
+        checksum/config: "f98b78d74970eff974498ba03a990511d35b9ddac5d1d1738ca08d462e059d8f"
         checksum/material: "80be6a2f5b20253c98a51dbb1d2b28859f1f95048494248b5e94284bb7b90a69"
     spec:
       serviceAccountName: org1-peer0

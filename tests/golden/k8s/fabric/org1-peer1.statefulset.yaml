@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3b0afff9713fdc9dbe2f
+    checksum/manifest: sha256-32d272a37d54b19ed137
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: jobs
         org: org1
       annotations:
-        checksum/config: "ea24348be3390fca6dd6c9735830e8f39c07675d2afee71685c143298901cf62"
+        checksum/config: "f98b78d74970eff974498ba03a990511d35b9ddac5d1d1738ca08d462e059d8f"
         checksum/material: "d7f3859dd79cbeae5e293fa196831649fb6b5d9c5bb048034e05520124cd8b47"
     spec:
       serviceAccountName: org1-peer1

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-164294ea1e
+  name: ordered-by-kafka-job-04332ac548
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "dcfcc7f94c42c35e95d03fc27ddd8898f8db394911a1430f49dcce313565cc09"
+              value: "3ed90450a49ba9dc65adeebaef611cd3695d894114d2b2f1475a6ca8bb5a5581"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c228c99dc0b1109791b0
+    checksum/manifest: sha256-7c0e2a0a3843e603ea1e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -84,8 +84,8 @@ spec:
             Retry:
               ShortInterval: 5s
               ShortTotal: 10m
-              LongInterval: 5m
-              LongTotal: 12h
+              LongInterval: 10s
+              LongTotal: 25h
               NetworkTimeouts:
                 DialTimeout: 10s
                 ReadTimeout: 10s

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-0452a8688f
+  name: ordered-by-kafka-job-46ec443ad2
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3bf150ce9f9c81929978ac561ef70440fe9e9bb3e1af9e6e3d5a083517dc7ed1"
+              value: "20d16dd98d2746298c612717b11cb54662896fce3b2508e4093d93522c93561e"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-191862396fe5e3ea87dd
+    checksum/manifest: sha256-1c8656d9c18d2f4e6c39
 data:
   20-local.ini: |
     [chttpd]
@@ -70,7 +70,7 @@ data:
         aliveTimeInterval: 5s
         aliveExpirationTimeout: 25s
         reconnectInterval: 5s
-        maxConnectionAttempts: 120
+        maxConnectionAttempts: 18000
         msgExpirationFactor: 20
         election:
           startupGracePeriod: 15s
@@ -83,7 +83,7 @@ data:
           pushAckTimeout: 3s
           btlPullMargin: 10
           reconcileBatchSize: 10
-          reconcileSleepInterval: 1m
+          reconcileSleepInterval: 30s
           reconciliationEnabled: true
           skipPullingInvalidTransactionsDuringCommit: false
         state:
@@ -113,9 +113,9 @@ data:
       client:
         connTimeout: 3s
       deliveryclient:
-        reconnectTotalTimeThreshold: 3600s
+        reconnectTotalTimeThreshold: 25h
         connTimeout: 3s
-        reConnectBackoffThreshold: 3600s
+        reConnectBackoffThreshold: 10s
         addressOverrides: []
       localMspType: bccsp
       profile:

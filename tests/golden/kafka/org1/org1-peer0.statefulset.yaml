@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-09cbbf0a24df48dea79a
+    checksum/manifest: sha256-b734bb374570bc5ac4c3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: ordered-by-kafka
         org: org1
       annotations:
-        checksum/config: "d5ac47a4960d53b99dbf34087f8a9185caff21ddbcb232b5fc7046bb81574c53"
+        checksum/config: "a31246a6e8fd013f4559b8c6199027fe014f63d0e42a08f618b70470e4f934d6"
         checksum/material: "40eb98127f87eb442ff768a44884623510f3346b90d8898b0eb1648372174eb9"
     spec:
       serviceAccountName: org1-peer0

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4b63cae16ff4c4c17b37
+    checksum/manifest: sha256-44a5166a0f231b753ceb
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: ordered-by-kafka
         org: org1
       annotations:
-        checksum/config: "d5ac47a4960d53b99dbf34087f8a9185caff21ddbcb232b5fc7046bb81574c53"
+        checksum/config: "a31246a6e8fd013f4559b8c6199027fe014f63d0e42a08f618b70470e4f934d6"
         checksum/material: "00cf4cf814fe7967081c764db1964ca9b19b620766715d0cff30e80a360a45da"
     spec:
       serviceAccountName: org1-peer1

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-c04b9c77a4
+  name: apart-job-8b64f3070e
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

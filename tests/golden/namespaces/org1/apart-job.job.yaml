@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-864b7b0f46
+  name: apart-job-e85f87a301
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e09cfce39b003c8d68f8ed85f53be4cfa1bfffa63192a1537e72c4871a1edda6"
+              value: "74bc57bafcf5ca62e05fe82e5329c1984bd8a8dc75c58b644afe51f116ab9b69"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-29a4a0eb573a136bacbe
+    checksum/manifest: sha256-af1e6564dca7b4c06038
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: apart
         org: org1
       annotations:
-        checksum/config: "8c0bdd4422db766ef98e442ced3cc1f319e2dea6f7d90b379d861ee407825992"
+        checksum/config: "45a6adb16da60628144f84f08e4738f44285ddbfc8054586621ef53e1158bf47"
         checksum/material: "362f1b2fd99d300477acbfb82e718fd337d0434ba3abc6080212992c8542e8a0"
     spec:
       serviceAccountName: org1-peer0

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-fa88111e91
+  name: trade-job-367140696d
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

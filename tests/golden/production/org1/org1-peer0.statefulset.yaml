@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c4dbc0a11ae9191e16f9
+    checksum/manifest: sha256-33223fb5bd0d947a083a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         example.com/team: blockchain
         org: org1
       annotations:
-        checksum/config: "0db3026f1d7951a4019f1f260067c5e42722ab93c3d0e07d7a69006dc836385e"
+        checksum/config: "44cd4ca53f33e874c98355c047803f4af03907d812153450a50560aaeb2b3688"
         checksum/material: "9cac42721a3ddc376ea4c049aeeba0f095e4feb36528074aa71edf49b30907a8"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-71c96bf1cfb67b1e08df
+    checksum/manifest: sha256-508616fb7d0aca35957e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         example.com/team: blockchain
         org: org1
       annotations:
-        checksum/config: "0db3026f1d7951a4019f1f260067c5e42722ab93c3d0e07d7a69006dc836385e"
+        checksum/config: "44cd4ca53f33e874c98355c047803f4af03907d812153450a50560aaeb2b3688"
         checksum/material: "1a69c05456d9b7343ffe3f7d1a757ebab4fbc27c246f937d0e4739cb271edb20"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

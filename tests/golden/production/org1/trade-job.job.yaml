@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-b8547b9389
+  name: trade-job-268472975a
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "bf201124f3f3cf42177710aa0e8419b6010604a2c02b4de3ec5ea608fc8a2ae7"
+              value: "c393bad9ef3ea70322b88c3f0099c481805a67261193c10e0b7311925cbab48c"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-42068ef16a13585c0b2f
+    checksum/manifest: sha256-f2c84c2ed0cef2681d6d
 data:
   20-local.ini: |
     [chttpd]
@@ -75,7 +75,7 @@ data:
         aliveTimeInterval: 5s
         aliveExpirationTimeout: 25s
         reconnectInterval: 5s
-        maxConnectionAttempts: 120
+        maxConnectionAttempts: 18000
         msgExpirationFactor: 20
         election:
           startupGracePeriod: 15s
@@ -88,7 +88,7 @@ data:
           pushAckTimeout: 3s
           btlPullMargin: 10
           reconcileBatchSize: 10
-          reconcileSleepInterval: 1m
+          reconcileSleepInterval: 30s
           reconciliationEnabled: true
           skipPullingInvalidTransactionsDuringCommit: false
           implicitCollectionDisseminationPolicy:
@@ -122,9 +122,9 @@ data:
         connTimeout: 3s
       deliveryclient:
         blockGossipEnabled: false
-        reconnectTotalTimeThreshold: 3600s
+        reconnectTotalTimeThreshold: 25h
         connTimeout: 3s
-        reConnectBackoffThreshold: 3600s
+        reConnectBackoffThreshold: 10s
         addressOverrides: []
       localMspType: bccsp
       profile:
@@ -196,7 +196,6 @@ data:
       pvtdataStore:
         collElgProcMaxDbBatchSize: 5000
         collElgProcDbBatchesInterval: 1000
-        deprioritizedDataReconcilerInterval: 60m
         purgeInterval: 100
         purgedKeyAuditLogging: true
     operations:

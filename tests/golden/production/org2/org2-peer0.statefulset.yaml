@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d4dc5b8305362c86b43e
+    checksum/manifest: sha256-8efc483ca93e50224efe
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         example.com/team: blockchain
         org: org2
       annotations:
-        checksum/config: "0db3026f1d7951a4019f1f260067c5e42722ab93c3d0e07d7a69006dc836385e"
+        checksum/config: "44cd4ca53f33e874c98355c047803f4af03907d812153450a50560aaeb2b3688"
         checksum/material: "cef0a96c9fd2f69fc4b479970c7eaed83ba53396d5106fe2f46c606c28cde491"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c6ceae22b3765c7e3e05
+    checksum/manifest: sha256-a0f3dc128a4a214915c1
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         example.com/team: blockchain
         org: org2
       annotations:
-        checksum/config: "0db3026f1d7951a4019f1f260067c5e42722ab93c3d0e07d7a69006dc836385e"
+        checksum/config: "44cd4ca53f33e874c98355c047803f4af03907d812153450a50560aaeb2b3688"
         checksum/material: "7e67abfee97953e04a46511588e5b4ec8958397b0b6e90bfd6027a75449a4bac"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-e9928b0b26
+  name: trade-job-a5ed0c713a
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "95cf4e57d4d1c4d07ce0cb11e71bce2814663e5029943030f58368df3af9cf03"
+              value: "d754aa840fc01864be3c879bfc558c045d6e59d1050edcb7a4f93f00603688a1"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-26a646ff5f
+  name: sample-job-04db5cea1f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f77630d76925c1d86652040943550264d3feeb285afadcf8074ca61aedc04a0b"
+              value: "534d791d0f43f653bb5f142247909c2186fab89c76a245d6597a066e5eac8574"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-bafb2700c4abad7a4801
+    checksum/manifest: sha256-80db8817d61d519ce7db
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: solo
         org: org1
       annotations:
-        checksum/config: "e9b3c2f42a48c9fc65b791e8f94ff70e32247ee6623e2a69da0b3ff8d73978ae"
+        checksum/config: "c453a1543539e406ac14621ad7d499fa2a91c603ebfecd61f27927776821e7d4"
         checksum/material: "9dfd0ac30638b653189543493a1a6c5fff02fa5fbf629954a410425d4e7a55f8"
     spec:
       serviceAccountName: org1-peer0

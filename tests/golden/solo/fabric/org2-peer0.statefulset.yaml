@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f225f5ac5500d598bb5d
+    checksum/manifest: sha256-62af86f3ae7d74b44d1c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: solo
         org: org2
       annotations:
-        checksum/config: "e9b3c2f42a48c9fc65b791e8f94ff70e32247ee6623e2a69da0b3ff8d73978ae"
+        checksum/config: "c453a1543539e406ac14621ad7d499fa2a91c603ebfecd61f27927776821e7d4"
         checksum/material: "b8e7363c1c0f34b1a79be60462eec7cfd68b732960ac603d335ca2fb18b8f703"
     spec:
       serviceAccountName: org2-peer0

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-7419055782
+  name: solo-job-4df647855d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "b66e3242c69be21c7abf3ac085fc932bb5074b39b094d6af17b92838b30f2e9a"
+              value: "ae1db89e5ff27053a574efe9e709559006e693af7057a80cfc018b7813fc3cf2"
           resources:
             requests:
               cpu: 50m

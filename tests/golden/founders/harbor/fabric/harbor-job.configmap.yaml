@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-b8dcc8b26c
+  current: harbor-job-d5bbf1ac20

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-b8dcc8b26c
+  name: harbor-job-d5bbf1ac20
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a9fe6bbdf04b453765c996e33840636a9efe415c7fd665b0ec47a02bd6336e4f"
+              value: "b9f80955ec0ee23cf828f95c5eed582487a1d7b891eb67227c5b4cdd0ed9d07c"
           resources:
             requests:
               cpu: 50m

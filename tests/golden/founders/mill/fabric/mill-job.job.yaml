@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-9b6e3c3a06
+  name: mill-job-529b194153
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e598f0bf9ac716e3500a1c8602ce106ae35c0fdfd6aadefa3d478fe87c2c969c"
+              value: "695f9d19db5d3a2a3fd5d0f11af716bd455c3dd68c8f4a79b2f68b5d8983d349"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-db66dffbf8524648d23a
+    checksum/manifest: sha256-49ab7721c1e211fae0e9
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: mill
         org: mill
       annotations:
-        checksum/config: "8c0bdd4422db766ef98e442ced3cc1f319e2dea6f7d90b379d861ee407825992"
+        checksum/config: "45a6adb16da60628144f84f08e4738f44285ddbfc8054586621ef53e1158bf47"
         checksum/material: "c2299519172bcaa040bf08101264d10a95572960816d6ebfce904c119523e9fb"
     spec:
       serviceAccountName: mill-peer0

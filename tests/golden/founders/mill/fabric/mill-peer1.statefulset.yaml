@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-bc4c32a7dd215093f819
+    checksum/manifest: sha256-36e7578441188f0e0b40
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -39,7 +39,7 @@ spec:
         app.kubernetes.io/part-of: mill
         org: mill
       annotations:
-        checksum/config: "8c0bdd4422db766ef98e442ced3cc1f319e2dea6f7d90b379d861ee407825992"
+        checksum/config: "45a6adb16da60628144f84f08e4738f44285ddbfc8054586621ef53e1158bf47"
         checksum/material: "c52cb6b70ad91d2b5b6fedf810922d19956436bbf7c5bce84c4b282e19832e2f"
     spec:
       serviceAccountName: mill-peer1

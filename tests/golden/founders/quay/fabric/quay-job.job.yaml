@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-cc296d769a
+  name: quay-job-5eeecfa49c
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f7535f944fed3422086263df837bad45843363b763d091d5c792c19aaa9125e4"
+              value: "3706150f82370a819c7bad2609310e92f69f1843fec2b285f1a53c4c2a323fca"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-183919d433
+  name: harbor-job-80a5723482
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3a948065a898ef24ca08f24f1b9944819d556ad3a0c046ebb2a8b1cdfa6c3821"
+              value: "837be20a95711179c3b9dc55fece4c693a126601bb15904240c5049cea4ff125"
           resources:
             requests:
               cpu: 50m

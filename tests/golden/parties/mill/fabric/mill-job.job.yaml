@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-daf385a9e9
+  name: mill-job-6ee62fa98e
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e46a05223dfd61d24c49978187dd4b738f78e52882b6835ead89d73cb472e84f"
+              value: "6b1d6802fbb0a9fe0698a7b164703218833b2fe1e34f5c5d544ed1f361e6bc69"
           resources:
             requests:
               cpu: 50m
