@@ -173,7 +173,7 @@ peer:
   # Kubernetes resources of the container.
   resources:
     # The CPU and memory that are reserved for the container.
-    requests: {cpu: 100m, memory: 256Mi}
+    requests: {cpu: 50m, memory: 256Mi}
     # The most CPU and memory that the container can use. Kubernetes kills it if it uses more memory.
     # limits: {memory: 2Gi}
   # The persistent volume.
@@ -262,7 +262,7 @@ orderer:
   # Additional settings for Fabric's orderer.yaml, with its keys: `{General: {Authentication: {TimeWindow: 10m}}}`.
   config: {}
   resources:
-    requests: {cpu: 100m, memory: 256Mi}
+    requests: {cpu: 50m, memory: 256Mi}
   storage:
     size: 10Gi
     className:

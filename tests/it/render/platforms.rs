@@ -1,6 +1,8 @@
 //! Pods on platforms with meshes, proxies, IPv6 and their own security rules.
 
+use crate::support::cluster::{Cluster, containers};
 use crate::support::{Project, read, root};
+use fabkube_network::parse_quantity;
 
 fn with_chaincode(name: &str) -> Project {
     let project = Project::sample_with_stores();
@@ -217,4 +219,27 @@ fn another_couchdb_image_starts_unchanged_unless_the_guides_patch_is_used() {
     let (_, section) = page.split_once("### Open files").unwrap();
     let patch = section.split("```").nth(1).unwrap();
     assert!(wraps_couchdb(&patch.replacen("yaml\n", own_image, 1)));
+}
+
+/// With two CPUs, kind's own pods leave 1,050m.
+#[test]
+fn the_sample_and_a_new_network_during_an_upgrade_request_at_most_900m() {
+    let new = Project::empty();
+    new.ok("init . --chaincode assets=assets:1.0");
+    for project in [Project::sample_with_stores(), new] {
+        let mut millicores = 0.0;
+        for object in Cluster::read(&project.stdout("render")).objects {
+            // During an upgrade, the old and the new server of a chaincode run.
+            let pods = if object["kind"] == "Deployment" {
+                2.0
+            } else {
+                1.0
+            };
+            for container in containers(&object) {
+                let cpu = container["resources"]["requests"]["cpu"].as_str().unwrap();
+                millicores += pods * 1000.0 * parse_quantity(cpu).unwrap();
+            }
+        }
+        assert!((500.0..=900.0).contains(&millicores), "{millicores}");
+    }
 }

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: compass
     fabkube/job: compass
 data:
-  current: compass-job-46ce27a3d0
+  current: compass-job-0063ae4bb6

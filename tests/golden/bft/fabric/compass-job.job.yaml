@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-46ce27a3d0
+  name: compass-job-0063ae4bb6
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e8dbe6c36c90f5d60779d769f4091b3ed66b922beec6c63a8b72df72eb838d41"
+              value: "f9ac3c214d6d9d2c55c1e353a752c60f7a61903c4448abea402396a6f77d58c8"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1f3e329fb39634881076
+    checksum/manifest: sha256-5f9c22b4fb6901bec05e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -254,7 +254,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

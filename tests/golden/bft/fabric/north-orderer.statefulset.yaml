@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-487fe0f7c0c9b33c589b
+    checksum/manifest: sha256-c1aaddcf0a2e20cf3bea
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -254,7 +254,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

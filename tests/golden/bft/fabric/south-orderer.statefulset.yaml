@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d8986505a9e3db22258d
+    checksum/manifest: sha256-c232a11ad7116668b8f3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -254,7 +254,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

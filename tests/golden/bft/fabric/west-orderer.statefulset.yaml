@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fe9b9134c9f929df20dd
+    checksum/manifest: sha256-3d2c96e1dc9747332a2b
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -254,7 +254,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

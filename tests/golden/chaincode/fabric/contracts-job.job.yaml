@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-dad57daefb
+  name: contracts-job-5cef22e1ce
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "49b6931905a568af181f734b4f198f4f331e207e9899247617985ca5ae22ac7f"
+              value: "0bc33c40bb402004c70cb39a1f7ebf377e81f5a6173454613ba0b5c081d4a8ca"
           resources:
             requests:
               cpu: 50m

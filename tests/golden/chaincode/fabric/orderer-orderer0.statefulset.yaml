@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b9d55e96b163c614d317
+    checksum/manifest: sha256-51f31e3e9701a5153a67
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -247,7 +247,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

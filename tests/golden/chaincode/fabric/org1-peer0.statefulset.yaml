@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-835e3c8027878beea623
+    checksum/manifest: sha256-9f598c9b56f4f4705469
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -272,7 +272,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e9f830fb16b81992c018
+    checksum/manifest: sha256-2908c0a7b1cdd8722f3c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -247,7 +247,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5ed4bfdcf004172fedc3
+    checksum/manifest: sha256-9018b52764b35c7c1087
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -237,7 +237,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-aa3ec32676793f7a47ee
+    checksum/manifest: sha256-7d499fd85b1bf7e983ed
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -194,7 +194,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ae462d4136f797faea13
+    checksum/manifest: sha256-2f59d4a5009bd78351b0
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -237,7 +237,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

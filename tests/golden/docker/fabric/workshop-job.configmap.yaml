@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: workshop
     fabkube/job: workshop
 data:
-  current: workshop-job-526aa94bdf
+  current: workshop-job-17dc5b3390

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-526aa94bdf
+  name: workshop-job-17dc5b3390
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c4f55f82d2cb64a41ce778285ea60db0a670b8f06ba7a7884cda67bf44336d22"
+              value: "7159799c417f9b89939ceb50313dd373c1a31a6bae2699b7278f0c2f2cd180ef"
           resources:
             requests:
               cpu: 50m

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: jobs
     fabkube/job: jobs
 data:
-  current: jobs-job-b2dbace6f4
+  current: jobs-job-ba61175b68

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-b2dbace6f4
+  name: jobs-job-ba61175b68
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "523a93c6554ebce4804b91e8e3985faef38ba6860bf5d3fd1a5d5fb365c4ef03"
+              value: "9655419d65aa6361c44942f0e2d22dcfdf06aa14ca8edb5f1012ac5d7fc4e777"
           resources:
             requests:
               cpu: 50m

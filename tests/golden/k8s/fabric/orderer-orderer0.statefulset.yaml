@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3a52c14ac38a392f1df4
+    checksum/manifest: sha256-f79465b4e7821aaf714e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -247,7 +247,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

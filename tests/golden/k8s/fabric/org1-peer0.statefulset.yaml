@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-84daa2a70953142b50a8
+    checksum/manifest: sha256-2a111a8f8223b501b052
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -302,7 +302,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-32d272a37d54b19ed137
+    checksum/manifest: sha256-e4ea8ebfa492589ab26a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -302,7 +302,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-04332ac548
+  name: ordered-by-kafka-job-c8fef070ac
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3ed90450a49ba9dc65adeebaef611cd3695d894114d2b2f1475a6ca8bb5a5581"
+              value: "34d7a19cdc5a7ba47624fe8651d8c18d43f2a6f19d492c621dda7c788ae01e85"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7c0e2a0a3843e603ea1e
+    checksum/manifest: sha256-6385f83d4a6051a464dd
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -256,7 +256,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

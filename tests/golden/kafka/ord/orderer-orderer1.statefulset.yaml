@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5d8e9012f84f63efbbff
+    checksum/manifest: sha256-4c363f7b27c0c7a6154a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -256,7 +256,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

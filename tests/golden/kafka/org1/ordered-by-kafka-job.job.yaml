@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-46ec443ad2
+  name: ordered-by-kafka-job-37c5f22407
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "20d16dd98d2746298c612717b11cb54662896fce3b2508e4093d93522c93561e"
+              value: "f18bdfb1e202cedfedbe2a8e2faa1d188ea79e9468e588cdf63e5daa8c954b58"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b734bb374570bc5ac4c3
+    checksum/manifest: sha256-3fa3665b58376fad32f2
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -311,7 +311,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

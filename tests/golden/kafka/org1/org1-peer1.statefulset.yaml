@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-44a5166a0f231b753ceb
+    checksum/manifest: sha256-c40d01a8b4cb27467a35
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -311,7 +311,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

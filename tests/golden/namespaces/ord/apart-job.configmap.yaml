@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: apart
     fabkube/job: apart
 data:
-  current: apart-job-8b64f3070e
+  current: apart-job-21612778a2

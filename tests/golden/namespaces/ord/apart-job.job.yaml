@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-8b64f3070e
+  name: apart-job-21612778a2
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c14ac6320caefa1be6e4558d9cf007457e734ce708c9ac10118ef63b9e1a91bb"
+              value: "cb336c92f694f1cc85819ba4b910d372989962b01514c9ecb8329e632e287ce7"
           resources:
             requests:
               cpu: 50m

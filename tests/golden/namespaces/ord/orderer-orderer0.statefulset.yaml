@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2c961fdc04551f6d7c82
+    checksum/manifest: sha256-381fbd26c5320b9dc3f6
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -249,7 +249,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a6e1fa776174f3a808e5
+    checksum/manifest: sha256-3f2efd74a5afeb39d85f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -249,7 +249,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-e85f87a301
+  name: apart-job-3a24f922c4
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "74bc57bafcf5ca62e05fe82e5329c1984bd8a8dc75c58b644afe51f116ab9b69"
+              value: "deb184e56b938cd5ea338ff51f808684a6da5feacc0d4a96a0af0a97108d1fe0"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-af1e6564dca7b4c06038
+    checksum/manifest: sha256-7d93696ac84ba373d3b9
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -272,7 +272,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3223a443f72b21e72235
+    checksum/manifest: sha256-c51a77124f6d1e8d2ec3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -249,7 +249,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c671b859e4fb45064cdb
+    checksum/manifest: sha256-db05e56e25db86397b0a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -249,7 +249,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

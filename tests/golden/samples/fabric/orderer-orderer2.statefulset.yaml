@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-40839ce5d2c2959028c7
+    checksum/manifest: sha256-c1af89c349ac05f4003f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -249,7 +249,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

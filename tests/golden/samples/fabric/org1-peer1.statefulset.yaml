@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ce48478c4989a2ff8afe
+    checksum/manifest: sha256-9689630971f81979c962
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -284,7 +284,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

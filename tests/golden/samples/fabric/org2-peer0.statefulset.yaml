@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fff8ac968a240d49915d
+    checksum/manifest: sha256-da75316dc1eb973e75d2
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -284,7 +284,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-16846eeaf3700033dce3
+    checksum/manifest: sha256-f3abf13f8a145e114a39
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -284,7 +284,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

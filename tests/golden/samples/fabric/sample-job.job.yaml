@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-04db5cea1f
+  name: sample-job-33d5e00882
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "534d791d0f43f653bb5f142247909c2186fab89c76a245d6597a066e5eac8574"
+              value: "abd8a1f0a791249bfe79926b72692cd7b0f63f58ec47f289a48b7d2991dd646f"
           resources:
             requests:
               cpu: 50m

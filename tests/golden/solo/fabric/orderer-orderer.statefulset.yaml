@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9eaee737e578a51e8331
+    checksum/manifest: sha256-e4efe17cb4b013b50a3f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -221,7 +221,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

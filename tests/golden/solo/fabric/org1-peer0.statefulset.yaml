@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-80db8817d61d519ce7db
+    checksum/manifest: sha256-76f6f21bff2a67c348d3
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -230,7 +230,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-62af86f3ae7d74b44d1c
+    checksum/manifest: sha256-f6dfdc00f6e21f6843fd
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -230,7 +230,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-4df647855d
+  name: solo-job-ad288dcb4b
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "ae1db89e5ff27053a574efe9e709559006e693af7057a80cfc018b7813fc3cf2"
+              value: "e686ee81b0a600e393158e85d777f7a830a6b09d89ecfaffdb85b71c7b11cebc"
           resources:
             requests:
               cpu: 50m

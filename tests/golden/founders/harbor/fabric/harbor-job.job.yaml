@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-d5bbf1ac20
+  name: harbor-job-a42688bd5d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "b9f80955ec0ee23cf828f95c5eed582487a1d7b891eb67227c5b4cdd0ed9d07c"
+              value: "002eb2645f5b70ba5f71de8de7a6eb5436433b9d064b0f2891afdd8737bebfb4"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-96ce47122cccda74d7c8
+    checksum/manifest: sha256-571fa9c3143206d422de
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -272,7 +272,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

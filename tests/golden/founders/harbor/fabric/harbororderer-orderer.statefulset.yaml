@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7e7843d21e789df0416e
+    checksum/manifest: sha256-20514d0f08384d04e5b6
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -247,7 +247,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

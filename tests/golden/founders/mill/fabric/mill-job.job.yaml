@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-529b194153
+  name: mill-job-505dc42fd7
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "695f9d19db5d3a2a3fd5d0f11af716bd455c3dd68c8f4a79b2f68b5d8983d349"
+              value: "3112752d000cc26a8afbd84c9197d5c5847a40f3b8a8bc2ccb745acbf46cdd77"
           resources:
             requests:
               cpu: 50m

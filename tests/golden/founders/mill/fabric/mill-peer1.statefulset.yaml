@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-36e7578441188f0e0b40
+    checksum/manifest: sha256-a29e05c4dbdd70e6b073
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -272,7 +272,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

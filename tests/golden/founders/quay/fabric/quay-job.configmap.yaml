@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: quay
     fabkube/job: quay
 data:
-  current: quay-job-5eeecfa49c
+  current: quay-job-71dfd840d0

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-5eeecfa49c
+  name: quay-job-71dfd840d0
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3706150f82370a819c7bad2609310e92f69f1843fec2b285f1a53c4c2a323fca"
+              value: "893132a5d264f2d5462ad1f025bee028d04b3a39be25aaf9c5006f5d375f6fb1"
           resources:
             requests:
               cpu: 50m

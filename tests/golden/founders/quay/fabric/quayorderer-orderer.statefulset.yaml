@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d1ebef4263a0e38f705e
+    checksum/manifest: sha256-991aa0d0748f3a6939f2
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -247,7 +247,7 @@ spec:
             failureThreshold: 6
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-80a5723482
+  name: harbor-job-bbdae88808
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "837be20a95711179c3b9dc55fece4c693a126601bb15904240c5049cea4ff125"
+              value: "8dcbe3b8ab3a4c218c171a3d05b6a888a72e8442f04f83436068e6ce48d79355"
           resources:
             requests:
               cpu: 50m

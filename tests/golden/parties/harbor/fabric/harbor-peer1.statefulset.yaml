@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-24f1bd9c98ac04c91831
+    checksum/manifest: sha256-16a4cca92ca9eefd04bb
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -272,7 +272,7 @@ spec:
                   - "10"
           resources:
             requests:
-              cpu: 100m
+              cpu: 50m
               memory: 256Mi
           volumeMounts:
             - name: data

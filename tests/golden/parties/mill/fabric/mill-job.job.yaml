@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-6ee62fa98e
+  name: mill-job-8bc4d17d40
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "6b1d6802fbb0a9fe0698a7b164703218833b2fe1e34f5c5d544ed1f361e6bc69"
+              value: "7bdd2f174920bac1e47868bac10300490e5903a7a338ccf1b712f9ba0395fd6b"
           resources:
             requests:
               cpu: 50m
