@@ -3,11 +3,16 @@
 use crate::archive::Archive;
 use crate::source;
 use fabkube_crypto::TlsChains;
-use fabkube_diagnostics::{Problems, Stop};
+use fabkube_diagnostics::{Code, Problems, Stop};
 use fabkube_network::{Chaincode, Install, Language, Lifecycle, PackageContent, ServerTls};
 use fabkube_project::sources::SourceFolder;
 use serde_json::json;
 use sha2::{Digest, Sha256};
+
+const MEBIBYTE: usize = 1024 * 1024;
+/// The largest message that Fabric's programs send and accept (`DefaultMaxRecvMsgSize` in fabric
+/// `internal/pkg/comm/config.go`).
+const MAX_PACKAGE_MEBIBYTES: usize = 100;
 
 /// A chaincode package, as one org installs it on its peers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -111,6 +116,18 @@ fn pack_sources(
             wrap_with_metadata(code_archive, label, language.as_str(), &source.import_path)?
         }
     };
+    if package.bytes.len() > MAX_PACKAGE_MEBIBYTES * MEBIBYTE {
+        let message = format!(
+            "the package of `{}` is too large: it has {} MiB, but peers accept at most \
+             {MAX_PACKAGE_MEBIBYTES} MiB",
+            chaincode.name,
+            package.bytes.len().div_ceil(MEBIBYTE)
+        );
+        let help = "remove large files from the chaincode's folder, or run it from an image with \
+                    `chaincode: {runtime: ccaas}` in values.yaml";
+        problems.report_at(Code::UnbuildableSources, &chaincode.place, message, help);
+        return Ok(None);
+    }
     Ok(Some(package))
 }
 

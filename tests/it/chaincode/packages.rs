@@ -309,3 +309,16 @@ fn shared_docker_daemon_persists_its_images() {
     assert_contains!(claim, "storageClassName: fast");
     assert!(of("Deployment/org1-docker").contains("claimName: org1-docker"));
 }
+
+#[test]
+fn a_package_that_no_peer_accepts_is_reported_and_left_out() {
+    let chaincode =
+        "  - {name: large, version: '1', path: large, language: java, channels: [mychannel]}\n";
+    let project = with(chaincode, "chaincode: {runtime: dind}");
+    project.write("large/pom.xml", "<project/>");
+    let library = std::fs::File::create(project.join("large/library.jar")).unwrap();
+    library.set_len(100 * 1024 * 1024).unwrap();
+    let render = project.ok("render -f own.yaml");
+    assert_contains!(render.stderr, "it has 101 MiB");
+    assert_contains!(render.stdout, r#""lacks_package":true"#);
+}
