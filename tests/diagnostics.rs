@@ -31,6 +31,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::DisputedOrderer, "needs the blocks of two channels"),
     (Code::SameOrdererAddress, "needs an imported block"),
     (Code::ForeignRights, "needs a running channel"),
+    (Code::DeletedClaim, "needs a running pod"),
     (Code::ForeignRightsInBlock, "needs an imported block"),
     (Code::UnusedImport, "needs the certificates of a partner"),
     (Code::CanEnrollAgain, "needs a certificate from another CA"),

@@ -163,7 +163,21 @@ restart_node() {
   next=$(next_node)
   [[ $next == "$1" ]] || return 0
   read -r _ _ name uid <<<"$next"
-  say "restarting $name, which has old settings or certificates"
-  delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+  delete_pod "$name" "$uid" "has old settings or certificates"
   forget_lists
+}
+
+# Deletes a node's pod, or stops if a claim of that pod is being deleted: the claim and its data last only
+# as long as the pod. Usage: delete_pod NODE POD_UID REASON
+delete_pod() {
+  local deleted
+  deleted=$({
+    api GET "/api/v1/namespaces/$NAMESPACE/pods?fieldSelector=metadata.name%3D$1-0"
+    api GET "/api/v1/namespaces/$NAMESPACE/persistentvolumeclaims"
+  } | jq -nr '[input.items[].spec.volumes[]?.persistentVolumeClaim.claimName] as $mounted
+    | [input.items[].metadata | select(.deletionTimestamp).name | select(IN($mounted[]))] | join(", ")')
+  [[ -z $deleted ]] || stop "$1 was not restarted, because it would lose the data of $deleted, which somebody has \
+deleted (FK1130): follow \`fabkube explain deleted claim\`"
+  say "restarting $1, which $3"
+  delete "/api/v1/namespaces/$NAMESPACE/pods/$1-0" "\"uid\": \"$2\""
 }

@@ -177,8 +177,7 @@ restart_foreign_nodes() {
     # Volumes from an earlier fabkube have no marks, but their records equal the files.
     has_own_volume || grep --quiet --invert-match --line-regexp null /dev/null "$work"/*.record ||
       stop_for_other_network "$name runs with the keys"
-    say "restarting $name, which runs with the keys of another network"
-    exclusively delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+    exclusively delete_pod "$name" "$uid" "runs with the keys of another network"
     forget_lists
   done <"$work/running"
 }

@@ -53,6 +53,9 @@ async fn repair_until_healthy(
         target.live.check_no_unfinished_restore().await?;
         let observed = target.live.observe_for_plan(&target.apply_inputs).await?;
         let mut plan = fabkube_reconcile::plan(&target.input, &observed);
+        let stateful_sets = input.scope().stateful_sets();
+        let deleted_claims = observed.deleted_claims(stateful_sets.map(|workload| &workload.key));
+        plan.refusals.extend(deleted_claims.to_problem());
         // Ledgers with different genesis blocks refuse every plan, but a cure can end that.
         let may_cure_refusals = !plan.damage.is_empty()
             && plan

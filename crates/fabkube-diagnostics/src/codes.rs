@@ -414,6 +414,7 @@ codes! {
     FK1127 Warning WrongDiscoveryPort
     FK1128 Warning IgnoredSourcesIncluded
     FK1129 Note AuditorAnchorPeers
+    FK1130 Error DeletedClaim
 }
 
 impl fmt::Display for Code {

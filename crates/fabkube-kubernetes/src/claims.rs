@@ -123,6 +123,7 @@ impl Cluster {
                     .get(MARK_ANNOTATION)
                     .and_then(|text| serde_json::from_str(text).ok()),
                 resize_error: None,
+                is_being_deleted: metadata.deletion_timestamp.is_some(),
             };
 
             let larger_desired_size = desired_sizes

@@ -424,6 +424,7 @@ fn to_observed_pod(
             .map(|container| container.restart_count)
             .fold(0, u32::saturating_add),
         is_outdated: update_revision.is_some_and(|revision| pod_revision != Some(revision)),
+        claims: pod.claim_names().map(str::to_owned).collect(),
         details: status_message(status).into_iter().collect(),
     }
 }

@@ -52,6 +52,8 @@ pub enum Harm {
     KeepsStaleState,
     /// Deletes the StatefulSet of a node, but keeps its volumes.
     RemovesNode,
+    /// Deletes the StatefulSet of a node, and so ends the pod that keeps these deleted volume claims.
+    LosesDeletedClaims { claims: Vec<String> },
     /// Deletes a chaincode server that this channel still uses.
     RemovesChaincodeServer { channel: String },
     /// Deletes an object in a namespace that the files do not name.
@@ -110,6 +112,7 @@ impl Harm {
             Self::LosesPrivateData => "lose-private-data",
             Self::KeepsStaleState => "keep-state",
             Self::RemovesNode => "remove-node",
+            Self::LosesDeletedClaims { .. } => "lose-volume",
             Self::RemovesChaincodeServer { .. } => "remove-server",
             Self::DeletesInUnlistedNamespace { .. } => "delete-elsewhere",
             Self::TakesOverObject => "take-over",
@@ -195,6 +198,12 @@ impl fmt::Display for Harm {
                  data it then lacks (`fabkube explain drafts`)"
             ),
             Self::RemovesNode => f.write_str("removes a node, but keeps its volumes"),
+            Self::LosesDeletedClaims { claims } => write!(
+                f,
+                "removes a node, and loses the data of `{}`, which somebody has deleted (`fabkube \
+                 explain deleted claim`)",
+                claims.join("`, `")
+            ),
             Self::RemovesChaincodeServer { channel } => {
                 write!(f, "`{channel}` still defines its chaincode")
             }

@@ -9,6 +9,7 @@ mod consent;
 mod control;
 pub mod damage;
 pub(crate) mod hazard;
+pub mod deleted_claims;
 pub mod history;
 mod genesis;
 mod input;

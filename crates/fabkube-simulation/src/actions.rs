@@ -91,7 +91,7 @@ impl World {
 
     /// Applies all objects of the files, as `kubectl apply` does.
     pub fn apply_all(&mut self) {
-        for object in self.files.objects() {
+        for object in [self.files.objects(), self.services()].concat() {
             self.take(&Action::Apply(object), Consent::Withheld);
         }
     }
@@ -122,6 +122,9 @@ impl World {
         let working = self.must_keep_quorum(action);
         match action {
             Action::Apply(object) if object.kind == "Secret" => self.apply_secret(&object.key.name),
+            Action::Apply(object) if object.kind == "Service" => {
+                self.deleted_services.remove(&object.key.name);
+            }
             Action::Delete(object) if object.kind == "Secret" => {
                 self.secrets
                     .remove(object.key.name.trim_end_matches("-tls"));
@@ -252,9 +255,15 @@ impl World {
             );
         }
         self.workloads.remove(name);
+        self.release_claim(name);
     }
 
     fn restart(&mut self, node: &str, unjoin: &[String], consent: Consent) {
+        // No plan asks for consent to this loss.
+        assert!(
+            !self.deleted_claims.contains(node),
+            "restarts {node}, which loses its ledgers with its deleted claim"
+        );
         let nodes = self.files.nodes();
         let siblings: Vec<_> = nodes
             .iter()

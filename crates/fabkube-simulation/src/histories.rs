@@ -100,7 +100,7 @@ fn fault(world: &mut World, rng: &mut Rng) {
         .channels
         .get("one")
         .is_some_and(|channel| channel.package(org(&node)).is_some());
-    let what = match rng.usize(..8) {
+    let what = match rng.usize(..11) {
         0 | 1 => {
             world.unreachable.insert(node.clone());
             "does not answer"
@@ -133,6 +133,14 @@ fn fault(world: &mut World, rng: &mut Rng) {
             world.approve_foreign_package(org(&node));
             "gets somebody else's approval"
         }
+        8 | 9 if world.workloads.contains_key(&node) => {
+            world.deleted_claims.insert(node.clone());
+            "keeps running with a deleted claim"
+        }
+        10 => {
+            world.deleted_services.insert(node.clone());
+            "loses its Service"
+        }
         _ => {
             (world.unreachable, world.down) = Default::default();
             "and all others work again"
@@ -144,6 +152,15 @@ fn fault(world: &mut World, rng: &mut Rng) {
 /// Does what a run asks of the user and of the other company. Returns whether there was something.
 fn follow_help(world: &mut World, ending: &Ending, consent: Consent) -> bool {
     match ending {
+        Ending::Refused(plan) | Ending::TimedOut(plan, _)
+            if has_problem(plan, Code::DeletedClaim) =>
+        {
+            // The user reserves the volumes, and restarts their nodes.
+            for node in std::mem::take(&mut world.deleted_claims) {
+                world.replace_pod(&node);
+            }
+            true
+        }
         Ending::WaitsForOtherOrgs(plan) => {
             let step = plan
                 .steps
@@ -374,7 +391,7 @@ fn starts() -> Vec<World> {
         world.log = vec![format!("deployed {:?}", world.files)];
         world
     };
-    vec![
+    let mut starts = vec![
         deployed(&raft, false),
         deployed(&raft, true),
         deployed(&bft, false),
@@ -382,7 +399,11 @@ fn starts() -> Vec<World> {
         World::aged(Joined::Later),
         raft,
         bft,
-    ]
+    ];
+    for world in &mut starts {
+        world.has_services = true;
+    }
+    starts
 }
 
 /// `--nocapture` shows the verdicts of the histories.

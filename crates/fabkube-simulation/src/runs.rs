@@ -5,7 +5,7 @@ use crate::block_on;
 use crate::files::key;
 use crate::world::World;
 use fabkube_deploy::controller::{Driver, ObjectStates, Run, RunEvent, StepError};
-use fabkube_reconcile::action::{ActionKind, Effect, Step};
+use fabkube_reconcile::action::{Action, ActionKind, Effect, Step};
 use fabkube_reconcile::progress::{self, Ending, RunState};
 use fabkube_reconcile::{Observed, Plan, PlanInput, RunMode, plan};
 use std::cell::{Cell, RefCell};
@@ -83,6 +83,21 @@ impl Driver for Simulation<'_> {
             "an agent removes: {}",
             step.label()
         );
+        if let Action::Delete(object) = &step.action
+            && object.kind == "StatefulSet"
+            && self
+                .world
+                .borrow()
+                .deleted_claims
+                .contains(&object.key.name)
+        {
+            let mut ids = step.hazards.iter().map(|hazard| hazard.id.as_str());
+            assert!(
+                ids.any(|id| id.starts_with("lose-volume")),
+                "{} loses a ledger without consent",
+                step.label()
+            );
+        }
         if step.action.kind() == ActionKind::PackageInstall {
             let build_time = self.world.borrow().build_time;
             sleep(build_time).await;

@@ -2,13 +2,13 @@
 
 use crate::files::{Config, Files, key, object, org};
 use fabkube_channel::{OrdererType, RunningConfig};
-use fabkube_pipeline::desired::{Desired, NamespacedName};
+use fabkube_pipeline::desired::{Desired, NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::{
     self, ComparedConfig, ObjectChange, ObjectState, OrgApprovals, PackageUse, PodState,
     QueryResult, Runnable,
 };
 use fabkube_reconcile::record::Record;
-use fabkube_reconcile::{Observed, Plan, PlanInput, plan};
+use fabkube_reconcile::{Observed, Plan, PlanInput, RunMode, plan};
 use fabric_client::Error;
 use fabric_proto::configtx;
 use fabric_proto::rpc::lifecycle::Definition;
@@ -32,6 +32,12 @@ pub struct World {
     pub unreachable: BTreeSet<String>,
     /// Pods that cannot start.
     pub down: BTreeSet<String>,
+    /// The nodes whose claims somebody has deleted. Their volumes last as long as their pods.
+    pub deleted_claims: BTreeSet<String>,
+    /// Whether the manifests have a Service for each node.
+    pub has_services: bool,
+    /// The nodes whose Services somebody has deleted. Agents cannot reach them.
+    pub deleted_services: BTreeSet<String>,
     /// The key in the Secret of each orderer.
     pub secrets: BTreeMap<String, String>,
     /// The revoked keys that an old pipeline has brought back. Their nodes serve nobody, and know
@@ -159,6 +165,7 @@ impl World {
 
     /// Replaces a workload's pod. The new pod has the newest template, and reads its Secret.
     pub fn replace_pod(&mut self, name: &str) {
+        self.release_claim(name);
         if let Some(workload) = self.workloads.get_mut(name) {
             workload.setting = workload.template;
             workload.has_started = false;
@@ -166,6 +173,25 @@ impl World {
             workload.uid += 1;
             self.restart_container(name);
         }
+    }
+
+    /// Completes the deletion of a node's claim, because its pod has ended.
+    pub(crate) fn release_claim(&mut self, node: &str) {
+        if self.deleted_claims.remove(node) {
+            *self.volume(node) = Volume::default();
+        }
+    }
+
+    /// The Services in the manifests.
+    pub(crate) fn services(&self) -> Vec<ObjectKey> {
+        if !self.has_services {
+            return Vec::new();
+        }
+        let nodes = self.files.nodes();
+        nodes
+            .iter()
+            .map(|node| ObjectKey::new("Service", "fabric", node))
+            .collect()
     }
 
     pub(crate) fn has_quorum(&self, name: &str) -> bool {
@@ -208,6 +234,7 @@ impl World {
         wanted.sort();
         assert!(self.workloads.keys().eq(&wanted));
         for node in self.files.nodes() {
+            assert!(!self.deleted_claims.contains(&node) && !self.deleted_services.contains(&node));
             assert_eq!(self.workloads[&node].setting, self.files.setting);
             assert!(self.runs(&node) && self.workloads[&node].key == self.files.key(&node));
             assert!(self.volumes[&node].heights.keys().eq(&self.files.channels));
@@ -231,7 +258,11 @@ impl World {
                 .entry(channel)
                 .or_insert_with(|| self.files.config());
         }
-        self.files.input(&self.blocks)
+        let mut input = self.files.input(&self.blocks);
+        if let RunMode::WithManifests(objects) = &mut input.limits.mode {
+            objects.extend(self.services());
+        }
+        input
     }
 
     pub fn plan(&mut self) -> Plan {
@@ -254,17 +285,24 @@ impl World {
                 let state = self.object(&name, input);
                 inventory.objects.insert(object(&name), state);
             }
+            for service in self.services() {
+                if !self.deleted_services.contains(&service.key.name) {
+                    inventory.objects.insert(service, ObjectState::Same);
+                }
+            }
         }
         if let Some(bundle) = input.scope().agent_bundle_key() {
             inventory
                 .bundle_checksums
                 .insert(bundle.clone(), String::new());
         }
-        inventory.claims = self
-            .volumes
-            .keys()
-            .map(|node| (key(node).data_claim(), observed::Claim::default()))
-            .collect();
+        for node in self.volumes.keys() {
+            let claim = observed::Claim {
+                is_being_deleted: self.deleted_claims.contains(node),
+                ..observed::Claim::default()
+            };
+            inventory.claims.insert(key(node).data_claim(), claim);
+        }
         inventory.records = self.records.clone();
 
         let running = input
@@ -273,7 +311,9 @@ impl World {
             .iter()
             .filter(|node| self.runs(&node.key.name));
         let answers = running.map(|node| {
-            if self.unreachable.contains(&node.key.name) {
+            let lacks_route =
+                input.scope().is_agent() && self.deleted_services.contains(&node.key.name);
+            if lacks_route || self.unreachable.contains(&node.key.name) {
                 (node.key.clone(), Err(Error::NoRoute(String::new())))
             } else {
                 (node.key.clone(), Ok(()))
@@ -353,6 +393,7 @@ impl World {
             uid: workload.uid.to_string(),
             state: self.pod_state(name),
             is_outdated: is_node && is_outdated,
+            claims: vec![key(name).data_claim().name],
             ..Default::default()
         };
         observed::ObservedWorkload {

@@ -8,10 +8,15 @@ use crate::process::within;
 use serde_json::json;
 
 const LOST_BLOCKS: &str = "The orderers have lost blocks";
+const DELETED_CLAIM: &str = "A deleted claim";
 
 pub fn long_damage_with_couchdb() {
     let mut page = Page::open("damage");
     skip(&page.section(LOST_BLOCKS), "`long_lost_blocks` follows it");
+    skip(
+        &page.section(DELETED_CLAIM),
+        "`long_deleted_claims` follows it",
+    );
     let mut project = Project::init("damage", "--orderers 3 --peers 2");
     project.set("peer: {stateDatabase: couchdb}");
     project.deploy();
@@ -69,6 +74,57 @@ pub fn long_lost_blocks() {
     // As the page says, this costs the newer blocks and all private data.
     project.expect("store get key0; store get key1", "Ada\n\n");
     project.keys.clear();
+    project.finish();
+}
+
+pub fn long_deleted_claims() {
+    let [retain, restart, apply] = Page::only("damage", DELETED_CLAIM).steps(DELETED_CLAIM);
+    let mut project = Project::init("claims", "--orderers 1 --peers 2");
+    project.set("peer: {stateDatabase: couchdb}");
+    project.deploy();
+    project.write();
+    let list_pods = "kubectl -n $NS get pods -l 'app.kubernetes.io/component in (peer,orderer)' \
+                     -o 'jsonpath={..metadata.uid}'";
+    let pods = project.sh(list_pods);
+    project.sh("kubectl -n $NS delete pvc --all --wait=false");
+
+    let assert_names_claim = |project: &mut Project, commands: &str| {
+        let output = project.try_sh(commands).unwrap_err();
+        assert!(output.contains("data-orderer-orderer0-0"), "{output}");
+        assert_eq!(project.sh(list_pods), pods, "{commands}");
+    };
+    for command in [
+        "status",
+        "backup create",
+        "repair org1-peer0 --yes",
+        "destroy --yes",
+    ] {
+        assert_names_claim(&mut project, &format!("fabkube {command}"));
+    }
+
+    project.set("{peer: {logSpec: warning}, orderer: {logSpec: warning}}");
+    project.sh("fabkube render | kubectl apply -f -");
+    within(300, || {
+        project.try_sh("kubectl -n $NS get jobs | grep Failed")
+    });
+    assert_names_claim(&mut project, "fabkube logs job; false");
+
+    project.set("peer: {rollout: rolling}");
+    assert_names_claim(&mut project, "fabkube apply --yes --allow-destructive");
+
+    project.set("{peer: {rollout: ordered}, operator: {enabled: true}, fabkube: {image: own}}");
+    project.sh("fabkube render | kubectl apply -f -");
+    within(200, || {
+        project.try_sh("fabkube logs operator | grep FK1130")
+    });
+    assert_eq!(project.sh(list_pods), pods);
+
+    project.follow([&retain]);
+    for node in ["orderer-orderer0", "org1-peer1"] {
+        project.sh(&format!("kubectl -n $NS delete pod {node}-0"));
+    }
+    project.follow([&restart, &apply]);
+    project.check();
     project.finish();
 }
 

@@ -176,7 +176,7 @@ impl<'a> VolumeRun<'a> {
             let workload = observed.workloads.get(&desired.key);
             workload.is_some_and(|workload| !workload.pods.is_empty())
         });
-        self.check_helper_pods(workloads_with_pods).await?;
+        self.check_before_stopping(workloads_with_pods).await?;
 
         // `Refused` means that an index exists but is damaged. Other errors prove nothing: S3
         // returns 403 for a missing file if the user may not list the bucket.

@@ -281,6 +281,8 @@ impl<'a> VolumeRun<'a> {
         workloads: &[&'a DesiredWorkload],
     ) -> Result<Vec<StatefulSet>, Error> {
         let cluster = &self.live.cluster;
+        // A backup can take hours, in which somebody may delete a claim.
+        self.check_no_deleted_claims().await?;
         self.write_stop_markers(workloads).await?;
 
         let mut stateful_sets = Vec::new();
@@ -405,12 +407,25 @@ impl<'a> VolumeRun<'a> {
         self.start_stopped_workloads().await
     }
 
-    /// Fails if the cluster would refuse the helper pods of these StatefulSets. Call it before any
-    /// node stops. StatefulSets that do not exist yet are skipped.
-    async fn check_helper_pods(
+    /// Fails if a node would lose its data by stopping, because its claim is being deleted.
+    async fn check_no_deleted_claims(&self) -> Result<(), Error> {
+        let observed = self.live.observe_without_nodes().await?;
+        let stateful_sets = self.live.scope().stateful_sets();
+        let claims = observed.deleted_claims(stateful_sets.map(|workload| &workload.key));
+        match claims.to_problem() {
+            Some(refusal) => Err(refusal.into()),
+            None => Ok(()),
+        }
+    }
+
+    /// Fails if a claim is being deleted, or if the cluster would refuse the helper pods of these
+    /// StatefulSets. Call it before any node stops. StatefulSets that do not exist yet are skipped.
+    async fn check_before_stopping(
         &self,
         workloads: impl Iterator<Item = &DesiredWorkload>,
     ) -> Result<(), Error> {
+        self.check_no_deleted_claims().await?;
+
         let cluster = &self.live.cluster;
         for DesiredWorkload { key, .. } in workloads {
             let stateful_set = match cluster.stateful_set(key).await {

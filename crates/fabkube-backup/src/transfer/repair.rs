@@ -138,7 +138,8 @@ impl VolumeRun<'_> {
                         .find(|workload| workload.key == node.key)
                 })
                 .collect();
-            self.check_helper_pods(workloads.iter().copied()).await?;
+            self.check_before_stopping(workloads.iter().copied())
+                .await?;
             let stateful_sets = self.stop_workloads(&workloads).await?;
             let Some((first_stateful_set, other_stateful_sets)) = stateful_sets.split_first()
             else {

@@ -102,7 +102,7 @@ impl<'a> VolumeRun<'a> {
         let Restoration { index, targets, .. } = *restoration;
         let observed = self.observe_objects().await?;
         plan::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
-        self.check_helper_pods(targets.iter().map(|target| target.workload))
+        self.check_before_stopping(targets.iter().map(|target| target.workload))
             .await?;
 
         let unaccepted_risks = match restoration.unusable_copies {

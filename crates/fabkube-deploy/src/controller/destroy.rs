@@ -7,6 +7,7 @@ use fabkube_kubernetes::{
 };
 use fabkube_pipeline::desired::{Desired, NamespacedName, ObjectKey};
 use fabkube_reconcile::Observed;
+use fabkube_reconcile::deleted_claims::DeletedClaims;
 use fabkube_reconcile::observed::Inventory;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -29,6 +30,8 @@ pub struct Teardown {
     /// The volume claims of the network's present and former nodes. They are deleted only with
     /// [`VolumeFate::Delete`].
     pub claims: Vec<ObjectKey>,
+    /// The claims that somebody has already deleted. Their data is lost with the network's pods.
+    pub deleted_claims: DeletedClaims,
     /// The volume claims that only a record assigns to the network. They stay, because others may
     /// be able to edit records.
     pub unproven_claims: Vec<NamespacedName>,
@@ -99,7 +102,12 @@ impl NetworkClient {
         }
 
         let inventory = &observed.inventory;
+        let workloads = deletable_objects
+            .objects
+            .keys()
+            .filter(|object| object.is_workload());
         let mut teardown = Teardown {
+            deleted_claims: observed.deleted_claims(workloads.map(|object| &object.key)),
             objects: deletable_objects.objects.into_keys().collect(),
             copied_objects: deletable_objects.copied_objects,
             claims: Vec::new(),

@@ -181,6 +181,8 @@ pub struct Claim {
     pub mark: Option<desired::VolumeMark>,
     /// Why a dry run could not enlarge the claim to the desired size. `None` if none has failed.
     pub resize_error: Option<String>,
+    /// Whether somebody has deleted the claim. Kubernetes keeps it as long as a pod mounts it.
+    pub is_being_deleted: bool,
 }
 
 impl Observed {

@@ -63,6 +63,8 @@ pub struct ObservedPod {
     pub restarts: u32,
     /// Whether the pod's StatefulSet has changed since the pod was created.
     pub is_outdated: bool,
+    /// The names of the volume claims that the pod mounts.
+    pub claims: Vec<String>,
     /// The event or the log lines that explain the pod's state.
     pub details: Vec<String>,
 }

@@ -83,6 +83,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     plan.obstacles
         .extend(planner.damage.iter().map(Damage::to_problem));
     plan.damage.clone_from(&planner.damage);
+    plan.obstacles.extend(planner.deleted_claims.to_problem());
     plan.append(object_changes.plan);
     plan.append(planner.plan_stale_secret_waits());
     if let Some(problem) = planner.version_jump_problem() {
@@ -90,7 +91,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     }
     plan.append(planner.plan_starts());
     plan.append(planner.plan_installs());
-    plan.append(channel_changes.plan);
+    plan.append(planner.hold_back_for_deleted_claims(channel_changes.plan));
     plan.append(departures.plan);
 
     // These stages come last, because they depend on the steps planned so far.

@@ -96,7 +96,7 @@ impl<'a> Planner<'a> {
                 Some(step) if self.key_rotation.holds_back_object(object, self.facts) => {
                     plan.add(step.deferred());
                 }
-                Some(step) if has_pods(object) && self.awaits_secret(&object.key) => {
+                Some(step) if has_pods(object) && self.must_keep_pods(&object.key) => {
                     plan.add(Step {
                         dependent_workload: Some(object.key.clone()),
                         ..step.deferred()
@@ -122,6 +122,11 @@ impl<'a> Planner<'a> {
             plan,
             has_pending_changes: earliest_stage.is_some(),
         }
+    }
+
+    /// Whether a workload must not change yet, because Kubernetes might replace its pods.
+    fn must_keep_pods(&self, workload: &NamespacedName) -> bool {
+        self.awaits_secret(workload) || self.deleted_claims.are_kept_by(workload)
     }
 
     fn is_rotating_orderer_keys(&self) -> bool {
@@ -270,7 +275,7 @@ impl<'a> Planner<'a> {
             let mut step = Step::new(Action::Delete(object.clone()), Effect::Remove, title, key);
             if object.kind == "StatefulSet" {
                 check_not_consenter(key, views, &mut plan);
-                step = step.with_hazard(Harm::RemovesNode.identified_by(&hazard_id_parts));
+                step = step.with_hazard(self.harm_of_removing(key).identified_by(&hazard_id_parts));
             } else if object.is_workload()
                 && component == names::CHAINCODE
                 && let Some(server) = self.observed.workloads.get(key)
@@ -311,6 +316,22 @@ impl<'a> Planner<'a> {
             plan.add(step.deferred_if(must_defer));
         }
         plan
+    }
+
+    /// What deleting a StatefulSet destroys.
+    fn harm_of_removing(&self, stateful_set: &NamespacedName) -> Harm {
+        let deleted_claims = self.observed.deleted_claims([stateful_set]);
+        if deleted_claims.are_kept_by(stateful_set) {
+            Harm::LosesDeletedClaims {
+                claims: deleted_claims
+                    .names()
+                    .into_iter()
+                    .map(str::to_owned)
+                    .collect(),
+            }
+        } else {
+            Harm::RemovesNode
+        }
     }
 
     /// The MSP ID of the org that owns an object which the files no longer have.

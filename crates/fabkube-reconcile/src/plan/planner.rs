@@ -1,6 +1,7 @@
 //! The input of a plan, and the questions about nodes that all stages ask.
 
 use crate::damage::{Damage, diagnose};
+use crate::deleted_claims::DeletedClaims;
 use crate::observed::{ObjectChange, ObjectState, ObservedLedger, ObservedPod, PodState};
 use crate::{Observed, PlanInput, RunScope};
 use fabkube_pipeline::desired::{
@@ -29,6 +30,8 @@ pub(super) struct Planner<'a> {
     pub starting_workloads: BTreeMap<&'a str, Vec<&'a NamespacedName>>,
     pub key_rotation: KeyRotation<'a>,
     pub damage: Vec<Damage>,
+    /// The deleted claims of the workloads that this run may change. Their pods must not end.
+    pub deleted_claims: DeletedClaims,
 }
 
 /// The progress in giving consenters their new keys, one at a time. [`Planner::plan_key_rotation`]
@@ -103,6 +106,8 @@ impl<'a> Planner<'a> {
             starting_workloads: BTreeMap::new(),
             key_rotation: KeyRotation::default(),
             damage: diagnose(scope, observed),
+            deleted_claims: observed
+                .deleted_claims(scope.managed_workloads().map(|workload| &workload.key)),
         };
 
         for workload in &desired.workloads {

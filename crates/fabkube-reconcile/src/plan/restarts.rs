@@ -8,6 +8,7 @@ use crate::action::{Action, Effect, Step, Wait};
 use crate::hazard::Harm;
 use crate::observed::{ObservedLedger, PodState, Runnable};
 use crate::quorum::Vote;
+use fabkube_channel::Edit;
 use fabkube_network::Role;
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,6 +92,27 @@ impl<'a> Planner<'a> {
 
         plan.append(self.plan_orderer_restarts(orderers_to_restart, orderers_wait, views, reasons));
         plan.append(self.plan_peer_restarts(peers_to_restart, peers_wait.as_ref(), views, reasons));
+        plan
+    }
+
+    /// Defers the config updates of `plan` while an orderer must not restart, because an update can
+    /// need that restart, as for a new key or consensus type. Revocations are too urgent to wait.
+    pub(super) fn hold_back_for_deleted_claims(&self, mut plan: Plan) -> Plan {
+        let can_orderers_restart = self
+            .desired
+            .orderers()
+            .all(|orderer| !self.deleted_claims.are_kept_by(&orderer.key));
+        if can_orderers_restart {
+            return plan;
+        }
+
+        for step in &mut plan.steps {
+            if let Action::UpdateConfig { edit, .. } = &step.action
+                && !matches!(edit, Edit::Revoke { .. })
+            {
+                step.wait = Some(Wait::EarlierSteps);
+            }
+        }
         plan
     }
 
@@ -249,7 +271,10 @@ impl<'a> Planner<'a> {
     }
 
     fn restart_wait(&self, node: &DesiredNode, reasons: &RestartReasons<'_>) -> Option<Wait> {
-        if reasons.awaits_objects || self.stale_secret_readers.contains(&node.key) {
+        if reasons.awaits_objects
+            || self.stale_secret_readers.contains(&node.key)
+            || self.deleted_claims.are_kept_by(&node.key)
+        {
             return Some(Wait::EarlierSteps);
         }
         if self

@@ -1,11 +1,35 @@
-//! Ledgers that have forked, or have lost data.
+//! Ledgers that have forked, have lost data, or are about to lose it.
 
 use super::{Cause, Diagnosis, Finding, FindingSeverity};
 use crate::damage::{self, Damage};
+use crate::deleted_claims;
 use fabkube_diagnostics::{advice, command};
 use fabkube_pipeline::desired::DesiredChannel;
 
 impl Diagnosis<'_> {
+    /// Reports the claims that are being deleted, also those of nodes that the files lack.
+    pub(super) fn check_deleted_claims(&mut self) {
+        let workloads = self
+            .observed
+            .workloads
+            .iter()
+            .filter(|(_, workload)| workload.network == self.desired.name)
+            .map(|(key, _)| key);
+        let claims = self.observed.deleted_claims(workloads);
+        // The report cuts long lines.
+        let lines: Vec<_> = claims
+            .names()
+            .chunks(4)
+            .map(|names| names.join(", "))
+            .collect();
+        for workload in claims.workloads() {
+            let message =
+                "somebody has deleted these volume claims, whose data is lost if a pod ends";
+            let finding = Cause::DeletedClaim.finding(message, deleted_claims::HELP);
+            self.report(workload, finding.with_details(&lines));
+        }
+    }
+
     /// Reports forks and lost data. Call it before the other checks of nodes and channels, because
     /// damage explains what else is wrong with them.
     pub(super) fn check_damage(&mut self) {

@@ -46,6 +46,8 @@ pub enum Cause {
     /// The volumes have this network, but the manifests of another one were applied.
     OtherSecrets,
     NotDeployed,
+    /// A volume claim is being deleted, and lasts only as long as its pod.
+    DeletedClaim,
     /// A ledger has forked, or has lost data.
     Damaged,
     /// A channel gives rights over one of our organizations that the files do not grant.
@@ -240,6 +242,8 @@ impl Findings {
                 .entries
                 .iter()
                 .filter(|finding| finding.severity == FindingSeverity::Error)
+                // A deleted claim has no effect yet, so it explains no other error.
+                .filter(|finding| finding.cause != Cause::DeletedClaim)
                 .any(|finding| finding.subjects.contains(subject))
     }
 

@@ -23,7 +23,7 @@ pub use findings::{Cause, Finding, FindingSeverity};
 pub use nodes::NodeStatus;
 pub use rendered::RenderedFiles;
 
-use crate::{Observed, RunScope};
+use crate::{Observed, RunScope, deleted_claims};
 use fabkube_diagnostics::{advice, command};
 use fabkube_pipeline::desired::{Desired, DesiredNode, ObjectKey, ProjectFacts};
 use findings::Findings;
@@ -109,6 +109,7 @@ impl Status {
         diagnosis.check_outdated_keys();
         let is_deployed = diagnosis.check_deployed();
         if is_deployed {
+            diagnosis.check_deleted_claims();
             diagnosis.check_damage();
             diagnosis.check_activity();
             diagnosis.check_backups(now);
@@ -222,6 +223,7 @@ impl Status {
                 finding.cause,
                 Cause::OlderFiles
                     | Cause::OtherNetwork
+                    | Cause::DeletedClaim
                     | Cause::Damaged
                     | Cause::ForeignRights
                     | Cause::JobFailed
@@ -252,6 +254,19 @@ fn drop_misleading_help(problems: &mut Vec<Finding>) {
             problem.help.clone_from(&worst_problem.help);
         }
         problems.retain(|problem| problem.cause != Cause::OtherNetwork);
+    }
+
+    // The help for another problem of the same node may end its pod.
+    let endangered_workloads = problems
+        .iter()
+        .find(|problem| problem.cause == Cause::DeletedClaim)
+        .map(|problem| problem.subjects.clone())
+        .unwrap_or_default();
+    for problem in problems.iter_mut() {
+        let is_endangered = |subject| endangered_workloads.contains(subject);
+        if problem.subjects.iter().any(is_endangered) {
+            problem.help = deleted_claims::HELP.into();
+        }
     }
 
     // With a wrong cluster domain, the usual help would create channels with unresolvable hosts.

@@ -14,6 +14,7 @@ use fabkube_diagnostics::words::{count, list_all};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::lock::Lock;
+use fabkube_reconcile::deleted_claims;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
@@ -23,8 +24,8 @@ pub(crate) struct Args {
     /// Also delete the volumes with all ledgers; asks for the network's name, even with `--yes`
     #[arg(long)]
     delete_volumes: bool,
-    /// The network's name, to confirm `--delete-volumes` in a script
-    #[arg(long, value_name = "NAME", requires = "delete_volumes")]
+    /// The network's name, to confirm the loss of ledgers in a script
+    #[arg(long, value_name = "NAME")]
     confirm: Option<String>,
     /// Do not ask before stopping the network
     #[arg(short, long)]
@@ -108,14 +109,27 @@ impl Args {
         self.print_warnings(&teardown, network_name, &project_args.reporter);
         warn_of_other_rendered_namespaces(live, &teardown, lock);
         let objects = count(teardown.objects.len(), "object");
-        let volumes = count(teardown.claims.len(), "volume");
+        let lost_claims = teardown.deleted_claims.names();
+        let remaining_claims = teardown.claims.iter().filter(|claim| {
+            volume_fate == VolumeFate::Delete || !lost_claims.contains(&claim.key.name.as_str())
+        });
+        let volumes = count(remaining_claims.count(), "volume");
 
         if teardown.has_nothing_to_delete(volume_fate) {
             report::line("nothing to delete");
             return Ok(());
         }
         if volume_fate == VolumeFate::Delete {
-            self.confirm_volume_deletion(&teardown, network_name, project_args)?;
+            let loss = format!("deletes {objects} and {volumes}, with all ledgers");
+            self.confirm_loss(&loss, &teardown, network_name, project_args)?;
+        } else if let Some(problem) = teardown.deleted_claims.to_problem() {
+            report::print_error_or_warning(format!(
+                "warning: {}\n  help: {}",
+                problem.message,
+                deleted_claims::HELP
+            ));
+            let loss = format!("deletes {objects}, and loses the data of those claims");
+            self.confirm_loss(&loss, &teardown, network_name, project_args)?;
         } else if !self.yes {
             confirm_action(&format!(
                 "delete {objects}, and keep the ledgers in {volumes}"
@@ -142,9 +156,11 @@ impl Args {
         Ok(())
     }
 
-    /// Makes the user type the network's name, unless `--confirm` gives it.
-    fn confirm_volume_deletion(
+    /// Makes the user type the network's name, unless `--confirm` gives it. `loss` says what the
+    /// command does, such as "deletes 3 volumes".
+    fn confirm_loss(
         &self,
+        loss: &str,
         teardown: &Teardown,
         network_name: &str,
         project_args: &ProjectArgs,
@@ -158,12 +174,7 @@ impl Args {
             network_name.to_owned()
         };
 
-        let objects = count(teardown.objects.len(), "object");
-        let volumes = count(teardown.claims.len(), "volume");
-        let question = format!(
-            "This deletes {objects} and {volumes}, with all ledgers. Type `{expected_answer}` \
-             to continue: "
-        );
+        let question = format!("This {loss}. Type `{expected_answer}` to continue: ");
         let answer = match &self.confirm {
             Some(answer) => answer.clone(),
             None => ask(&question)?,
@@ -173,8 +184,7 @@ impl Args {
         }
 
         let problem = Problem::new(Code::NoConsent, "the network's name was not confirmed");
-        let help =
-            format!("to delete all ledgers of `{network_name}`, add `--confirm {expected_answer}`");
+        let help = format!("this {loss}; to accept that, add `--confirm {expected_answer}`");
         Err(fail_with_problems(project_args, &[problem.help(help)]))
     }
 

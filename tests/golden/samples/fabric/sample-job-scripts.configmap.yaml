@@ -1708,9 +1708,23 @@ data:
       next=$(next_node)
       [[ $next == "$1" ]] || return 0
       read -r _ _ name uid <<<"$next"
-      say "restarting $name, which has old settings or certificates"
-      delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+      delete_pod "$name" "$uid" "has old settings or certificates"
       forget_lists
+    }
+
+    # Deletes a node's pod, or stops if a claim of that pod is being deleted: the claim and its data last only
+    # as long as the pod. Usage: delete_pod NODE POD_UID REASON
+    delete_pod() {
+      local deleted
+      deleted=$({
+        api GET "/api/v1/namespaces/$NAMESPACE/pods?fieldSelector=metadata.name%3D$1-0"
+        api GET "/api/v1/namespaces/$NAMESPACE/persistentvolumeclaims"
+      } | jq -nr '[input.items[].spec.volumes[]?.persistentVolumeClaim.claimName] as $mounted
+        | [input.items[].metadata | select(.deletionTimestamp).name | select(IN($mounted[]))] | join(", ")')
+      [[ -z $deleted ]] || stop "$1 was not restarted, because it would lose the data of $deleted, which somebody has \
+    deleted (FK1130): follow \`fabkube explain deleted claim\`"
+      say "restarting $1, which $3"
+      delete "/api/v1/namespaces/$NAMESPACE/pods/$1-0" "\"uid\": \"$2\""
     }
   _record.jq: |
     # The record of a channel says what was last carried out. It maps each subject, such as
@@ -2228,8 +2242,7 @@ data:
         # Volumes from an earlier fabkube have no marks, but their records equal the files.
         has_own_volume || grep --quiet --invert-match --line-regexp null /dev/null "$work"/*.record ||
           stop_for_other_network "$name runs with the keys"
-        say "restarting $name, which runs with the keys of another network"
-        exclusively delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+        exclusively delete_pod "$name" "$uid" "runs with the keys of another network"
         forget_lists
       done <"$work/running"
     }

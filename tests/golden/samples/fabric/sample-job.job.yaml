@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-33d5e00882
+  name: sample-job-970b68f701
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "c32d018a45791f57827d013c761002027dab9fa26f2d404abf8c2ddb223aca50"
+            - "a0c90cf621ccd27c741419cb0ac185353d03d7fd50837343a3413ee054f0979e"
           env:
             - name: NAMESPACE
               value: fabric

@@ -4,6 +4,7 @@ mod agents;
 mod approvals;
 mod consenters;
 mod control;
+mod deleted_claims;
 mod digests;
 mod keys;
 mod lessons;

@@ -129,3 +129,22 @@ fn ledgers_in_another_folder_need_a_move_and_no_repair() {
             .contains("repair")
     );
 }
+
+#[test]
+fn a_deleted_claim_is_an_error_and_no_help_ends_its_pod() {
+    let mut case = healthy();
+    case.observed.workloads.get_mut(&key("a")).unwrap().network = case.input.desired.name.clone();
+    case.pod("a").claims = vec!["couchdb-a-0".into()];
+    let claim = observed::Claim {
+        is_being_deleted: true,
+        ..Default::default()
+    };
+    case.observed.inventory.claims = [(key("couchdb-a-0"), claim)].into();
+    case.freeze("a");
+    let status = case.expect("Unhealthy; DeletedClaim a; NoAnswer a");
+    assert_eq!(status.problems[0].details, ["couchdb-a-0"]);
+    assert_eq!(status.problems[0].help, status.problems[1].help);
+
+    case.pod("a").state = PodState::Stopping;
+    case.expect("Unhealthy; NoPod a");
+}
