@@ -149,7 +149,7 @@ impl Manifests {
     }
 
     /// The manifests of these StatefulSets with 0 replicas, of their own Secrets, and of all
-    /// Secrets and ConfigMaps that their pods mount.
+    /// Secrets and ConfigMaps that their pods need.
     pub(crate) fn for_stopped_workloads(&self, workloads: &[&NamespacedName]) -> Self {
         let is_stopped = |workload: &NamespacedName| workloads.contains(&workload);
         let mut mounted_objects = BTreeSet::new();
@@ -159,9 +159,8 @@ impl Manifests {
                 continue;
             }
             let pod_spec = &manifest["spec"]["template"]["spec"];
-            let volumes =
-                Vec::<objects::Volume>::deserialize(&pod_spec["volumes"]).unwrap_or_default();
-            for (kind, name) in objects::required_secrets_and_config_maps(&volumes) {
+            let pod_spec = objects::PodSpec::deserialize(pod_spec).unwrap_or_default();
+            for (kind, name) in pod_spec.required_secrets_and_config_maps() {
                 mounted_objects.insert(ObjectKey::new(kind, &object.key.namespace, &name));
             }
 

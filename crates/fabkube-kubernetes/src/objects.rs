@@ -245,6 +245,34 @@ impl PodSpec {
             .or(self.security_context.run_as_user)
     }
 
+    /// The kinds and names of the Secrets and ConfigMaps without which the pod cannot start.
+    pub(crate) fn required_secrets_and_config_maps(&self) -> BTreeSet<(&'static str, String)> {
+        let mut sources = Vec::new();
+        for volume in &self.volumes {
+            sources.push(&volume.source);
+            sources.extend(volume.projected.sources.iter().flatten());
+        }
+        for container in self.init_containers.iter().chain(&self.containers) {
+            sources.extend(container.env.iter().map(|variable| &variable.value_from));
+            sources.extend(&container.env_from);
+        }
+
+        let mut objects = BTreeSet::new();
+        for source in sources {
+            for (kind, object) in [
+                ("Secret", &source.secret),
+                ("ConfigMap", &source.config_map),
+            ] {
+                if let Some(object) = object
+                    && !object.optional
+                {
+                    objects.insert((kind, object.name.clone()));
+                }
+            }
+        }
+        objects
+    }
+
     /// The container that does the work, recognized by its name. If none has such a name, as in a
     /// user's template, the first container.
     pub(crate) fn main_container(&self) -> Option<&Container> {
@@ -261,6 +289,7 @@ pub(crate) struct Container {
     pub name: String,
     pub image: String,
     pub env: Vec<Variable>,
+    env_from: Vec<Source>,
     security_context: SecurityContext,
 }
 
@@ -270,47 +299,35 @@ pub(crate) struct Container {
 pub(crate) struct Variable {
     pub name: String,
     pub value: String,
+    value_from: Source,
+}
+
+/// The Secret or the ConfigMap from which a volume or a variable gets its content, if any.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Source {
+    #[serde(alias = "secretRef", alias = "secretKeyRef")]
+    secret: Option<ObjectSource>,
+    #[serde(alias = "configMapRef", alias = "configMapKeyRef")]
+    config_map: Option<ObjectSource>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct Volume {
     pub persistent_volume_claim: Option<ClaimSource>,
-    secret: Option<ObjectSource>,
-    config_map: Option<ObjectSource>,
+    #[serde(flatten)]
+    source: Source,
     projected: Projection,
-}
-
-/// The kinds and names of the Secrets and ConfigMaps that these volumes require.
-pub(crate) fn required_secrets_and_config_maps(
-    volumes: &[Volume],
-) -> BTreeSet<(&'static str, String)> {
-    // The sources of a projected volume are parsed as volumes, because they have the same fields.
-    let projected_volumes = volumes
-        .iter()
-        .flat_map(|volume| volume.projected.sources.iter().flatten());
-
-    let mut mounts = BTreeSet::new();
-    for volume in volumes.iter().chain(projected_volumes) {
-        let sources = [
-            ("Secret", &volume.secret),
-            ("ConfigMap", &volume.config_map),
-        ];
-        for (kind, source) in sources {
-            if let Some(source) = source
-                && !source.optional
-            {
-                mounts.insert((kind, source.name.clone()));
-            }
-        }
-    }
-    mounts
 }
 
 /// The name of a Secret and a key in its data, for each file that these volumes require by name.
 pub(crate) fn secret_items(volumes: &[Volume]) -> BTreeSet<(String, String)> {
     let mut required_items = BTreeSet::new();
-    for source in volumes.iter().filter_map(|volume| volume.secret.as_ref()) {
+    for source in volumes
+        .iter()
+        .filter_map(|volume| volume.source.secret.as_ref())
+    {
         if !source.optional {
             for item in source.items.iter().flatten() {
                 required_items.insert((source.name.clone(), item.key.clone()));
@@ -331,7 +348,7 @@ struct Item {
 #[serde(default)]
 struct Projection {
     /// Kubernetes writes an empty list as `null`.
-    sources: Option<Vec<Volume>>,
+    sources: Option<Vec<Source>>,
 }
 
 #[derive(Default, Deserialize)]
@@ -440,6 +457,30 @@ pub(crate) struct Event {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_pod_requires_the_sources_of_volumes_and_variables_unless_they_are_optional() {
+        let spec = serde_json::json!({
+            "volumes": [
+                {"secret": {"secretName": "a"}},
+                {"secret": {"secretName": "b", "optional": true}},
+                {"projected": {"sources": [{"configMap": {"name": "c"}}]}},
+            ],
+            "initContainers": [{"env": [{"valueFrom": {"secretKeyRef": {"name": "d"}}}]}],
+            "containers": [{"envFrom": [{"configMapRef": {"name": "e"}}]}],
+        });
+        let spec: PodSpec = serde_json::from_value(spec).unwrap();
+        let expected = [
+            ("ConfigMap", "c"),
+            ("ConfigMap", "e"),
+            ("Secret", "a"),
+            ("Secret", "d"),
+        ];
+        assert_eq!(
+            spec.required_secrets_and_config_maps(),
+            expected.map(|(kind, name)| (kind, name.to_owned())).into()
+        );
+    }
 
     #[test]
     fn a_sidecar_and_an_overlay_change_neither_the_image_nor_the_checksum() {

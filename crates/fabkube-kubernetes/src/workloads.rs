@@ -354,7 +354,7 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
     ObservedWorkload {
         manifest_checksum: workload.manifest_checksum(),
         orderer_hosts: workload.orderer_hosts(),
-        mounts: objects::required_secrets_and_config_maps(&spec.template.spec.volumes),
+        mounts: spec.template.spec.required_secrets_and_config_maps(),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
         package_id: package_id_variable.map(|variable| variable.value.clone()),
         is_rolling_out: status.observed_generation < metadata.generation || is_replacing_pods,
@@ -510,21 +510,6 @@ mod tests {
                 is_refused
             );
         }
-    }
-
-    #[test]
-    fn mounts_include_projected_sources_but_no_optional_ones() {
-        let pod = json!({"spec": {"volumes": [
-            {"secret": {"secretName": "a"}},
-            {"secret": {"secretName": "b", "optional": true}},
-            {"projected": {"sources": [{"configMap": {"name": "c"}}]}},
-        ]}});
-        let pod: objects::Pod = serde_json::from_value(pod).unwrap();
-        let expected = [("Secret", "a".to_owned()), ("ConfigMap", "c".to_owned())];
-        assert_eq!(
-            objects::required_secrets_and_config_maps(&pod.spec.volumes),
-            BTreeSet::from(expected)
-        );
     }
 
     fn state(sidecar: &Value) -> PodState {

@@ -5,11 +5,13 @@ use super::connect::ANY_FREE_PORT;
 use super::{history, ledger, live_args, signals, status};
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
+use crate::cli::template_args::TemplateArgs;
 use crate::cli::{print, report};
 use anyhow::Context;
 use fabkube_crypto::Wallet;
 use fabkube_deploy::DeployTarget;
 use fabkube_deploy::controller::{Caller, NetworkClient};
+use fabkube_diagnostics::Problems;
 use fabkube_diagnostics::{advice, command};
 use fabkube_explorer::ledger::Peers;
 use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
@@ -17,7 +19,6 @@ use fabkube_fs::{FileMode, UserPath};
 use fabkube_kubernetes::Cluster;
 use fabkube_network::Network;
 use fabkube_pipeline::commands::CallerOptions;
-use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::watch::InputWatcher;
 use fabkube_reconcile::history::HistoryEntry;
 use fabkube_reconcile::status::Status;
@@ -113,12 +114,11 @@ impl Args {
         cluster: &Cluster,
     ) -> anyhow::Result<Session<'a>> {
         let desired = live_args::desired_network(project_args, network, &wallets)?;
-        let live = Rc::new(NetworkClient::new(
-            desired,
-            ProjectFacts::new(network, &wallets),
-            wallets,
-            cluster.clone(),
-        ));
+        let templates = TemplateArgs { templates: None };
+        let rendered_files = status::render(&templates, project_args, &mut Problems::new()).ok();
+        let facts =
+            status::project_facts(project_args, network, &wallets, rendered_files.as_ref())?;
+        let live = Rc::new(NetworkClient::new(desired, facts, wallets, cluster.clone()));
 
         let callers = live.desired.channels.iter().filter_map(|channel| {
             let caller_options = CallerOptions {

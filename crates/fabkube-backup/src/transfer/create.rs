@@ -11,6 +11,7 @@ use crate::plan::{BackupIndex, NextStop, StopSequence};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName, ORDERERS_BACKUP_OWNER};
 use fabkube_reconcile::PlanInput;
+use fabkube_reconcile::observed::ObservedWorkload;
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use std::collections::BTreeSet;
 use time::OffsetDateTime;
@@ -171,7 +172,19 @@ impl<'a> VolumeRun<'a> {
 
     async fn new_draft(&self, input: &PlanInput, name: &str) -> Result<Draft<'a>, Error> {
         // A node without a pod is skipped, so what refuses its pods must not stop the backup.
-        let observed = self.observe_objects().await?;
+        let mut observed = self.observe_objects().await?;
+        self.live.add_missing_mounts(&mut observed).await?;
+        for workload in self.live.scope().stateful_sets() {
+            if observed
+                .workloads
+                .get(&workload.key)
+                .is_some_and(ObservedWorkload::is_ready)
+                && let Some(reason) = observed.missing_mount_reason(&workload.key)
+            {
+                let help = advice!("run {}, or create it again", command::apply());
+                return Err(Problem::new(Code::UnusableBackup, reason).help(help).into());
+            }
+        }
         let workloads_with_pods = self.live.scope().stateful_sets().filter(|desired| {
             let workload = observed.workloads.get(&desired.key);
             workload.is_some_and(|workload| !workload.pods.is_empty())

@@ -36,6 +36,8 @@ pub struct ProjectFacts {
     /// The fingerprints of the genesis blocks that the project has replaced. Only `status` sets
     /// them.
     pub kept_blocks: BTreeSet<String>,
+    /// The Services in the manifests. Only `status` and `ui` set them.
+    pub services: BTreeSet<NamespacedName>,
 }
 
 /// A volume that a StatefulSet claims.
@@ -110,6 +112,7 @@ impl ProjectFacts {
                 .collect(),
             jobs_run_fabkube: network.agents.jobs_run_fabkube(),
             kept_blocks: BTreeSet::new(),
+            services: BTreeSet::new(),
         }
     }
 

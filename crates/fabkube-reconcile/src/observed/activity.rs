@@ -10,9 +10,8 @@ use time::OffsetDateTime;
 /// What else happens in the network's namespaces. Only the status needs it.
 #[derive(Clone, Debug, Default)]
 pub struct ClusterActivity {
-    /// The kind and key of each Secret or ConfigMap that pods must mount
-    /// ([`super::ObservedWorkload::mounts`]), but that is known not to exist.
-    pub missing_mounts: BTreeSet<(&'static str, NamespacedName)>,
+    /// The Services that the files have, but that are known not to exist.
+    pub missing_services: BTreeSet<NamespacedName>,
     /// A description of the run that holds the Lease, by namespace.
     pub lease_holders: BTreeMap<String, String>,
     /// What the operator has last written into the history, by namespace.

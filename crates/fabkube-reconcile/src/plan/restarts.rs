@@ -288,6 +288,10 @@ impl<'a> Planner<'a> {
             )));
         }
 
+        if let Some(reason) = self.observed.missing_mount_reason(&node.key) {
+            return Some(Wait::Network(reason));
+        }
+
         let is_rolling_out = self
             .observed
             .workloads

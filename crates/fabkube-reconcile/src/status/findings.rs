@@ -55,8 +55,10 @@ pub enum Cause {
     JobFailed,
     /// A sidecar keeps the Job from ending.
     JobHeld,
-    /// A Secret or a ConfigMap that pods mount does not exist.
+    /// A Secret or a ConfigMap that pods need does not exist.
     MissingMount,
+    /// A Service in the files does not exist.
+    MissingService,
     /// The operator needs a person, or one of its steps keeps failing.
     OperatorBlocked,
     CertificateExpired,

@@ -27,6 +27,15 @@ pub struct RenderedFiles {
 }
 
 impl RenderedFiles {
+    /// The Services among the objects.
+    pub fn services(&self) -> BTreeSet<NamespacedName> {
+        let services = self
+            .objects
+            .iter()
+            .filter(|object| object.kind == "Service");
+        services.map(|object| object.key.clone()).collect()
+    }
+
     /// Drops the pods of the user's own workloads, which would count as strays if a template has
     /// given them the network's labels.
     pub fn ignore_user_workloads(&self, observed: &mut Observed) {

@@ -197,7 +197,7 @@ impl Diagnosis<'_> {
     }
 
     /// Reports workloads that are missing, failing, outdated or not in the files, as well as
-    /// missing mounts and changed volumes.
+    /// missing mounts and Services, and changed volumes.
     pub(super) fn check_workloads(&mut self) {
         for workload in &self.desired.workloads {
             for finding in self.workload_findings(workload) {
@@ -205,14 +205,24 @@ impl Diagnosis<'_> {
             }
         }
 
-        for (kind, key) in &self.observed.activity.missing_mounts {
-            let message = format!("missing {kind}: the pods that mount it cannot start");
+        for (kind, key) in &self.observed.missing_mounts {
+            let message = format!("missing {kind}: the pods that use it cannot start");
             let help = advice!(
                 "run {}, or apply your manifests again, including their Secrets; if you have \
                  created it yourself, create it again",
                 command::apply()
             );
             self.report(key, Cause::MissingMount.finding(message, help));
+        }
+
+        for service in &self.observed.activity.missing_services {
+            let lacks_workload = self.findings.has_error(&service.name)
+                && !self.observed.workloads.contains_key(service);
+            if !lacks_workload {
+                let help = advice!("run {}, or apply your manifests again", command::apply());
+                let message = "missing Service: new connections to it fail";
+                self.report(service, Cause::MissingService.finding(message, help));
+            }
         }
 
         for volume in self.observed.changed_volumes(self.project) {

@@ -14,8 +14,10 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
+use fabkube_crypto::Wallet;
 use fabkube_deploy::controller::NetworkClient;
 use fabkube_diagnostics::{Problems, Stop};
+use fabkube_network::Network;
 use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::clock;
 use fabkube_project::watch::InputWatcher;
@@ -67,17 +69,34 @@ struct Monitor {
     format: TextOrJson,
 }
 
-impl Args {
-    fn render(
-        &self,
-        project_args: &ProjectArgs,
-        problems: &mut Problems,
-    ) -> Result<RenderedFiles, Stop> {
-        let mut options = fabkube_deploy::DeployOptions::new(project_args.project());
-        options.templates = self.templates.load(&options.project, problems)?.into();
-        fabkube_deploy::rendered_files(options, problems)
-    }
+/// Renders the project in memory, to compare the cluster with it.
+pub(super) fn render(
+    templates: &TemplateArgs,
+    project_args: &ProjectArgs,
+    problems: &mut Problems,
+) -> Result<RenderedFiles, Stop> {
+    let mut options = fabkube_deploy::DeployOptions::new(project_args.project());
+    options.templates = templates.load(&options.project, problems)?.into();
+    fabkube_deploy::rendered_files(options, problems)
+}
 
+/// The facts of the project that a status needs. `rendered_files` is `None` if they have errors.
+pub(super) fn project_facts(
+    project_args: &ProjectArgs,
+    network: &Network,
+    wallets: &[Wallet],
+    rendered_files: Option<&RenderedFiles>,
+) -> anyhow::Result<ProjectFacts> {
+    Ok(ProjectFacts {
+        kept_blocks: live_args::load_lock(project_args)?.kept_fingerprints(),
+        services: rendered_files
+            .map(RenderedFiles::services)
+            .unwrap_or_default(),
+        ..ProjectFacts::new(network, wallets)
+    })
+}
+
+impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let mut input_watcher = InputWatcher::default();
         if self.watch {
@@ -85,28 +104,22 @@ impl Args {
         }
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
-        let rendered_files = if self.wait {
-            Some(
-                project_args
-                    .run_without_warnings(|problems| self.render(project_args, problems))?,
-            )
-        } else {
-            self.render(project_args, &mut Problems::new()).ok()
-        };
+        let rendered_files =
+            if self.wait {
+                Some(project_args.run_without_warnings(|problems| {
+                    render(&self.templates, project_args, problems)
+                })?)
+            } else {
+                render(&self.templates, project_args, &mut Problems::new()).ok()
+            };
 
         self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
+                let facts =
+                    project_facts(project_args, &network, &wallets, rendered_files.as_ref())?;
                 let monitor = Monitor {
-                    live: NetworkClient::new(
-                        desired,
-                        ProjectFacts {
-                            kept_blocks: live_args::load_lock(project_args)?.kept_fingerprints(),
-                            ..ProjectFacts::new(&network, &wallets)
-                        },
-                        wallets,
-                        cluster,
-                    ),
+                    live: NetworkClient::new(desired, facts, wallets, cluster),
                     rendered_files,
                     awaits_files: self.wait,
                     format: self.output,
@@ -269,16 +282,11 @@ impl Monitor {
                     && let Ok(desired) =
                         live_args::desired_network(project_args, &network, &wallets)
                 {
-                    self.rendered_files = args.render(project_args, &mut Problems::new()).ok();
-                    self.live = NetworkClient::new(
-                        desired,
-                        ProjectFacts {
-                            kept_blocks: live_args::load_lock(project_args)?.kept_fingerprints(),
-                            ..ProjectFacts::new(&network, &wallets)
-                        },
-                        wallets,
-                        self.live.cluster,
-                    );
+                    self.rendered_files =
+                        render(&args.templates, project_args, &mut Problems::new()).ok();
+                    let rendered_files = self.rendered_files.as_ref();
+                    let facts = project_facts(project_args, &network, &wallets, rendered_files)?;
+                    self.live = NetworkClient::new(desired, facts, wallets, self.live.cluster);
                 }
             }
             status = self.next_status(report::print_error_or_warning).await;

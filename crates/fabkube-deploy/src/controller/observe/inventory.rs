@@ -65,12 +65,20 @@ impl NetworkClient {
             };
             Ok(inventory)
         };
-        let (observed, mut inventory) = tokio::try_join!(
+        let (mut observed, mut inventory) = tokio::try_join!(
             self.observe(&apply_inputs.payload.configs),
             inventory_request
         )?;
 
         check_managed_namespaces_visible(scope, &observed)?;
+
+        // Only a node that restarts can fail for a missing Secret or ConfigMap.
+        let has_outdated_pod = scope
+            .managed_nodes()
+            .any(|node| observed.pod(node).is_some_and(|pod| pod.is_outdated));
+        if has_outdated_pod {
+            self.add_missing_mounts(&mut observed).await?;
+        }
 
         // A signature only counts if it is valid for the channel's current configuration.
         inventory.signatures.retain(|signature| {

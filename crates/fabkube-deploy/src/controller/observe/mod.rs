@@ -3,6 +3,7 @@
 mod channel;
 mod hashes;
 pub(super) mod inventory;
+mod missing;
 mod node;
 mod operations;
 mod packages;

@@ -11,7 +11,6 @@ use fabkube_reconcile::observed::ObservedWorkload;
 use fabkube_reconcile::status::PeerLogs;
 use fabric_client::Error;
 use std::collections::BTreeMap;
-use time::OffsetDateTime;
 
 impl NetworkClient {
     /// Observes everything that the status needs.
@@ -33,6 +32,9 @@ impl NetworkClient {
 
         self.add_activity(&mut observed).await?;
         self.add_missing_mounts(&mut observed).await?;
+        observed.activity.missing_services = self
+            .missing_objects("Service", &self.project.services)
+            .await?;
         self.add_certificates(&mut observed).await?;
         if let Some(cron_job) = &self.project.backup_cron_job {
             observed.activity.backups = Some(self.cluster.scheduled_backups(cron_job).await?);
@@ -63,7 +65,7 @@ impl NetworkClient {
             });
         PeerLogs {
             lines: run_concurrently(requests).await.into_iter().collect(),
-            time: OffsetDateTime::now_utc(),
+            time: self.cluster.now(),
         }
     }
 
@@ -106,43 +108,6 @@ impl NetworkClient {
                 }
             }
         }
-    }
-
-    /// Notes the Secrets and ConfigMaps that workloads mount, but that do not exist. A pod keeps
-    /// running without them, so its state does not show their loss.
-    async fn add_missing_mounts(
-        &self,
-        observed: &mut Observed,
-    ) -> Result<(), fabkube_kubernetes::Error> {
-        let mut mounted_names = BTreeMap::<_, Vec<&String>>::new();
-        for workload in &self.desired.workloads {
-            let Some(observed_workload) = observed.workloads.get(&workload.key) else {
-                continue;
-            };
-            let namespace = workload.key.namespace.as_str();
-            for (kind, name) in &observed_workload.mounts {
-                mounted_names
-                    .entry((*kind, namespace))
-                    .or_default()
-                    .push(name);
-            }
-        }
-
-        for ((kind, namespace), names) in mounted_names {
-            let existing_names = match self.cluster.object_names(kind, namespace).await {
-                Err(fabkube_kubernetes::Error::Forbidden(_)) => continue,
-                answer => answer?,
-            };
-            for name in names {
-                if !existing_names.contains(name) {
-                    observed
-                        .activity
-                        .missing_mounts
-                        .insert((kind, NamespacedName::new(namespace, name)));
-                }
-            }
-        }
-        Ok(())
     }
 
     /// Adds the certificates in the network's Secrets to the observation, if a record lists any

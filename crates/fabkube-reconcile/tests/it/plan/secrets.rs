@@ -98,3 +98,13 @@ fn a_stale_secret_does_not_delay_the_revocation_of_a_user() {
     assert!(plan.hazard_ids().is_empty() && plan.obstacles.len() == 1);
     assert!(plan.ready_steps().all(|step| step.subject != "one"));
 }
+
+#[test]
+fn a_node_does_not_restart_without_an_object_that_it_needs() {
+    let mut case = Case::new(|world| world.workloads.get_mut("a0").unwrap().setting = 1);
+    assert_eq!(case.ready(), ["restart: a0"]);
+    let workload = case.observed.workloads.get_mut(&key("a0")).unwrap();
+    workload.mounts.insert(("Secret", "database".into()));
+    case.observed.missing_mounts = [("Secret", key("database"))].into();
+    assert!(case.ready().is_empty());
+}

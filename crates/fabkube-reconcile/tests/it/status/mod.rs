@@ -516,7 +516,7 @@ fn the_remedy_for_unbound_claims_names_all_of_them() {
 #[test]
 fn a_pruned_secret_is_an_error_although_the_pods_run() {
     let mut case = healthy();
-    case.observed.activity.missing_mounts = [("Secret", key("a-msp"))].into();
+    case.observed.missing_mounts = [("Secret", key("a-msp"))].into();
     assert!(case.expect("Unhealthy; MissingMount a-msp").is_stuck());
 }
 

@@ -148,3 +148,12 @@ fn a_deleted_claim_is_an_error_and_no_help_ends_its_pod() {
     case.pod("a").state = PodState::Stopping;
     case.expect("Unhealthy; NoPod a");
 }
+
+#[test]
+fn a_missing_service_is_an_error_unless_its_workload_is_missing_too() {
+    let mut case = healthy();
+    case.observed.activity.missing_services = [key("server")].into();
+    case.expect("Unhealthy; MissingService server");
+    case.observed.workloads.remove(&key("server"));
+    case.expect("Unhealthy; NotDeployed server");
+}
