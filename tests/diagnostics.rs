@@ -32,6 +32,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::SameOrdererAddress, "needs an imported block"),
     (Code::ForeignRights, "needs a running channel"),
     (Code::DeletedClaim, "needs a running pod"),
+    (Code::UnloadedLedger, "needs a running peer"),
     (Code::ForeignRightsInBlock, "needs an imported block"),
     (Code::UnusedImport, "needs the certificates of a partner"),
     (Code::CanEnrollAgain, "needs a certificate from another CA"),

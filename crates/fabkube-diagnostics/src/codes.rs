@@ -415,6 +415,7 @@ codes! {
     FK1128 Warning IgnoredSourcesIncluded
     FK1129 Note AuditorAnchorPeers
     FK1130 Error DeletedClaim
+    FK1131 Error UnloadedLedger
 }
 
 impl fmt::Display for Code {

@@ -424,9 +424,17 @@ fn to_observed_pod(
             .map(|container| container.restart_count)
             .fold(0, u32::saturating_add),
         is_outdated: update_revision.is_some_and(|revision| pod_revision != Some(revision)),
+        memory_kills: status.containers().filter_map(memory_kill).collect(),
         claims: pod.claim_names().map(str::to_owned).collect(),
         details: status_message(status).into_iter().collect(),
     }
+}
+
+/// The name of a container and the time of its last end, if it was killed for its memory.
+fn memory_kill(container: &ContainerStatus) -> Option<(String, OffsetDateTime)> {
+    let end = container.last_state.terminated.as_ref()?;
+    let time = OffsetDateTime::parse(end.finished_at.as_ref()?, &Rfc3339).ok()?;
+    (end.reason == "OOMKilled").then(|| (container.name.clone(), time))
 }
 
 /// The first message with which a container or the scheduler explains the state of a pod.

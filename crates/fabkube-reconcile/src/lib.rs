@@ -23,6 +23,7 @@ pub mod record;
 pub mod retry;
 mod scope;
 pub mod status;
+mod unloaded;
 mod unrecorded;
 
 pub use input::{AgentRun, AgentTask, CliRun, PlanInput};

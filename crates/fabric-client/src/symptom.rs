@@ -14,7 +14,7 @@ pub enum Symptom {
 }
 
 /// Phrases for failures of the machine, which Fabric otherwise reports in the same words as damage.
-const MACHINE_FAILURES: [&str; 7] = [
+const MACHINE_FAILURES: [&str; 11] = [
     "no space left",
     "disk quota exceeded",
     "permission denied",
@@ -22,7 +22,19 @@ const MACHINE_FAILURES: [&str; 7] = [
     "temporarily unavailable",
     "too many open files",
     "connection refused",
+    // CouchDB does not answer, or stops while it answers (fabric `statecouchdb/couchdb.go`).
+    "http error calling couchdb",
+    "error reading response body",
+    "connection reset",
+    "status code:503",
 ];
+
+/// Whether a text of a node says that it could not reach its database or its files. That is no
+/// evidence of damage.
+pub fn is_machine_failure(text: &str) -> bool {
+    let text = text.to_lowercase();
+    MACHINE_FAILURES.iter().any(|phrase| text.contains(phrase))
+}
 
 /// The phrases that indicate each symptom, in lower case. The first match counts.
 const PHRASES: [(Symptom, &[&str]); 3] = [
@@ -69,7 +81,7 @@ impl Symptom {
         let (symptom, _) = PHRASES
             .into_iter()
             .find(|(_, phrases)| contains_any(phrases))?;
-        if contains_any(&MACHINE_FAILURES) {
+        if is_machine_failure(&text) {
             return None;
         }
         Some(symptom)

@@ -68,6 +68,9 @@ pub struct NetworkClient {
     plan_input: Option<Rc<PlanInput>>,
     /// The nodes whose databases this run has emptied so far.
     pub emptied_databases: BTreeSet<NamespacedName>,
+    /// The UID of the pod that this run has ended so that a peer loads its ledgers again, by peer.
+    /// An operator gets a new pod with each new template, and so forgets these.
+    pods_ended_to_load_ledgers: RefCell<BTreeMap<NamespacedName, String>>,
     /// The credentials of each org, in the order of [`Desired::orgs`].
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
@@ -177,6 +180,7 @@ impl NetworkClient {
             limits: RunLimits::default(),
             plan_input: None,
             emptied_databases: BTreeSet::new(),
+            pods_ended_to_load_ledgers: RefCell::default(),
             wallets,
             cluster,
             node_backend: Box::new(FabricNodes),

@@ -110,6 +110,11 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
         return Some(node_damage(fault, &pod.details));
     }
 
+    // Until the peer has restarted, its other errors and its missing ledgers prove nothing.
+    if observed.unloaded_ledger(node).is_some() {
+        return None;
+    }
+
     let observed_node = observed.nodes.get(&node.key)?;
     if let Some((channel, log_line)) = observed_node.unloaded_channels.first_key_value() {
         let channel = channel.clone();

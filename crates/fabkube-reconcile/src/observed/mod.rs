@@ -50,6 +50,8 @@ pub struct Observed {
     pub missing_mounts: BTreeSet<(&'static str, NamespacedName)>,
     /// The nodes whose databases this run has emptied. The network itself does not show that.
     pub emptied_databases: BTreeSet<NamespacedName>,
+    /// The UID of the pod that this run has ended so that a peer loads its ledgers again, by peer.
+    pub pods_ended_to_load_ledgers: BTreeMap<NamespacedName, String>,
     /// The network's objects, claims and records in Kubernetes. For the status, it has only
     /// [`Inventory::stopped_by_backup`], the records, digests and claims.
     pub inventory: Inventory,
@@ -220,6 +222,7 @@ impl Observed {
     /// Whether a node has answered that it has no channel at all.
     pub fn has_no_ledgers(&self, node: &desired::DesiredNode) -> bool {
         self.ledgers(node).is_some_and(BTreeMap::is_empty)
+            && self.nodes[&node.key].unloaded_channels.is_empty()
     }
 
     /// Whether an orderer says that it does not order a channel.

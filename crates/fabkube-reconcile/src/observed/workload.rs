@@ -1,6 +1,6 @@
 //! Workloads and their pods, as Kubernetes shows them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The UID and the generation of a workload, which together identify one version of its spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -64,6 +64,8 @@ pub struct ObservedPod {
     pub restarts: u32,
     /// Whether the pod's StatefulSet has changed since the pod was created.
     pub is_outdated: bool,
+    /// When each container was killed for its memory, by its name, if that was its last end.
+    pub memory_kills: BTreeMap<String, time::OffsetDateTime>,
     /// The names of the volume claims that the pod mounts.
     pub claims: Vec<String>,
     /// The event or the log lines that explain the pod's state.

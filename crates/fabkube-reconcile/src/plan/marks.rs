@@ -153,7 +153,7 @@ impl Planner<'_> {
     }
 
     fn has_reported_blocks(&self, node: &DesiredNode) -> bool {
-        !self.is_damaged(node)
+        !self.may_hide_ledgers(node)
             && node
                 .channels
                 .iter()

@@ -172,10 +172,11 @@ impl<'a> Planner<'a> {
             && !self.unapplied_workloads.contains(&node.key)
     }
 
-    pub(super) fn is_damaged(&self, node: &DesiredNode) -> bool {
-        self.damage
-            .iter()
-            .any(|damage| damage.is_at_node(&node.key))
+    /// Whether a node may have ledgers that it does not list, because it is damaged or has failed
+    /// to load them.
+    pub(super) fn may_hide_ledgers(&self, node: &DesiredNode) -> bool {
+        let is_at_node = |damage: &Damage| damage.is_at_node(&node.key);
+        self.damage.iter().any(is_at_node) || self.observed.unloaded_ledger(node).is_some()
     }
 
     /// Whether it is certain that a node does not run, and has no volume yet.
@@ -207,7 +208,7 @@ impl<'a> Planner<'a> {
         }
 
         let has_answered = ledgers.is_some();
-        if has_answered && ledger.is_none() && !self.is_damaged(node) {
+        if has_answered && ledger.is_none() && !self.may_hide_ledgers(node) {
             LedgerPresence::Absent
         } else if !has_answered && self.is_new(node) {
             LedgerPresence::NewNode

@@ -9,6 +9,7 @@ use crate::hazard::Harm;
 use crate::observed::{ObservedLedger, PodState, Runnable};
 use crate::quorum::Vote;
 use fabkube_channel::Edit;
+use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,7 +51,9 @@ impl<'a> Planner<'a> {
         let mut peers_to_restart = Vec::new();
         let mut roles_with_rejected_key = BTreeSet::new();
         for node in self.managed_nodes() {
+            plan.obstacles.extend(self.futile_restart_problem(node));
             let needs_restart = self.is_outdated(node)
+                || self.observed.can_restart_load_ledger(node)
                 || reasons.channels_to_leave.contains_key(&node.key)
                 || reasons.gateway_restarts.contains_key(&node.key);
             if !needs_restart || migrating_nodes.contains(&node.key) {
@@ -93,6 +96,21 @@ impl<'a> Planner<'a> {
         plan.append(self.plan_orderer_restarts(orderers_to_restart, orderers_wait, views, reasons));
         plan.append(self.plan_peer_restarts(peers_to_restart, peers_wait.as_ref(), views, reasons));
         plan
+    }
+
+    /// The obstacle if a peer has failed to load a ledger again, after a restart for that reason.
+    fn futile_restart_problem(&self, peer: &DesiredNode) -> Option<Problem> {
+        let ledger = self.observed.unloaded_ledger(peer)?;
+        if !self.observed.was_restarted_to_load_ledger(peer) {
+            return None;
+        }
+        let message = format!("even after a restart, `{}` {}", peer.key, ledger.message());
+        let help = advice!(
+            "correct the cause that {} shows, such as too little memory for CouchDB, and run {}",
+            command::status(),
+            command::apply()
+        );
+        Some(Problem::new(Code::UnloadedLedger, message).help(help))
     }
 
     /// Defers the config updates of `plan` while an orderer must not restart, because an update can
@@ -190,8 +208,9 @@ impl<'a> Planner<'a> {
         for node in peers {
             let org_peers = &peers_by_org[&node.org];
             let mut step = self.restart_step(node, reasons);
-            let restarts_anyway =
-                self.is_outdated(node) || reasons.channels_to_leave.contains_key(&node.key);
+            let restarts_anyway = self.is_outdated(node)
+                || self.observed.can_restart_load_ledger(node)
+                || reasons.channels_to_leave.contains_key(&node.key);
             if !restarts_anyway && let Some(can_restart) = reasons.gateway_restarts.get(&node.key) {
                 step = step
                     .with_reason("its gateway would keep using removed orderers")
@@ -245,8 +264,11 @@ impl<'a> Planner<'a> {
             channels_to_leave: channels_to_leave.clone(),
         };
         let mut step = if channels_to_leave.is_empty() {
-            Step::new(action, Effect::Change, "restart", &node.key)
-                .with_reason("it has old settings or certificates")
+            let reason = match self.observed.unloaded_ledger(node) {
+                Some(ledger) => format!("it {}", ledger.message()),
+                None => "it has old settings or certificates".to_owned(),
+            };
+            Step::new(action, Effect::Change, "restart", &node.key).with_reason(reason)
         } else {
             let channel_list = format!("`{}`", channels_to_leave.join("`, `"));
             let title = format!("leave {channel_list}");

@@ -262,7 +262,7 @@ impl<'a> Planner<'a> {
             .filter_map(|node| Some((node, self.observed.ledger(node, channel)?)))
             // Passive orderers (followers) do not deliver blocks.
             .filter(|(_, ledger)| !ledger.is_passive_orderer && ledger.deliver_error.is_none())
-            .filter(|(node, _)| !self.is_damaged(node))
+            .filter(|(node, _)| !self.may_hide_ledgers(node))
             .max_by_key(|(_, ledger)| ledger.height)
             .map(|(node, _)| node)
     }
@@ -302,7 +302,8 @@ impl<'a> Planner<'a> {
         node: &DesiredNode,
         view: &ChannelView<'_>,
     ) -> Option<&'a ObservedLedger> {
-        let is_unusable = self.pod(node)?.state == PodState::Stopping || self.is_damaged(node);
+        let is_unusable =
+            self.pod(node)?.state == PodState::Stopping || self.may_hide_ledgers(node);
         match self.ledger_presence(node, view.name()) {
             LedgerPresence::Present(ledger) if !view.lags(node, ledger) && !is_unusable => {
                 Some(ledger)

@@ -78,6 +78,8 @@ pub enum Cause {
     NoAnswer,
     /// A node answers, but refuses to deliver blocks.
     NoBlocks,
+    /// A peer could not reach its database when it started, and runs without a ledger.
+    NotLoaded,
     NotJoined,
     /// The files make an orderer a consenter, but the channel does not have its TLS key.
     NotConsenter,
@@ -105,6 +107,8 @@ pub enum Cause {
     BackupFailed,
     /// No scheduled backup has succeeded in time, or none will start.
     BackupOverdue,
+    /// A container was recently killed for its memory, but runs again.
+    OutOfMemory,
     CertificateExpiring,
     /// A revocation, or the replacement of a CA, is not complete.
     OldKeys,
@@ -129,6 +133,7 @@ impl Cause {
             Self::Unreadable | Self::NoAccess | Self::NoCredentials => FindingSeverity::Unknown,
             Self::BackupFailed
             | Self::BackupOverdue
+            | Self::OutOfMemory
             | Self::CertificateExpiring
             | Self::OldKeys
             | Self::Outdated

@@ -114,6 +114,7 @@ impl Status {
             diagnosis.check_activity();
             diagnosis.check_backups(now);
             diagnosis.check_workloads();
+            diagnosis.check_memory_kills(now);
             status.nodes = desired
                 .nodes
                 .iter()

@@ -89,7 +89,18 @@ impl Diagnosis<'_> {
                 None => missing_channels.push(channel),
             }
         }
-        if !missing_channels.is_empty() {
+        if let Some(ledger) = self.observed.unloaded_ledger(node) {
+            let help = advice!(
+                "nothing is damaged: correct the cause, such as too little memory for CouchDB, and \
+                 run {}, which restarts the peer once its database answers",
+                command::apply()
+            );
+            let finding = Cause::NotLoaded.finding(ledger.message(), help);
+            self.report(
+                &node.key,
+                finding.with_details(&[ledger.log_line.to_owned()]),
+            );
+        } else if !missing_channels.is_empty() {
             let mut finding = self.not_joined_finding(&missing_channels);
             if ledgers.is_empty() {
                 finding.message += ": the volume is new or empty";

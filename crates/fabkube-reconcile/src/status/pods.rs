@@ -5,9 +5,10 @@ use crate::observed::{ObservedPod, PodState};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::ImageBuild;
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName};
 use fabkube_project::sources::PORT;
 use std::collections::BTreeMap;
+use time::{Duration, OffsetDateTime};
 
 /// The phrases with which container runtimes and the kubelet report a pull that will never succeed.
 /// Any other failure can come from a slow or busy registry.
@@ -59,7 +60,49 @@ fn lacks_volume_permission(pod: &ObservedPod) -> bool {
     })
 }
 
+/// The remedy for a container that was killed for its memory.
+fn more_memory_help(container: &str) -> Advice {
+    let setting = match container {
+        "ca" | "chaincode" | "cli" | "couchdb" | "kafka" | "orderer" | "peer" | "zookeeper" => {
+            format!("`{container}.resources.limits.memory`")
+        }
+        "dind" => "`chaincode.dind.resources.limits.memory`".to_owned(),
+        "fabkube" => "`operator.resources.limits.memory`".to_owned(),
+        _ => "its `resources.limits.memory`".to_owned(),
+    };
+    advice!(
+        "raise {setting} in values.yaml, or `requests.memory` if it has no limit, and run {}",
+        command::apply()
+    )
+}
+
 impl Diagnosis<'_> {
+    /// Warns of containers that were killed for their memory within the last day. One that runs
+    /// again looks healthy, but may have made its node fail.
+    pub(super) fn check_memory_kills(&mut self, now: OffsetDateTime) {
+        for DesiredWorkload { key, .. } in &self.desired.workloads {
+            let Some(workload) = self.observed.workloads.get(key) else {
+                continue;
+            };
+            for pod in &workload.pods {
+                for (container, time) in &pod.memory_kills {
+                    let is_reported = pod.state
+                        == PodState::OutOfMemory {
+                            container: container.clone(),
+                        };
+                    if !is_reported && now - *time < Duration::DAY {
+                        let message =
+                            format!("the container `{container}` recently ran out of memory");
+                        self.report(
+                            key,
+                            Cause::OutOfMemory.finding(message, more_memory_help(container)),
+                        );
+                    }
+                }
+            }
+        }
+    }
+
     /// The problem of a pod of the workload `key`, if it has one.
     pub(super) fn pod_finding(&self, key: &NamespacedName, pod: &ObservedPod) -> Option<Finding> {
         let kubectl_for_pod =
@@ -125,10 +168,7 @@ impl Diagnosis<'_> {
             } => self.crash_finding(key, pod, container, *exit_code),
             PodState::OutOfMemory { container } => Cause::Crashing.finding(
                 format!("the container `{container}` ran out of memory"),
-                advice!(
-                    "raise its `resources.limits.memory`, and run {}",
-                    apply_command
-                ),
+                more_memory_help(container),
             ),
         };
 

@@ -247,3 +247,31 @@ fn a_peer_does_not_join_again_until_its_external_couchdb_is_empty() {
     case.observed.emptied_databases.insert(key("a0"));
     assert_eq!(case.ready(), ["join `one`: a0"]);
 }
+
+#[test]
+fn an_unreachable_database_is_no_damage_and_gets_one_restart_once_it_answers() {
+    let mut case = Case::running();
+    let peer = case.observed.nodes.get_mut(&key("a0")).unwrap();
+    peer.ledgers = Ok(BTreeMap::new());
+    let failure = "Failed to load ledger one(http error calling couchdb: Get \"http://db\": EOF)";
+    peer.unloaded_channels = [("one".into(), failure.into())].into();
+    peer.details = vec!["couchdb: failed to connect".into()];
+    assert!(diagnose(case.input.scope(), &case.observed).is_empty());
+    assert!(case.ready().is_empty());
+
+    case.observed
+        .nodes
+        .get_mut(&key("a0"))
+        .unwrap()
+        .details
+        .clear();
+    assert_eq!(case.ready(), ["restart: a0"]);
+
+    case.observed.pods_ended_to_load_ledgers = [(key("a0"), "earlier".into())].into();
+    assert!(case.ready().is_empty());
+    let plan = fabkube_reconcile::plan(&case.input, &case.observed);
+    assert_eq!(
+        plan.obstacles[0].code,
+        fabkube_diagnostics::Code::UnloadedLedger
+    );
+}

@@ -210,6 +210,11 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let pod = &node.pod();
+        let observed_node = self.observed.nodes.get(&node.key);
+        if observed_node.is_some_and(|node| !node.unloaded_channels.is_empty()) {
+            let mut ended_pods = self.live.pods_ended_to_load_ledgers.borrow_mut();
+            ended_pods.insert(node.key.clone(), pod_uid.to_owned());
+        }
         if channels_to_leave.is_empty() {
             return Ok(cluster.delete_pod(pod, pod_uid).await?);
         }

@@ -173,6 +173,7 @@ pub async fn observe_cluster(live: &NetworkClient) -> Result<Observed, fabkube_k
     let scope = live.scope();
     let mut observed = Observed {
         emptied_databases: live.emptied_databases.clone(),
+        pods_ended_to_load_ledgers: live.pods_ended_to_load_ledgers.borrow().clone(),
         ..Observed::default()
     };
     let (partner_namespaces, own_namespaces): (Vec<_>, Vec<_>) = desired

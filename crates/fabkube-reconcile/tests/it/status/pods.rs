@@ -157,3 +157,15 @@ fn a_missing_service_is_an_error_unless_its_workload_is_missing_too() {
     case.observed.workloads.remove(&key("server"));
     case.expect("Unhealthy; NotDeployed server");
 }
+
+#[test]
+fn a_recent_kill_for_memory_is_a_warning_that_names_the_setting() {
+    let mut case = healthy();
+    case.pod("a").memory_kills = [("couchdb".into(), NOW - time::Duration::HOUR)].into();
+    let status = case.expect("Healthy; OutOfMemory a");
+    let help = status.problems[0].help.text_without_options();
+    assert!(help.contains("`couchdb.resources.limits.memory`"), "{help}");
+
+    case.pod("a").memory_kills = [("couchdb".into(), NOW - time::Duration::WEEK)].into();
+    case.expect("Healthy");
+}
