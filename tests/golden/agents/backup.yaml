@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4e2e8e06d64beb952206
+    checksum/manifest: sha256-28bfb361e57e5ff61d41
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid
@@ -373,6 +373,10 @@ spec:
             runAsUser: 7051
             seccompProfile:
               type: RuntimeDefault
+          dnsConfig:
+            options:
+              - name: ndots
+                value: "4"
           containers:
             - name: fabkube
               image: docker.io/fabkube:dev

@@ -254,6 +254,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: fabkube
           image: docker.io/fabkube:dev

@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fc1989e07f224f557e0c
+    checksum/manifest: sha256-4d7cb9356169e06518b6
 spec:
   replicas: 1
   strategy:
@@ -682,6 +682,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: fabkube
           image: docker.io/fabkube:dev
@@ -765,7 +769,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f422a7b2c48a4dc428b8
+    checksum/manifest: sha256-30b20713d380dc079007
 spec:
   replicas: 1
   strategy:
@@ -796,6 +800,10 @@ spec:
         runAsUser: 7051
         seccompProfile:
           type: RuntimeDefault
+      dnsConfig:
+        options:
+          - name: ndots
+            value: "4"
       containers:
         - name: fabkube
           image: docker.io/fabkube:dev

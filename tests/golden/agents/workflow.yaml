@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-21ccc32c70f46bfe91ef
+    checksum/manifest: sha256-d1c9a29c2fa38ecdf905
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow
@@ -212,6 +212,10 @@ spec:
     runAsUser: 7051
     seccompProfile:
       type: RuntimeDefault
+  dnsConfig:
+    options:
+      - name: ndots
+        value: "4"
   podSpecPatch: '{"automountServiceAccountToken": true, "initContainers": [{"name": "init", "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}}}], "containers": [{"name": "wait", "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}}}]}'
   ttlStrategy:
     secondsAfterCompletion: 86400

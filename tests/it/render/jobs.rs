@@ -75,7 +75,7 @@ fn a_new_project_has_jobs_unless_it_turns_them_off() {
 #[test]
 fn the_job_of_the_sample_is_short_enough_to_read() {
     let job = Project::sample_with_stores().stdout("render -s Job/*");
-    assert!((1..=200).contains(&job.lines().count()), "{job}");
+    assert!((1..=210).contains(&job.lines().count()), "{job}");
 }
 
 #[test]
