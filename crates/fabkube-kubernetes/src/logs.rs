@@ -346,8 +346,8 @@ impl Cluster {
     }
 
     /// The last lines that a container has logged within three hours, each beginning with its time
-    /// in RFC 3339. Empty if the log cannot be read. A peer that has long been cut off tries to
-    /// reach an orderer only once an hour.
+    /// in RFC 3339. Empty if the log cannot be read. With Fabric's own defaults, a peer that has
+    /// long been cut off tries to reach an orderer only once an hour.
     pub async fn recent_log(&self, pod: &NamespacedName, container: &str) -> Vec<String> {
         let log_params = LogParams {
             container: Some(container.to_owned()),

@@ -100,15 +100,21 @@ impl Error {
     }
 }
 
+/// The field `channel` of a log line, as text or as JSON; `None` if it has none.
+pub fn logged_channel(line: &str) -> Option<&str> {
+    match line.split_once(r#""channel":""#) {
+        Some((_, rest)) => rest.split('"').next(),
+        None => line
+            .split(' ')
+            .find_map(|word| word.strip_prefix("channel=")),
+    }
+}
+
 /// Whether a peer's log shows that the orderers of a channel have refused it since its last block
 /// (fabric `blocksprovider.go`, and `gossip/privdata/coordinator.go`).
 pub fn is_refused_by_orderers(log: &[String], channel: &str) -> bool {
-    let text_field = format!("channel={channel}");
-    let json_field = format!(r#""channel":"{channel}""#);
     let last_delivery = log.iter().rfind(|line| {
-        let mentions_channel =
-            line.split(' ').any(|word| word == text_field) || line.contains(&json_field);
-        mentions_channel
+        logged_channel(line) == Some(channel)
             && (line.contains("Received block [") || line.contains("bad status FORBIDDEN"))
     });
     last_delivery.is_some_and(|line| line.contains("FORBIDDEN"))

@@ -1,13 +1,16 @@
 //! Finds peers that are ready but cut off, as by a network policy. Their logs are the only evidence
 //! that costs nothing: a call of a chaincode that cannot start would stall the peer's commits.
 
-use super::{Cause, Status};
+use super::{Cause, Finding, FindingSeverity, Status};
 use crate::Observed;
 use crate::observed::{ObservedWorkload, PodState};
+use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::parse_go_duration;
-use fabkube_pipeline::desired::{Desired, NamespacedName, ProjectFacts};
+use fabkube_pipeline::desired::{Desired, DesiredChannel, NamespacedName, ProjectFacts};
+use fabric_client::symptom::logged_channel;
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime};
 
@@ -31,18 +34,22 @@ const CHAINCODE_FAILURE: &str = "error cannot create connection for ";
 const SETTLING_TIME: Duration = Duration::seconds(30);
 /// How long a failure counts as recent.
 const RECENT_TIME: Duration = Duration::minutes(5);
+/// The longest time between two failures of a peer that keeps trying: fabkube's pause of 10
+/// seconds, and several connection timeouts of 3.
+const MAX_TIME_BETWEEN_FAILURES: Duration = Duration::seconds(30);
 
 /// The logs in which [`Status::check_connections`] looks for failures.
 pub struct PeerLogs {
     /// The last lines of each peer, each beginning with its time in RFC 3339.
     pub lines: BTreeMap<NamespacedName, Vec<String>>,
-    /// When the logs were read.
+    /// When the logs were read, by the cluster's clock.
     pub time: OffsetDateTime,
 }
 
 impl Status {
     /// Warns of each peer that has recently and repeatedly failed to reach orderers or chaincode
-    /// servers while these were ready.
+    /// servers while these were ready. It is an error while a peer keeps failing to reach all
+    /// orderers of a channel.
     pub fn check_connections(
         &mut self,
         desired: &Desired,
@@ -51,6 +58,34 @@ impl Status {
         logs: &PeerLogs,
     ) {
         for (peer, lines) in &logs.lines {
+            let is_joined = |channel: &&DesiredChannel| {
+                desired
+                    .node(peer)
+                    .is_some_and(|node| node.channels.contains(&channel.name))
+            };
+            let cut_off_channel = desired
+                .channels
+                .iter()
+                .filter(is_joined)
+                .find_map(|channel| {
+                    let line = failure_to_reach_all_orderers(
+                        desired, channel, observed, lines, logs.time,
+                    )?;
+                    Some((channel, line))
+                });
+            if let Some((channel, line)) = cut_off_channel {
+                let message = format!(
+                    "keeps failing to reach all orderers of `{}`, so transactions fail there",
+                    channel.name
+                );
+                let finding = Finding {
+                    severity: FindingSeverity::Error,
+                    ..Cause::CutOff.finding(message, help_for(line, peer))
+                };
+                self.add(&peer.name, finding.with_details(slice::from_ref(line)));
+                continue;
+            }
+
             let mut unreachable = BTreeSet::new();
             let outage = ongoing_orderer_outage(lines, logs.time);
             // A peer tries the orderers in turn, so their failures count together.
@@ -94,17 +129,119 @@ impl Status {
                 "its log shows recent failures to reach pods that were ready: {}",
                 fabkube_diagnostics::words::list_at_most(3, unreachable.iter())
             );
-            let help = advice!(
-                "check that network policies allow this egress and ingress (`fabkube explain security`); {} \
-                 shows the errors",
-                command::on_cluster(format!("logs {}", peer.name))
-            );
-            self.add_warning(
-                vec![peer.name.clone()],
-                Cause::CutOff.finding(message, help),
+            let is_failure = |line: &&String| {
+                line.contains(CHAINCODE_FAILURE) || mentions_any(line, &ORDERER_FAILURES)
+            };
+            let last_failure = lines.iter().rfind(is_failure).map_or("", String::as_str);
+            self.add(
+                &peer.name,
+                Cause::CutOff.finding(message, help_for(last_failure, peer)),
             );
         }
     }
+}
+
+/// The remedy for the failed connection that `peer` has logged in `line`.
+fn help_for(line: &str, peer: &NamespacedName) -> Advice {
+    let remedy = if line.contains("lookup ") {
+        advice!(
+            "a name does not resolve: check that its Service or DNS entry exists, and that the \
+             cluster's DNS works (`fabkube explain exposure`)"
+        )
+    } else if line.contains("x509: ") || line.contains("tls: ") {
+        advice!(
+            "a TLS certificate is refused: run {}",
+            command::fabkube("crypto verify")
+        )
+    } else if line.contains("connection refused") {
+        advice!(
+            "the connection is refused: check with {} that the Service leads to its pod",
+            command::kubectl("get endpointslices -A")
+        )
+    } else {
+        advice!(
+            "check that network policies allow this egress and ingress (`fabkube explain security`)"
+        )
+    };
+    advice!("{}; {} shows the errors", remedy, command::logs(&peer.name))
+}
+
+/// The newest failure in a peer's `lines`, if it has failed to reach each orderer of `channel`
+/// while ours were ready, and still fails.
+fn failure_to_reach_all_orderers<'l>(
+    desired: &Desired,
+    channel: &DesiredChannel,
+    observed: &Observed,
+    lines: &'l [String],
+    now: OffsetDateTime,
+) -> Option<&'l String> {
+    let mut failures = unbroken_failures(lines, &channel.name, now);
+    for orderer in desired.orderers_of(channel) {
+        let workload = observed.workloads.get(&orderer.key)?;
+        failures.retain(|line| time_of(line).is_some_and(|time| was_ready_at(workload, time)));
+    }
+
+    let membership = observed.membership(&channel.name)?;
+    let mut addresses: Vec<_> = membership
+        .orderer_endpoints
+        .values()
+        .flatten()
+        .map(ToString::to_string)
+        .collect();
+    // Old channels have one list of addresses instead of a list for each organization.
+    if addresses.is_empty() && !channel.has_external_consenters {
+        addresses.extend(
+            desired
+                .orderers_of(channel)
+                .map(|orderer| format!("{}:", orderer.host)),
+        );
+    }
+
+    let has_failed = |address: &String| {
+        failures
+            .iter()
+            .any(|line| is_failure_to_reach(line, address))
+    };
+    let have_all_failed = !addresses.is_empty() && addresses.iter().all(has_failed);
+    if have_all_failed {
+        failures.first().copied()
+    } else {
+        None
+    }
+}
+
+/// A peer's failures to reach the orderers of `channel`, newest first, as far as they have followed
+/// each other until `now` without a success or a long pause.
+fn unbroken_failures<'l>(
+    lines: &'l [String],
+    channel: &str,
+    now: OffsetDateTime,
+) -> Vec<&'l String> {
+    let mut failures = Vec::new();
+    let mut next_time = now;
+    for line in lines.iter().rev() {
+        // Fabric 1.4 and some lines of Fabric 3 name no channel.
+        if logged_channel(line).is_some_and(|name| name != channel) {
+            continue;
+        }
+        if mentions_any(line, &ORDERER_SUCCESSES) {
+            break;
+        }
+        if mentions_any(line, &ORDERER_FAILURES)
+            && let Some(time) = time_of(line)
+        {
+            if next_time - time > MAX_TIME_BETWEEN_FAILURES {
+                break;
+            }
+            next_time = time;
+            failures.push(line);
+        }
+    }
+    failures
+}
+
+fn mentions_any(line: &str, texts: &[&str]) -> bool {
+    texts.iter().any(|text| line.contains(text))
 }
 
 /// The lines since a peer's last connection to an orderer; none if it no longer tries to connect.
@@ -112,11 +249,11 @@ impl Status {
 /// attempts, so an outage ends when the next attempt is overdue.
 fn ongoing_orderer_outage(lines: &[String], now: OffsetDateTime) -> &[String] {
     let outage = lines
-        .rsplit(|line| ORDERER_SUCCESSES.iter().any(|text| line.contains(text)))
+        .rsplit(|line| mentions_any(line, &ORDERER_SUCCESSES))
         .next()
         .unwrap_or_default();
     let is_ongoing = outage.iter().any(|line| {
-        let is_failure = ORDERER_FAILURES.iter().any(|text| line.contains(text));
+        let is_failure = mentions_any(line, &ORDERER_FAILURES);
         let pause = announced_pause(line).or(is_failure.then_some(Duration::ZERO));
         pause
             .zip(time_of(line))
@@ -136,7 +273,7 @@ fn announced_pause(line: &str) -> Option<Duration> {
 
 /// Whether `line` reports a failed connection to an orderer whose address begins with `address`.
 fn is_failure_to_reach(line: &str, address: &str) -> bool {
-    ORDERER_FAILURES.iter().any(|text| line.contains(text))
+    mentions_any(line, &ORDERER_FAILURES)
         && ['\'', '{']
             .iter()
             .any(|opening| line.contains(&format!("{opening}{address}")))
@@ -151,16 +288,21 @@ fn times_while_ready<'a>(
     workload: &ObservedWorkload,
     failures: impl Iterator<Item = &'a String>,
 ) -> Vec<OffsetDateTime> {
-    let ready_since = workload
+    failures
+        .filter_map(|line| time_of(line))
+        .filter(|time| was_ready_at(workload, *time))
+        .collect()
+}
+
+/// Whether a workload is ready, and had been for a while at `time`.
+fn was_ready_at(workload: &ObservedWorkload, time: OffsetDateTime) -> bool {
+    workload
         .pods
         .iter()
         .filter(|pod| pod.state == PodState::Ready)
         .filter_map(|pod| pod.ready_since)
-        .max();
-    failures
-        .filter_map(|line| time_of(line))
-        .filter(|time| ready_since.is_some_and(|since| *time - since > SETTLING_TIME))
-        .collect()
+        .max()
+        .is_some_and(|ready_since| time - ready_since > SETTLING_TIME)
 }
 
 /// Whether at least two attempts have failed. One attempt can log several lines, so those within

@@ -182,13 +182,17 @@ impl Status {
             command::apply()
         );
         let finding = Cause::Leftovers.finding(message, help).with_details(&lines);
-        self.add_warning(vec![self.network.clone()], finding);
+        self.add(&self.network.clone(), finding);
         drop_misleading_help(&mut self.problems);
     }
 
-    fn add_warning(&mut self, subjects: Vec<String>, finding: Finding) {
+    /// Adds a finding about `subject` after the other checks have run.
+    fn add(&mut self, subject: &str, finding: Finding) {
+        if finding.severity == FindingSeverity::Error {
+            self.health = Health::Unhealthy;
+        }
         self.problems.push(Finding {
-            subjects,
+            subjects: vec![subject.to_owned()],
             ..finding
         });
         self.problems.sort_by_key(|finding| finding.severity);

@@ -22,7 +22,7 @@ use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::clock;
 use fabkube_project::watch::InputWatcher;
 use fabkube_reconcile::Observed;
-use fabkube_reconcile::status::{Health, RenderedFiles, Status};
+use fabkube_reconcile::status::{Cause, Health, RenderedFiles, Status};
 use progress::WaitProgress;
 use serde::Serialize;
 use std::time::Duration;
@@ -165,11 +165,10 @@ pub(super) async fn fetch_status(
     reporter: &Reporter,
 ) -> Result<Status, fabkube_kubernetes::Error> {
     let observed = live.observe_for_status().await?;
-    let now = clock::now();
-    Ok(with_user_options(
-        Status::new(live.scope(), &live.project, &observed, now),
-        reporter,
-    ))
+    let mut status = Status::new(live.scope(), &live.project, &observed, clock::now());
+    let logs = live.recent_peer_logs(&observed).await;
+    status.check_connections(&live.desired, &live.project, &observed, &logs);
+    Ok(with_user_options(status, reporter))
 }
 
 /// Writes the user's options into the remedies, so that JSON and the web page have them, too.
@@ -194,15 +193,15 @@ impl Monitor {
             status.check_files_are_deployed(rendered, &observed);
         }
 
-        // These warnings cost requests and end no wait, so `--wait` skips them while it waits.
+        // These checks cost requests, so `--wait` skips them while it waits for something else.
         if !self.awaits_files || status.problem_worth_waiting_for().is_none() {
-            self.add_costly_warnings(&mut status, &observed).await;
+            self.add_costly_findings(&mut status, &observed).await;
         }
         Ok(with_user_options(status, &self.reporter))
     }
 
-    /// Warns of peers that are cut off, and of objects that the files no longer have.
-    async fn add_costly_warnings(&self, status: &mut Status, observed: &Observed) {
+    /// Reports peers that are cut off, and objects that the files no longer have.
+    async fn add_costly_findings(&self, status: &mut Status, observed: &Observed) {
         let live = &self.live;
         let logs = live.recent_peer_logs(observed).await;
         status.check_connections(&live.desired, &live.project, observed, &logs);
@@ -214,12 +213,19 @@ impl Monitor {
         }
     }
 
-    /// Adds the warnings that were skipped to the last status of a wait that has failed. A peer
+    /// Adds the findings that were skipped to the last status of a wait that has failed. A peer
     /// that is cut off can be the cause.
     async fn complete_after_failed_wait(&self, mut status: Status) -> Status {
+        let was_checked = status
+            .problems
+            .iter()
+            .any(|problem| problem.cause == Cause::CutOff);
+        if was_checked {
+            return status;
+        }
         let _ = timeout(LAST_LOOK, async {
             if let Ok(observed) = self.live.observe_without_nodes().await {
-                self.add_costly_warnings(&mut status, &observed).await;
+                self.add_costly_findings(&mut status, &observed).await;
             }
         })
         .await;

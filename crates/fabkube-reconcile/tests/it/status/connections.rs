@@ -1,4 +1,4 @@
-//! Warnings that leave a network healthy: peers that are cut off, and objects that are left over.
+//! Findings that cost further requests: peers that are cut off, and objects that are left over.
 
 use super::*;
 use fabkube_reconcile::status::PeerLogs;
@@ -92,4 +92,83 @@ fn leftover_objects_in_a_former_namespace_name_it() {
         status.problems[0].details,
         ["Service/old", "in `former`: Service/old"]
     );
+}
+
+#[test]
+fn a_log_is_an_error_only_while_failures_for_all_orderers_keep_appearing() {
+    let mut case = healthy();
+    for workload in case.observed.workloads.values_mut() {
+        workload.pods[0].ready_since = Some(NOW);
+    }
+    let addresses = ORDERERS.map(|name| format!("{name}.fabric:7050").parse().unwrap());
+    case.config().orderer_endpoints = [("o".into(), addresses.into())].into();
+    let failure = |orderer: &str, channel: &str| {
+        format!(
+            "Could not connect to ordering service: could not dial endpoint '{orderer}.fabric:7050': \
+             dial tcp: lookup {orderer}.fabric: no such host channel={channel}"
+        )
+    };
+    let [first, second, third] = ORDERERS.map(|orderer| failure(orderer, "trade"));
+    let elsewhere = failure("o2", "dock");
+    let success = "Pulling next blocks from ordering service channel=trade".to_owned();
+
+    // Each line has its second, and the log is read in second 200.
+    for (lines, health) in [
+        (
+            vec![(160, &first), (175, &second), (190, &third)],
+            Health::Unhealthy,
+        ),
+        (
+            vec![(160, &first), (175, &second), (190, &second)],
+            Health::Healthy,
+        ),
+        (
+            vec![(160, &first), (175, &second), (190, &elsewhere)],
+            Health::Healthy,
+        ),
+        (
+            vec![(100, &first), (175, &second), (190, &third)],
+            Health::Healthy,
+        ),
+        (
+            vec![(130, &first), (145, &second), (160, &third)],
+            Health::Healthy,
+        ),
+        (
+            vec![
+                (160, &first),
+                (175, &second),
+                (190, &third),
+                (195, &success),
+            ],
+            Health::Healthy,
+        ),
+    ] {
+        let log = lines
+            .iter()
+            .map(|(second, text)| {
+                format!(
+                    "1970-01-01T00:{:02}:{:02}Z {text}",
+                    second / 60,
+                    second % 60
+                )
+            })
+            .collect();
+        let logs = PeerLogs {
+            lines: [(key("a"), log)].into(),
+            time: NOW + time::Duration::seconds(200),
+        };
+        let mut status = status_of(&case);
+        status.check_connections(
+            &case.input.desired,
+            &case.input.project,
+            &case.observed,
+            &logs,
+        );
+        assert_eq!(status.health, health, "{lines:?}");
+        if health == Health::Unhealthy {
+            let help = status.problems[0].help.text_without_options();
+            assert!(help.contains("does not resolve"), "{help}");
+        }
+    }
 }
