@@ -254,10 +254,12 @@ impl Call {
             {
                 bail!(ErrorWithAdvice(advice!(
                     "{}\n  \
-                     help: run {} to find the cause; if the network is healthy, run {}",
+                     help: run {} to find the cause; if the network is healthy, run {}\n  \
+                     help: if the chaincode hangs, {}",
                     one_line(&failure.to_string()),
                     command::status(),
-                    logs_command
+                    logs_command,
+                    failure::restart_advice(caller, &self.name)
                 )))
             }
             _ => Err(error),

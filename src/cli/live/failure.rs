@@ -6,9 +6,11 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
 use fabkube_deploy::controller::Caller;
+use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Stop, advice, closest_match, command};
 use fabric_client::proposal::Invocation;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The maximum number of lines that are shown of a stack trace.
@@ -114,6 +116,33 @@ async fn wait_for_stack_trace(
         }
     }
     None
+}
+
+/// How to restart the processes that run `chaincode` in the caller's channel.
+pub(super) fn restart_advice(caller: &Caller, chaincode: &str) -> Advice {
+    let mut servers_by_namespace = BTreeMap::<_, Vec<_>>::new();
+    let channel = caller.live.desired.channel(&caller.channel);
+    for candidate in channel.iter().flat_map(|channel| &channel.chaincodes) {
+        if candidate.name == chaincode {
+            for server in &candidate.servers {
+                let servers = servers_by_namespace.entry(&server.namespace).or_default();
+                servers.push(server.name.as_str());
+            }
+        }
+    }
+    if servers_by_namespace.is_empty() {
+        return advice!("restart it as `fabkube explain restart` shows");
+    }
+
+    let mut advice = advice!("restart it with ");
+    for (index, (namespace, servers)) in servers_by_namespace.iter().enumerate() {
+        if index > 0 {
+            advice += " and ";
+        }
+        let arguments = format!("rollout restart deployment {}", servers.join(" "));
+        advice += Advice::from(command::kubectl_in(namespace, &arguments));
+    }
+    advice
 }
 
 /// Fails if `function` is not among the chaincode's `function_names`. An empty list means that

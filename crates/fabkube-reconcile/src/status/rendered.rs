@@ -110,17 +110,21 @@ fn check_workloads(rendered: &RenderedFiles, observed: &Observed, findings: &mut
             .is_applied(&workload.key, &observed_workload.manifest_checksum);
         let awaits_restart =
             observed_workload.is_node && observed_workload.pods.iter().any(|pod| pod.is_outdated);
-        let message = if !is_applied {
-            "the cluster has other manifests than your files"
+        if !is_applied {
+            let message = "the cluster has other manifests than your files";
+            findings.add(
+                &workload.key,
+                Cause::NotApplied.finding(message, deploy_help()),
+            );
         } else if awaits_restart {
-            "the node has not been restarted with its new manifest"
-        } else {
-            continue;
-        };
-        findings.add(
-            &workload.key,
-            Cause::NotApplied.finding(message, deploy_help()),
-        );
+            // Deploying again would not help after `kubectl rollout restart`: the Job has ended.
+            let message = "the node has not been restarted with its new manifest";
+            let help = advice!(
+                "run {}, unless a Job or the operator is still restarting the nodes",
+                command::apply()
+            );
+            findings.add(&workload.key, Cause::NotApplied.finding(message, help));
+        }
     }
 }
 
