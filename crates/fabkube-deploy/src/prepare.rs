@@ -258,7 +258,10 @@ fn prepare_from_build(
     };
     let cli_run = CliRun {
         limits,
-        project: ProjectFacts::new(network, &wallets),
+        project: ProjectFacts {
+            user_templates: build.user_templates(),
+            ..ProjectFacts::new(network, &wallets)
+        },
         checksums,
         backup_key: backup_recipient,
     };

@@ -1,5 +1,6 @@
 //! A Kubernetes object with its name and namespace. Its text is canonical YAML.
 
+use crate::templates::is_built_in_name;
 use fabkube_diagnostics::Place;
 use fabkube_network::names;
 use fabkube_yaml::{Mapping, Value};
@@ -23,6 +24,11 @@ impl Manifest {
     /// Whether the object comes from a template in `job/`: a Job, or one of its ConfigMaps.
     pub fn belongs_to_job(&self) -> bool {
         self.template.starts_with("job/")
+    }
+
+    /// Whether the object comes from a template that the user has added, and that replaces none.
+    pub fn is_from_added_template(&self) -> bool {
+        !is_built_in_name(&self.template)
     }
 
     /// Creates an object from a rendered document, or returns why it is not an object.

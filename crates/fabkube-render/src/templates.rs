@@ -49,6 +49,11 @@ pub struct Template {
     pub is_behind_symlink: bool,
 }
 
+/// Whether a built-in template has this name.
+pub(crate) fn is_built_in_name(name: &str) -> bool {
+    EMBEDDED_TEMPLATES.contains(name)
+}
+
 impl Template {
     /// The template's file, as a place for problems.
     pub(crate) fn place(&self) -> Place {
@@ -57,7 +62,7 @@ impl Template {
 
     /// Whether this is a built-in template, or the user's replacement of one.
     pub(crate) fn has_built_in_name(&self) -> bool {
-        EMBEDDED_TEMPLATES.contains(&self.name)
+        is_built_in_name(&self.name)
     }
 
     /// Whether the file name begins with `_`. Such a partial renders no object of its own.

@@ -272,13 +272,16 @@ impl Build {
         self.objects
             .iter()
             .filter(|object| !object.is_for_jobs)
-            .map(|Object { manifest, .. }| {
-                ObjectKey::new(
-                    &manifest.kind,
-                    manifest.namespace.as_deref().unwrap_or_default(),
-                    &manifest.name,
-                )
-            })
+            .map(object_key)
+            .collect()
+    }
+
+    /// The name of the template of each object that the user has added.
+    pub fn user_templates(&self) -> BTreeMap<ObjectKey, String> {
+        self.objects
+            .iter()
+            .filter(|object| object.manifest.is_from_added_template())
+            .map(|object| (object_key(object), object.manifest.template.clone()))
             .collect()
     }
 
@@ -310,4 +313,9 @@ impl Build {
     pub fn bundle(&self, wallets: &[Wallet], problems: &mut Problems) -> Result<Bundle, Stop> {
         self.content.bundle(&self.generated, wallets, problems)
     }
+}
+
+fn object_key(Object { manifest, .. }: &Object) -> ObjectKey {
+    let namespace = manifest.namespace.as_deref().unwrap_or_default();
+    ObjectKey::new(&manifest.kind, namespace, &manifest.name)
 }

@@ -1,6 +1,6 @@
 //! What only the user's machine knows about a network.
 
-use super::{Desired, NamespacedName};
+use super::{Desired, NamespacedName, ObjectKey};
 use fabkube_channel::OwnOrg;
 use fabkube_crypto::{EntryRole, Wallet};
 use fabkube_network::{Channel, Listener, Network, Storage, Workload, backup, names};
@@ -38,6 +38,8 @@ pub struct ProjectFacts {
     pub kept_blocks: BTreeSet<String>,
     /// The Services in the manifests. Only `status` and `ui` set them.
     pub services: BTreeSet<NamespacedName>,
+    /// The name of the template of each object that the user has added. Only plans have them.
+    pub user_templates: BTreeMap<ObjectKey, String>,
 }
 
 /// A volume that a StatefulSet claims.
@@ -113,6 +115,7 @@ impl ProjectFacts {
             jobs_run_fabkube: network.agents.jobs_run_fabkube(),
             kept_blocks: BTreeSet::new(),
             services: BTreeSet::new(),
+            user_templates: BTreeMap::new(),
         }
     }
 

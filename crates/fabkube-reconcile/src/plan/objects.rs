@@ -70,7 +70,7 @@ impl<'a> Planner<'a> {
                 .objects
                 .iter()
                 .filter(|(object, _)| object.is_workload())
-                .filter_map(|(object, state)| reason_not_to_apply(object, state));
+                .filter_map(|(object, state)| self.reason_not_to_apply(object, state));
             for problem in pod_refusals.chain(self.immutable_volume_problem()) {
                 plan.refuse(problem);
             }
@@ -89,7 +89,7 @@ impl<'a> Planner<'a> {
                 .objects
                 .get(object)
                 .unwrap_or(&ObjectState::Missing);
-            if let Some(problem) = reason_not_to_apply(object, state) {
+            if let Some(problem) = self.reason_not_to_apply(object, state) {
                 plan.refuse(problem);
             }
             match apply_step(object, state, help_for_tool) {
@@ -121,6 +121,25 @@ impl<'a> Planner<'a> {
         ObjectsPlan {
             plan,
             has_pending_changes: earliest_stage.is_some(),
+        }
+    }
+
+    /// Why the manifest of an object cannot be applied. No setting corrects an object that the
+    /// user has added, so its remedy names the template.
+    fn reason_not_to_apply(&self, object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
+        let problem = refusal_of(object, state)?;
+        let is_of_other_tool = matches!(
+            state,
+            ObjectState::Rejected {
+                applying_tool: Some(_),
+                ..
+            }
+        );
+        match self.input.project.user_templates.get(object) {
+            Some(template) if !is_of_other_tool => Some(problem.help(format!(
+                "correct this in your template `{template}`, or ask the cluster's administrator"
+            ))),
+            _ => Some(problem),
         }
     }
 
@@ -440,8 +459,8 @@ fn apply_step(
     Some(step)
 }
 
-/// Why the manifest of an object cannot be applied.
-fn reason_not_to_apply(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
+/// Why the manifest of an object cannot be applied, with the remedy for a built-in object.
+fn refusal_of(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
     let ObjectKey { kind, key } = object;
     match state {
         ObjectState::Rejected {
