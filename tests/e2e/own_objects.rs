@@ -41,6 +41,8 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}
 ---
 {apiVersion: v1, kind: Endpoints, metadata: {name: legacy}}
 ---
+{apiVersion: v1, kind: ServiceAccount, metadata: {name: default}, imagePullSecrets: [{name: corp}]}
+---
 apiVersion: batch/v1
 kind: Job
 metadata: {name: migrate, labels: {app.kubernetes.io/component: backup}}
@@ -91,6 +93,7 @@ pub fn long_removed_or_named() {
     network.exits(1, "kubectl -n $NS get statefulset/db");
     network.sh(
         "kubectl -n $NS get pvc/data-db-0 secret/login endpoints/legacy job/migrate quota/jobs
+        kubectl -n $NS get serviceaccount default -o yaml | grep corp
         kubectl delete crd mice.e2e.example.com",
     );
 }

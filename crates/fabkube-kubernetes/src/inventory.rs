@@ -88,7 +88,8 @@ fn find_owner<'a>(live_object: &'a Value, manifest: &Value, network: &str) -> Ow
     // Objects of the user's own templates may have no labels.
     let is_applied_by_fabkube =
         field_managers(live_object).any(|entry| entry["manager"] == MANAGER_NAME);
-    if belongs_to_other_network && !tools::has_built_in_name(live_object) {
+    let kind = manifest["kind"].as_str().unwrap_or_default();
+    if belongs_to_other_network && !tools::has_built_in_name(live_object, kind) {
         // Two networks have added the same object, which says nothing about their ledgers.
         Owner::Unknown
     } else if belongs_to_other_network {
@@ -241,7 +242,12 @@ impl Cluster {
                 if kind == "ConfigMap" && tools::is_in_helm_release(&item, network) {
                     inventory.helm_release_object = Some(key.clone());
                 }
-                if !tools::is_deletable(&item, network) || tools::is_derived(&item, kind) {
+                // A new default account would invalidate the tokens of other teams' pods.
+                let is_default_account = kind == "ServiceAccount" && name_of(&item) == "default";
+                if is_default_account
+                    || !tools::is_deletable(&item, network)
+                    || tools::is_derived(&item, kind)
+                {
                     continue;
                 }
                 if tools::is_manual_copy(&item) {

@@ -57,12 +57,12 @@ pub(crate) fn is_deletable(live: &Value, network: &str) -> bool {
     }
 }
 
-/// Whether an object is labelled with the name of a program that built-in templates deploy. fabkube
-/// does not add that label to a user's objects.
-pub(crate) fn has_built_in_name(object: &Value) -> bool {
+/// Whether an object of this `kind` is labelled with the name of a program for which built-in
+/// templates render such objects. fabkube does not add that label to a user's objects.
+pub(crate) fn has_built_in_name(object: &Value, kind: &str) -> bool {
     let name = label_value(object, "app.kubernetes.io/name");
-    let first_word = name.split('-').next().unwrap_or_default();
-    ["fabric", "fabkube", "docker", "kafka", "zookeeper"].contains(&first_word)
+    names::FABRIC_PROGRAMS.contains(&name)
+        || (kind != "Secret" && names::OTHER_PROGRAMS.contains(&name))
 }
 
 /// Whether a controller has copied an object's labels from a user's custom resource, as some do for
@@ -72,7 +72,7 @@ pub(crate) fn is_derived(live: &Value, kind: &str) -> bool {
     let is_rendered = kind != "Secret" && manifest_checksum(live).is_some();
     let is_applied = field_managers(live)
         .any(|entry| entry["manager"] == MANAGER_NAME || is_kubectl_apply(entry));
-    !has_built_in_name(live) && !is_rendered && !is_applied
+    !has_built_in_name(live, kind) && !is_rendered && !is_applied
 }
 
 /// Whether `helm uninstall` would delete this object of a network.
@@ -235,6 +235,10 @@ mod tests {
         assert!(is_derived(&live, "Secret") && !is_derived(&live, "Service"));
         live["metadata"]["labels"] = json!(names::chaincode_labels("net", None));
         assert!(!is_derived(&live, "Secret"));
+        for name in ["fabric-explorer", "kafka"] {
+            live["metadata"]["labels"]["app.kubernetes.io/name"] = name.into();
+            assert!(is_derived(&live, "Secret"), "{name}");
+        }
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use super::case::Case;
 use crate::support::cluster::entries;
 use fabkube_network::Role;
+use fabkube_network::names::{FABRIC_PROGRAMS, OTHER_PROGRAMS};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -31,6 +32,12 @@ pub fn names_are_unique_and_within_limits(
             "{case}: duplicate {kind} {name}"
         );
         label(name, if kind == "StatefulSet" { 52 } else { 63 });
+        // `apply` and `destroy` recognize built-in objects by this label.
+        if let Some(program) = object["metadata"]["labels"]["app.kubernetes.io/name"].as_str() {
+            let is_known = FABRIC_PROGRAMS.contains(&program)
+                || (kind != "Secret" && OTHER_PROGRAMS.contains(&program));
+            assert!(is_known, "{case}: {kind} {name} of {program}");
+        }
         for labels in [
             &object["metadata"]["labels"],
             &object["spec"]["template"]["metadata"]["labels"],

@@ -278,6 +278,21 @@ pub const FLOW: &str = "flow";
 /// The value of the label `app.kubernetes.io/name` on all built-in Jobs and Workflows.
 pub const FLOW_PROGRAM: &str = "fabric-flow";
 
+/// The values of the label `app.kubernetes.io/name` in the built-in objects of Fabric and fabkube.
+pub const FABRIC_PROGRAMS: [&str; 9] = [
+    "fabkube",
+    "fabric",
+    "fabric-ca",
+    "fabric-chaincode",
+    "fabric-cli",
+    "fabric-external-node",
+    FLOW_PROGRAM,
+    "fabric-orderer",
+    "fabric-peer",
+];
+/// The values of that label in all other built-in objects. None of these is a Secret.
+pub const OTHER_PROGRAMS: [&str; 3] = ["docker", "kafka", "zookeeper"];
+
 /// The label that marks the Jobs in the manifests and their objects; its value is the network's
 /// name. Other tools replace the standard labels.
 pub const JOB_LABEL: &str = "fabkube/job";
