@@ -93,12 +93,7 @@ pub fn long_deleted_claims() {
         assert!(output.contains("data-orderer-orderer0-0"), "{output}");
         assert_eq!(project.sh(list_pods), pods, "{commands}");
     };
-    for command in [
-        "status",
-        "backup create",
-        "repair org1-peer0 --yes",
-        "destroy --yes",
-    ] {
+    for command in ["status", "backup create", "repair org1-peer0", "destroy"] {
         assert_names_claim(&mut project, &format!("fabkube {command}"));
     }
 
@@ -110,7 +105,7 @@ pub fn long_deleted_claims() {
     assert_names_claim(&mut project, "fabkube logs job; false");
 
     project.set("peer: {rollout: rolling}");
-    assert_names_claim(&mut project, "fabkube apply --yes --allow-destructive");
+    assert_names_claim(&mut project, "fabkube apply --allow-destructive");
 
     project.set("{peer: {rollout: ordered}, operator: {enabled: true}, fabkube: {image: own}}");
     project.sh("fabkube render | kubectl apply -f -");
