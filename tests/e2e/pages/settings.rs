@@ -67,6 +67,10 @@ fn troubleshoot(project: &mut Project) {
     project.deploy();
     project.follow(&page.section("Troubleshoot"));
     project.sh("fabkube logs job");
+    let pod_uid = "kubectl -n $NS get pod org1-peer0-0 -o 'jsonpath={.metadata.uid}'";
+    let old_pod = project.sh(pod_uid);
+    project.follow(&page.section("Restart a node"));
+    assert_ne!(project.sh(pod_uid), old_pod);
     project.follow(&page.section("A chaincode does not answer"));
     project.follow(&page.section("TLS and `x509` errors"));
     project.sh("fabkube repair org1-peer0; fabkube destroy; fabkube apply; KUBECONFIG=$ADMIN");
