@@ -122,6 +122,11 @@ impl fmt::Display for Problem {
     }
 }
 
+/// What a Job and `status` say after the Job has refused the files. `stop` in
+/// `templates/job/_common.sh` has the same text.
+pub const ACT_AFTER_REFUSAL: &str = "kubectl has applied the other manifests anyway, which can \
+    stop a running network, at once or when nodes restart, so act now";
+
 /// The help for a conflict with something that keys, genesis blocks or the lock file have fixed.
 /// Only the user knows whether the network has run; `remedy` is for the case that it has.
 pub fn help_with_new_network_hint(remedy: impl Into<Advice>) -> Advice {

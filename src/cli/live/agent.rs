@@ -8,7 +8,7 @@ use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration, report};
 use fabkube_deploy::controller::{AgentLoop, LoadedAgent, load_agent};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Code, Problem, advice, command};
 use fabkube_kubernetes::{Backoff, Cluster, EventKind, JobStanding};
 use fabkube_network::agent::OPERATOR_PORT;
 use fabkube_network::backup::BackupLocation;
@@ -234,10 +234,10 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
     let reason = one_line(&reason.unwrap_or_default());
     let remedy = match &ending {
         Ending::Refused(plan) => format!(
-            ": {}",
+            ": {}. {ACT_AFTER_REFUSAL}",
             refusal_remedy(&plan.refusals).text_without_options()
         ),
-        Ending::WaitsForOtherOrgs(_) => ": run `fabkube apply`".to_owned(),
+        Ending::WaitsForOtherOrgs(_) => format!(": run `fabkube apply`. {ACT_AFTER_REFUSAL}"),
         _ => format!(
             ". Correct your files and apply them, or retry with the same files after \
              {delete_job_command}"

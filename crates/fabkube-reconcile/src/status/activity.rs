@@ -1,13 +1,13 @@
 //! Jobs, other runs of fabkube, and pods that the files do not describe.
 
 use super::findings::{advises_new_genesis_blocks, doubts_update};
-use super::{Cause, Diagnosis};
+use super::{Cause, Diagnosis, Finding};
 use crate::Observed;
 use crate::history::{HistoryEntry, RunOutcome};
 use crate::observed::{JobState, ObservedJob};
 use crate::owner::{VolumeOwner, recreate_network_help};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{Code, advice, command};
+use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Code, advice, command};
 use fabkube_network::names;
 use fabkube_pipeline::desired::{Desired, NamespacedName};
 use std::slice;
@@ -41,6 +41,12 @@ pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
 
 fn advises_fetching_genesis_block(failure_reason: &str) -> bool {
     failure_reason.contains("fabkube channel fetch 0")
+}
+
+/// Says what is at stake after a Job or the operator has refused the files.
+fn with_call_to_act(mut finding: Finding) -> Finding {
+    finding.details.push(ACT_AFTER_REFUSAL.to_owned());
+    finding
 }
 
 impl<'a> Diagnosis<'a> {
@@ -136,30 +142,13 @@ impl<'a> Diagnosis<'a> {
                 "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
                  values.yaml, and apply the manifests again",
             ),
-            // This arm must precede the next one, because a ledger is better evidence than the
-            // annotation of a volume claim.
-            JobState::Failed(reason) if advises_fetching_genesis_block(reason) => {
-                let message = "a ledger has another genesis block than the Job's manifests";
-                let help = advice!(
-                    "if your files lack the real genesis block, fetch it as {} shows; then apply \
-                     your manifests again, or run {}",
-                    command::fabkube("explain FK0920"),
-                    command::apply()
-                );
-                Cause::JobFailed.finding(message, help)
-            }
-            // Omit the reason: its advice to delete the volumes would destroy this network.
-            JobState::Failed(reason) if self.is_failure_of_other_network(reason) => {
-                let message = "the Job of another network's manifests has failed";
-                Cause::JobFailed.finding(message, Self::redeploy_help())
-            }
-            JobState::Failed(reason) => {
-                let message = format!("the Job in `{namespace}` has failed");
-                let help = self.failed_job_help(namespace, &job.name, reason);
-                Cause::JobFailed
-                    .finding(message, help)
-                    .with_details(slice::from_ref(reason))
-            }
+            JobState::Failed(reason) => match reason.strip_suffix(ACT_AFTER_REFUSAL) {
+                Some(reason) => {
+                    let reason = reason.trim_end_matches(['.', ' ']);
+                    with_call_to_act(self.failed_job_finding(namespace, &job.name, reason))
+                }
+                None => self.failed_job_finding(namespace, &job.name, reason),
+            },
             JobState::Forbidden => Cause::NoAccess
                 .finding(
                     "cannot see whether the Job has finished",
@@ -168,6 +157,32 @@ impl<'a> Diagnosis<'a> {
                 .into_warning(),
         };
         self.report(&job.name, finding);
+    }
+
+    fn failed_job_finding(&self, namespace: &str, job_name: &str, reason: &str) -> Finding {
+        // This case comes first, because a ledger is better evidence than the annotation of a
+        // volume claim.
+        if advises_fetching_genesis_block(reason) {
+            let message = "a ledger has another genesis block than the Job's manifests";
+            let help = advice!(
+                "if your files lack the real genesis block, fetch it as {} shows; then apply your \
+                 manifests again, or run {}",
+                command::fabkube("explain FK0920"),
+                command::apply()
+            );
+            return Cause::JobFailed.finding(message, help);
+        }
+        // Omit the reason: its advice to delete the volumes would destroy this network.
+        if self.is_failure_of_other_network(reason) {
+            let message = "the Job of another network's manifests has failed";
+            return Cause::JobFailed.finding(message, Self::redeploy_help());
+        }
+
+        let message = format!("the Job in `{namespace}` has failed");
+        let help = self.failed_job_help(namespace, job_name, reason);
+        Cause::JobFailed
+            .finding(message, help)
+            .with_details(&[reason.to_owned()])
     }
 
     /// Whether a Job has failed because it came from another network's manifests.
@@ -272,6 +287,8 @@ impl<'a> Diagnosis<'a> {
         // warning is enough. Other findings say whether the network works.
         if self.observed.workloads[&operator_key].is_ready() {
             finding = finding.into_warning();
+        } else if run.outcome == RunOutcome::Blocked {
+            finding = with_call_to_act(finding);
         }
         self.report(&operator_key, finding);
     }

@@ -8,7 +8,7 @@ mod waiting;
 
 use fabkube_channel::{Membership, OrdererType};
 use fabkube_crypto::EntryRole;
-use fabkube_diagnostics::Place;
+use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Place};
 use fabkube_network::{CreatedBy, FabricVersion, Lifecycle};
 use fabkube_pipeline::desired::{
     self, ChannelFacts, Desired, ManifestChecksums, PlanFacts, ProjectFacts,
@@ -473,6 +473,10 @@ fn waiting_lasts_until_the_job_has_ended() {
     let failed = case.expect("Unhealthy; NotDeployed server; JobFailed job");
     assert!(failed.problem_worth_waiting_for().is_none());
     assert_eq!(failed.problems[1].details, ["why"]);
+
+    let refusal = format!("why. {ACT_AFTER_REFUSAL}");
+    let failed = with_job(JobState::Failed(refusal)).expect("Unhealthy; JobFailed job");
+    assert_eq!(failed.problems[0].details, ["why", ACT_AFTER_REFUSAL]);
 }
 
 #[test]
