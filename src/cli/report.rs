@@ -224,7 +224,7 @@ fn should_show_note(note: &Problem, problems: &Problems) -> bool {
     // No later run repeats these notes, so hiding them would lose them.
     let is_only_chance = matches!(
         note.code,
-        Code::BlockDiffers | Code::HarmfulEdit | Code::RemovalNeedsApply
+        Code::BlockDiffers | Code::HarmfulEdit | Code::LockLacksOrderer | Code::RemovalNeedsApply
     );
     // These say what a run has written, which `--quiet` must not hide.
     let is_about_saved_files = matches!(note.code, Code::DraftReplaced | Code::KeysInOutputFile);

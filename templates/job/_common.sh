@@ -39,10 +39,17 @@ fail() {
   exit 1
 }
 
-# Fails the Job, from any of its processes.
-stop() {
+# Fails the Job, from any of its processes. Usage: abort REASON
+abort() {
   echo "${channel:+$channel: }${chaincode:+$chaincode: }$(printable "$1")" >>"$work/failed"
   exit 3
+}
+
+# Fails the Job because it will not carry out the files, and says what is at stake. `fabkube status`
+# knows this text. Usage: stop REASON
+stop() {
+  abort "$1. kubectl has applied the other manifests anyway, which can stop a running network, at once \
+or when nodes restart, so act now"
 }
 
 # Fails the Job for something that needs `fabkube apply`. Usage: refuse REASON
@@ -52,7 +59,7 @@ refuse() {
 
 # Fails the Job for something that waiting has not cured, and says how to retry. Usage: give_up REASON
 give_up() {
-  stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same \
+  abort "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same \
 files after \`kubectl -n $NAMESPACE delete job $JOB\`"
 }
 

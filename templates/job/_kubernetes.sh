@@ -48,13 +48,18 @@ resolves() {
   curl --silent --noproxy '*' --max-time 30 "https://kubernetes.default.svc.$1./" >/dev/null || (($? != 6))
 }
 
+# Prints the name of the Job in the manifests that were applied last.
+current_job() {
+  api GET "$config_maps/$NETWORK-job" | jq -r .data.current
+}
+
 # Deletes the network's other Jobs and its operator. kubectl never runs a Job twice, so this lets them
 # run again after an undo. The Jobs are listed first, because a newer Job is created only after the
 # ConfigMap has its name.
 replace_jobs() {
   local all current job
   all=$(api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" | jq -r '.items[].metadata.name')
-  current=$(api GET "$config_maps/$NETWORK-job" | jq -r .data.current)
+  current=$(current_job)
   if [[ $current != "$JOB" ]]; then
     ((waited < 15)) || delete "$jobs/$JOB"
     fail "other manifests were applied after those of this Job"
@@ -77,7 +82,7 @@ exclusively() (
   for lease in $leases; do take_lease "$lease"; done
 
   restore=$(api GET "$config_maps/$NETWORK-restore")
-  [[ $restore == null ]] || stop "a restore is unfinished: complete it with \`fabkube backup restore\`"
+  [[ $restore == null ]] || abort "a restore is unfinished: complete it with \`fabkube backup restore\`"
 
   # The command gets a process group, so that all of it can be stopped if a Lease is lost.
   set -m

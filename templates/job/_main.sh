@@ -9,6 +9,7 @@ source "$scripts/_kubernetes.sh"
 source "$scripts/_volumes.sh"
 source "$scripts/_nodes.sh"
 source "$scripts/_record.sh"
+source "$scripts/_hosts.sh"
 source "$scripts/_fabric.sh"
 source "$scripts/_channels.sh"
 source "$scripts/_chaincodes.sh"
@@ -23,6 +24,7 @@ main() {
   load_facts
   check_domain /etc/resolv.conf
   await "the volumes could not be listed" check_owner
+  if has hosts; then await "the hosts were not recorded" exclusively add_hosts; fi
   await "the records could not be read" exclusively for_channels_in_parallel check_record
   await "the manifests were not applied" has_manifests
   await "the StatefulSets could not be listed" check_sizes
@@ -32,8 +34,14 @@ main() {
   # node needs a restart before it answers.
   set_up &
   roll_out $!
-  await "the records could not be written" exclusively for_channels_in_parallel record_end
+  await "the records could not be written" exclusively record_completion
   say "done"
+}
+
+# Records that the files have been carried out. `record_end` stops if others have deployed theirs.
+record_completion() {
+  for_channels_in_parallel record_end
+  if has hosts; then remove_other_hosts; fi
 }
 
 # Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come
@@ -55,7 +63,7 @@ set_up() {
   for_each_org orgs install_packages
   for_channels_in_parallel if_touched await_blocks
   if has lacks_package; then
-    stop "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
+    abort "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
   fi
   for_each_channel for_each_chaincode set_up_chaincode
 }

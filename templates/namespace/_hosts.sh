@@ -4,20 +4,25 @@
 trap 'exit 0' TERM
 # BusyBox has no getent.
 command -v getent >/dev/null || getent() { nslookup "$2" | sed -n '/^Name:/,$s/^Address: //p' | grep -m 1 .; }
+# Prints the line for `host` if `service` resolves.
+print_line() {
+  answer=$(getent hosts "$service") && echo "$answer" | { read -r address _; echo "$address $host"; }
+}
 cd /hosts || exit 1
 while :; do
   missing=
   {
     cat /etc/hosts
-    while read -r host service former; do
-      if answer=$(getent hosts "$service"); then
-        echo "$answer" | { read -r address _; echo "$address $host"; }
-      else
-        # If DNS is down, keep the old address. The Service of a former orderer may be gone.
-        grep -s " $host\$" hosts || [ "$former" ] || missing="$missing $host"
-      fi
+    while read -r host service _; do
+      # If DNS is down, keep the old address.
+      print_line || grep -s " $host\$" hosts || missing="$missing $host"
     done </names/names
   } >new
+  # Channels may still need hosts that the files have lost. These never replace another host, and
+  # count only while their Services resolve.
+  grep -svxFf /names/names /names/recorded | while read -r host service _; do
+    cat new /names/names | tr -s ' \t' '\n' | grep -qixFe "$host" || print_line >>new
+  done
   # Write into the existing file, because other containers have mounted it.
   [ "$(cat new)" = "$(cat hosts 2>/dev/null)" ] || cat new >hosts
   if [ "$missing" ]; then

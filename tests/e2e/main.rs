@@ -123,6 +123,8 @@ fn main() -> ExitCode {
         trial(refused::long_apply_finishes_reverted_renames),
         trial(refused::long_edits_with_domains_and_policies),
         trial(refused::long_edits_with_services),
+        trial(refused::long_reverted_organization),
+        trial(refused::long_two_edits_in_a_row),
         trial(scenarios::long_bft),
         trial(scenarios::long_fabric_3_1),
         trial(scenarios::long_from_each_way_to_each_other),

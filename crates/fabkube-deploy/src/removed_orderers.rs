@@ -1,6 +1,5 @@
 //! Builds with the running orderers that neither the files nor the lock file have, as after a `git
-//! revert`. Channels need their hosts until they are replaced, and new peers need address overrides
-//! for them afterwards.
+//! revert`. New peers need address overrides for them, because old blocks name them.
 
 use crate::controller::observe::observe_cluster;
 use crate::{
@@ -8,7 +7,7 @@ use crate::{
 };
 use fabkube_channel::Membership;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
-use fabkube_network::{Channel, addresses};
+use fabkube_network::Channel;
 use fabkube_project::lock::RemovedOrderers;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,27 +42,14 @@ impl DeployTarget {
         Ok(())
     }
 
-    /// Finds the hosts and endpoints of the orderers that only the cluster has. Asks the nodes only
-    /// if the files lack one of them.
+    /// Finds the endpoints of the orderers that only the cluster has. Asks the nodes only if the
+    /// files lack one of them.
     async fn find_removed_orderers(&self) -> Result<RemovedOrderers, fabkube_kubernetes::Error> {
         let desired = &self.live.desired;
         let cluster_state = observe_cluster(&self.live).await?;
         let mut removed = RemovedOrderers::default();
         if cluster_state.removed_nodes(desired).next().is_none() {
             return Ok(removed);
-        }
-
-        // Somebody who controls only the namespace of peers must not add hosts to all pods.
-        let orderer_namespaces: BTreeSet<_> =
-            desired.orderers().map(|node| &node.key.namespace).collect();
-        for key in cluster_state.removed_nodes(desired) {
-            for host in &cluster_state.workloads[key].orderer_hosts {
-                if orderer_namespaces.contains(&key.namespace)
-                    && addresses::check_host(host).is_ok()
-                {
-                    removed.hosts.insert(host.clone(), key.qualified());
-                }
-            }
         }
 
         let no_configs = BTreeMap::new();
@@ -73,7 +59,7 @@ impl DeployTarget {
                 && let Some(running) = observed.membership(&channel.name)
             {
                 let endpoints = self.removed_endpoints(channel, running);
-                removed.endpoints.insert(channel.name.clone(), endpoints);
+                removed.insert(channel.name.clone(), endpoints);
             }
         }
         Ok(removed)
@@ -115,6 +101,6 @@ impl DeployTarget {
                 command::fabkube("render")
             )
         };
-        Problem::new(Code::HarmfulEdit, message).help(help)
+        Problem::new(Code::LockLacksOrderer, message).help(help)
     }
 }

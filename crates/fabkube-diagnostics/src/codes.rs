@@ -416,6 +416,9 @@ codes! {
     FK1129 Note AuditorAnchorPeers
     FK1130 Error DeletedClaim
     FK1131 Error UnloadedLedger
+    FK1132 Error ConsenterNeedsTwoEdits
+    FK1133 Note LockLacksOrderer
+    FK1134 Warning SignerLeftFiles
 }
 
 impl fmt::Display for Code {

@@ -113,17 +113,6 @@ impl Workload {
             .cloned()
             .unwrap_or_default()
     }
-
-    /// The hosts in the annotation of an orderer; empty for other workloads.
-    pub(crate) fn orderer_hosts(&self) -> BTreeSet<String> {
-        self.metadata
-            .annotations
-            .get(names::ORDERER_HOSTS)
-            .into_iter()
-            .flat_map(|hosts| hosts.split_whitespace())
-            .map(str::to_owned)
-            .collect()
-    }
 }
 
 #[derive(Default, Deserialize)]

@@ -1,5 +1,5 @@
-//! fabkube's bookkeeping in ConfigMaps: the record of each channel, the signatures of agents, and
-//! the markers of backups and restores.
+//! fabkube's bookkeeping in ConfigMaps: the record of each channel, the record of hosts, the
+//! signatures of agents, and the markers of backups and restores.
 
 use crate::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL};
 use crate::manifests::resource_api;
@@ -24,6 +24,10 @@ const DIGESTS_FILE: &str = "digests";
 /// The ConfigMap key, beside a record or digests, with the hashes of the genesis blocks of the
 /// project that wrote them, separated by spaces.
 const GENESIS_FINGERPRINTS_FILE: &str = "first-blocks";
+/// The key of the hosts in their record, which pods mount.
+const RECORDED_HOSTS_FILE: &str = "recorded";
+/// The key of the hosts in the rendered ConfigMap.
+const RENDERED_HOSTS_FILE: &str = "names";
 const STOPPED_FILE: &str = "stopped.json";
 const RESTORE_FILE: &str = "restore";
 
@@ -49,6 +53,8 @@ pub struct Bookkeeping {
     pub signatures: Vec<(String, Vec<PublishedSignature>)>,
     /// The digests of each channel's applied settings, by the ConfigMap that holds them.
     pub digests: BTreeMap<NamespacedName, Digests>,
+    /// The lines in each record of hosts, by the name of its ConfigMap.
+    pub hosts: BTreeMap<String, Vec<String>>,
     /// The StatefulSets that a backup has stopped, each with its revision after the stop. An entry
     /// has no meaning for any other revision.
     pub stopped_by_backup: BTreeMap<NamespacedName, Revision>,
@@ -122,6 +128,16 @@ fn parse_json_entry<T: DeserializeOwned>(
     }
 }
 
+/// The `HOST SERVICE_FQDN.` of each line in a list of hosts, without any further words.
+fn parse_host_lines(text: &str) -> Vec<String> {
+    text.lines()
+        .filter_map(|line| {
+            let mut words = line.split_whitespace();
+            Some(format!("{} {}", words.next()?, words.next()?))
+        })
+        .collect()
+}
+
 impl Cluster {
     /// Reads the bookkeeping of all networks in a namespace.
     ///
@@ -152,6 +168,8 @@ impl Cluster {
                 bookkeeping.signatures.push((network, signatures));
             } else if let Some(text) = config_map.data.get(DIGESTS_FILE) {
                 bookkeeping.digests.insert(key, Digests::parse(text));
+            } else if let Some(text) = config_map.data.get(RECORDED_HOSTS_FILE) {
+                bookkeeping.hosts.insert(key.name, parse_host_lines(text));
             } else if config_map.data.contains_key(STOPPED_FILE) {
                 // An unreadable marker is ignored: at worst, the nodes stay stopped until `apply`.
                 let stopped_workloads: BTreeMap<String, Revision> =
@@ -215,6 +233,34 @@ impl Cluster {
             GENESIS_FINGERPRINTS_FILE: joined_fingerprints(desired),
         });
         self.write_bookkeeping_data(&desired.name, key, data).await
+    }
+
+    /// The lines of the rendered list of hosts that the pods of a namespace read now; empty if there
+    /// is none.
+    pub async fn running_hosts(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Vec<String>, Error> {
+        let config_maps = resource_api("v1", "ConfigMap", namespace);
+        let name = names::hosts_config_map(network);
+        let config_map: Option<objects::DataObject> =
+            self.get_optional(&config_maps, &name).await?;
+        let text =
+            config_map.and_then(|mut config_map| config_map.data.remove(RENDERED_HOSTS_FILE));
+        Ok(parse_host_lines(&text.unwrap_or_default()))
+    }
+
+    /// Creates or replaces the record of hosts in a namespace.
+    pub async fn write_hosts(
+        &self,
+        network: &str,
+        namespace: &str,
+        lines: &[String],
+    ) -> Result<(), Error> {
+        let key = NamespacedName::new(namespace, &names::hosts_record(network));
+        let data = json!({RECORDED_HOSTS_FILE: lines.join("\n") + "\n"});
+        self.write_bookkeeping_data(network, &key, data).await
     }
 
     /// Gives the genesis blocks of the files to the records and digests of their channels in a
@@ -341,6 +387,7 @@ impl Cluster {
 
         let config_map_names = [
             names::history_config_map(network),
+            names::hosts_record(network),
             names::stop_marker(network),
             names::restore_marker(network),
         ];

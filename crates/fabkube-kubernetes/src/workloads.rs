@@ -338,8 +338,10 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
         status,
     } = workload;
     let main_container = spec.template.spec.main_container();
-    let package_id_variable = main_container
-        .and_then(|container| container.env.iter().find(|env| env.name == "CHAINCODE_ID"));
+    let variable = |name: &str| {
+        let variable = main_container?.env.iter().find(|env| env.name == name)?;
+        Some(variable.value.clone())
+    };
     // Prefer the pod template's network label, because Argo CD can overwrite the workload's.
     let network = spec
         .template
@@ -353,10 +355,10 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
 
     ObservedWorkload {
         manifest_checksum: workload.manifest_checksum(),
-        orderer_hosts: workload.orderer_hosts(),
+        msp_id: variable("CORE_PEER_LOCALMSPID").or_else(|| variable("ORDERER_GENERAL_LOCALMSPID")),
         mounts: spec.template.spec.required_secrets_and_config_maps(),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
-        package_id: package_id_variable.map(|variable| variable.value.clone()),
+        package_id: variable("CHAINCODE_ID"),
         is_rolling_out: status.observed_generation < metadata.generation || is_replacing_pods,
         network: network.to_owned(),
         is_node: matches!(metadata.label(names::COMPONENT_LABEL), "peer" | "orderer"),

@@ -20,7 +20,6 @@ mod external_node;
 mod external_secrets;
 mod fabric;
 mod fabric_ca;
-mod former_hosts;
 mod forward;
 mod host_port;
 mod ids;
@@ -384,6 +383,15 @@ impl Network {
                 })
                 .collect(),
         }
+    }
+
+    /// The [`Self::hosts_to_resolve`] as pods read them: `HOST SERVICE_FQDN.` for each. The dot at
+    /// the end prevents DNS from searching other domains.
+    pub fn host_lines(&self) -> Vec<String> {
+        self.hosts_to_resolve()
+            .into_iter()
+            .map(|(host, node)| format!("{host} {}.", self.service_fqdn(node)))
+            .collect()
     }
 
     /// Whether `host` names a node of this network, but cannot be resolved by a Service, by a hosts

@@ -76,6 +76,11 @@ pub enum Action {
         key: NamespacedName,
         digests: Digests,
     },
+    /// Replaces the record of hosts in a namespace.
+    WriteHosts {
+        namespace: String,
+        lines: Vec<String>,
+    },
     /// Annotates a volume claim with the network that its ledgers belong to.
     MarkVolume {
         claim: NamespacedName,
@@ -143,6 +148,7 @@ impl Action {
             Self::Delete(_) => ActionKind::Deletion,
             Self::WriteRecord(_)
             | Self::WriteDigests { .. }
+            | Self::WriteHosts { .. }
             | Self::MarkVolume { .. }
             | Self::DisplayOnly
             | Self::Wait => ActionKind::Bookkeeping,
@@ -171,6 +177,7 @@ impl Action {
             | Self::CreateChannel { .. }
             | Self::WriteRecord(_)
             | Self::WriteDigests { .. }
+            | Self::WriteHosts { .. }
             | Self::MarkVolume { .. }
             | Self::DisplayOnly
             | Self::Wait => Vec::new(),
@@ -310,6 +317,7 @@ pub enum StepId {
     Start(NamespacedName),
     Restart(NamespacedName),
     Digests(NamespacedName),
+    Hosts(String),
     MarkVolume(NamespacedName),
     Join {
         node: NamespacedName,
@@ -570,6 +578,7 @@ impl Step {
                 channel: record.channel,
             },
             Action::WriteDigests { key, .. } => StepId::Digests(key),
+            Action::WriteHosts { namespace, .. } => StepId::Hosts(namespace),
             Action::MarkVolume { claim, .. } => StepId::MarkVolume(claim),
             Action::DisplayOnly | Action::Wait => StepId::NotRunnable,
         }

@@ -309,6 +309,7 @@ impl Files {
                 .map(|name| self.channel(name))
                 .collect(),
             other_namespaces: BTreeSet::new(),
+            hosts: Vec::new(),
             genesis_fingerprints: BTreeSet::new(),
             cluster_domain: String::new(),
             allowed_hazards: BTreeSet::new(),

@@ -1,32 +1,21 @@
-//! The edits that the Job refuses. `tests/it/render/refused.rs` checks which of them get the note
-//! that they would stop a running network, and a cluster shows that the others do not.
+//! The edits that the Job refuses. `tests/it/render/refused.rs` checks their notes, and a cluster
+//! shows that most of them do not stop a running network.
 
 use super::Files;
 
-/// When an edit gets the note.
+/// When the manifests of an edit stop a running network.
 #[derive(Clone, Copy, PartialEq)]
-pub enum Note {
+pub enum Outage {
     Never,
     IfPinned,
-    WithDomains,
+    /// Not even `apply` can make such an edit.
     Always,
 }
 
 pub struct Edit {
     pub name: &'static str,
-    pub note: Note,
+    pub outage: Outage,
     pub make: fn(&mut Files),
-}
-
-impl Edit {
-    pub fn expects_note(&self, addressing: &str, is_pinned: bool) -> bool {
-        match self.note {
-            Note::Never => false,
-            Note::IfPinned => is_pinned,
-            Note::WithDomains => addressing == "domain",
-            Note::Always => true,
-        }
-    }
 }
 
 /// The files before each edit. A transaction needs both orderers and both orgs.
@@ -46,19 +35,19 @@ pub fn original_files(addressing: &str) -> Files {
 }
 
 pub fn edits(addressing: &str) -> Vec<Edit> {
-    use Note::{Always, IfPinned, Never, WithDomains};
+    use Outage::{Always, IfPinned, Never};
 
-    let edit = |name, note, make| Edit { name, note, make };
+    let edit = |name, outage, make| Edit { name, outage, make };
     let mut edits = vec![
         edit("renamed orderers", IfPinned, |files| {
             files.orderers = vec![2, 3];
         }),
         edit("added orderer", Never, |files| files.orderers.push(2)),
         edit("removed orderer", Never, |files| files.orderers = vec![0]),
-        edit("removed org", WithDomains, |files| {
+        edit("removed org", Never, |files| {
             files.orgs = [(1, 1)].into();
         }),
-        edit("replaced org", WithDomains, |files| {
+        edit("replaced org", Never, |files| {
             files.orgs = [(1, 1), (3, 1)].into();
         }),
         edit("added org and capability", Never, |files| {

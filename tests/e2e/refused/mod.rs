@@ -1,9 +1,10 @@
-//! An edit that the Job refuses does not harm the running network.
+//! An edit that the Job refuses loses nothing, and pods keep the hosts that their channels need.
 
 mod edits;
 
 use crate::files::Files;
 use crate::network::Network;
+use edits::Outage;
 
 pub fn long_edits_with_domains_and_policies() {
     try_each_edit("domain");
@@ -19,18 +20,15 @@ fn try_each_edit(addressing: &str) {
     network.sh("cp -a . ../first; kubectl -n $NS get sts,deploy,pvc -o name >../workloads");
 
     for (number, edit) in edits::edits(addressing).iter().enumerate() {
-        // A pinned block adds only address overrides to a draft, so it is the harder case.
-        let Some(is_pinned) = [true, false]
-            .into_iter()
-            .find(|is_pinned| !edit.expects_note(addressing, *is_pinned))
-        else {
-            continue;
-        };
-        if is_pinned {
-            network.pin_blocks();
+        match edit.outage {
+            // A pinned block adds only address overrides to a draft, so it is the harder case.
+            Outage::Never => network.pin_blocks(),
+            Outage::IfPinned => {}
+            Outage::Always => continue,
         }
         (edit.make)(&mut network.files);
-        network.pipe().expect_err(edit.name);
+        let reason = network.pipe().expect_err(edit.name);
+        assert!(reason.contains("act now"), "{reason}");
         restart_all_pods(&network);
 
         network.files = original.clone();
@@ -48,6 +46,63 @@ fn try_each_edit(addressing: &str) {
 
 fn restart_all_pods(network: &Network) {
     network.kill_pods("!job-name");
+}
+
+/// The hosts in the record of the namespace `$NS`.
+fn recorded_hosts(network: &Network) -> String {
+    network.sh("kubectl -n $NS get configmap $NS-recorded-hosts -o 'jsonpath={.data.recorded}'")
+}
+
+/// Each org has its own namespace, and there are no network policies.
+pub fn long_reverted_organization() {
+    let mut files = Files {
+        orgs: [(1, 1)].into(),
+        ..Files::default()
+    };
+    files.values["addressing"] = "domain".into();
+    files.values["namespaces"] = serde_json::json!({"mode": "per-org", "of": {
+        "Org1": "e2e-reverted", "Org2": "e2e-reverted-2", "Orderer": "e2e-reverted-orderer",
+    }});
+    let mut two_orgs = files.clone();
+    two_orgs.orgs.insert(2, 1);
+    files.values["namespaces"]["of"]
+        .as_object_mut()
+        .unwrap()
+        .remove("Org2");
+
+    let mut network = Network::piped("reverted", files.clone());
+    network.sh("cp fabkube.lock ../one.lock");
+    network.files = two_orgs;
+    network.green();
+
+    // As after `git revert`, not even the lock file knows Org2, which endorses each transaction.
+    network.sh("cp fabkube.lock ../two.lock; cp ../one.lock fabkube.lock");
+    network.files = files;
+    assert!(network.pipe().unwrap_err().contains("act now"));
+    assert!(network.exits(1, "fabkube status").contains("act now"));
+    network.sh("kubectl delete pods -A --now -l $OWN,'!job-name'");
+    network.transact("car");
+
+    let said = network.exits(3, "fabkube apply --yes --allow-destructive");
+    assert!(said.contains("FK1134"), "{said}");
+    network.sh("cp ../two.lock fabkube.lock");
+    network.apply("--allow-destructive").unwrap();
+    assert!(!recorded_hosts(&network).contains("org2"));
+    network.transact("bus");
+}
+
+pub fn long_two_edits_in_a_row() {
+    let original = edits::original_files("domain");
+    let mut network = Network::piped("two-edits", original.clone());
+    network.files.orderers = vec![0];
+    network.pipe().unwrap_err();
+    network.files.orgs = [(1, 1)].into();
+    network.pipe().unwrap_err();
+    restart_all_pods(&network);
+
+    network.files = original;
+    network.write();
+    network.transact("car");
 }
 
 pub fn long_apply_finishes_reverted_renames() {
@@ -106,6 +161,19 @@ pub fn long_apply_finishes_edits_of_orderers() {
         network.apply("--allow-destructive").unwrap();
         network.has_asset("car");
     }
+    // Without a record, `apply` starts one from the running list.
+    network.sh("kubectl -n $NS delete configmap $NS-recorded-hosts");
+    network.files.orderers = vec![4];
+    network.apply("--allow-destructive").unwrap();
+    let hosts = recorded_hosts(&network);
+    assert_eq!(
+        hosts
+            .lines()
+            .filter(|line| line.starts_with("orderer"))
+            .count(),
+        1,
+        "{hosts}"
+    );
     network.green();
     network.transact("bus");
 

@@ -1,14 +1,14 @@
-//! Edits that the Job refuses either do no harm, or get a note.
+//! The notes for edits that the Job refuses.
 
 #[path = "../../e2e/refused/edits.rs"]
 mod edits;
 
 use super::drafts::{Files, project_with};
 use crate::support::Project;
-use edits::{edits, original_files};
+use edits::{Outage, edits, original_files};
 
 const NOTE: &str = "note[FK1122]";
-const HOSTS: &str = "render -s ConfigMap/p-hosts";
+const RISK: &str = "kubectl applies the other manifests anyway";
 
 fn rendered(files: &Files) -> Project {
     let project = project_with(files);
@@ -26,7 +26,7 @@ fn edited_copy(original: &Project, files: &Files, is_pinned: bool) -> Project {
 }
 
 #[test]
-fn only_edits_that_would_stop_a_network_get_the_note() {
+fn each_edit_gets_the_risk_once_and_only_impossible_ones_get_the_note() {
     for addressing in ["service", "domain"] {
         let original = rendered(&original_files(addressing));
         for edit in edits(addressing) {
@@ -35,8 +35,8 @@ fn only_edits_that_would_stop_a_network_get_the_note() {
             for is_pinned in [false, true] {
                 let said = edited_copy(&original, &files, is_pinned).stderr("render");
                 assert_eq!(
-                    said.contains(NOTE),
-                    edit.expects_note(addressing, is_pinned),
+                    (said.matches(RISK).count(), said.contains(NOTE)),
+                    (1, edit.outage == Outage::Always),
                     "{} with {addressing}, pinned: {is_pinned}\n{said}",
                     edit.name
                 );
@@ -46,44 +46,50 @@ fn only_edits_that_would_stop_a_network_get_the_note() {
 }
 
 #[test]
-fn older_nodes_and_a_lost_namespace_get_the_note() {
-    let mut files = Files::default();
-    files.values["namespaces"]["mode"] = "per-org".into();
-    files.values["networkPolicies"]["enabled"] = true.into();
-    files.capability = "V2_5";
-    let original = rendered(&files);
-
+fn nodes_that_are_too_old_for_the_genesis_block_always_get_the_note() {
+    let original = rendered(&Files {
+        capability: "V2_5",
+        ..Files::default()
+    });
     let older = Files {
         fabric: "2.4",
-        capability: "V2_0",
-        ..files.clone()
+        ..Files::default()
     };
-    files.orgs.remove(&2);
-    for (files, reason) in [(older, "lacks the capability"), (files, "would shut out")] {
-        let project = edited_copy(&original, &files, true);
-        assert_contains!(project.stderr("render"), reason);
-        // No network can run with nodes that are too old for its genesis block.
-        let is_repeated = project.stderr("render").contains(NOTE);
-        assert_eq!(is_repeated, files.fabric == "2.4");
+    let project = edited_copy(&original, &older, true);
+    for _ in 0..2 {
+        assert_contains!(project.stderr("render"), "lacks the capability");
     }
 }
 
 #[test]
-fn pods_keep_a_former_orderers_host_until_it_means_something_else() {
-    const LINE: &str = "orderer1.example.com orderer-orderer1.p.svc.cluster.local. former\n";
+fn undoing_an_addition_gets_the_risk_unless_it_is_a_peer() {
+    let original = rendered(&Files::default());
+    let additions: [(fn(&mut Files), bool); 3] = [
+        (|files| files.orderers.push(1), true),
+        (|files| files.orgs.extend([(3, 1)]), true),
+        (|files| files.orgs.extend([(2, 2)]), false),
+    ];
+    for (add, is_refused) in additions {
+        let mut files = Files::default();
+        add(&mut files);
+        let project = edited_copy(&original, &files, true);
+        project.ok("render");
 
-    let mut files = original_files("domain");
-    let original = rendered(&files);
-    files.orderers = vec![0];
-    let [draft, pinned] = [false, true].map(|is_pinned| edited_copy(&original, &files, is_pinned));
-    draft.ok("render");
-    assert_contains!(draft.stdout(HOSTS), LINE);
-    assert_eq!(draft.stdout(HOSTS), pinned.stdout(HOSTS));
+        Files::default().write(project.path(), "p");
+        assert_eq!(project.stdout("check").contains(RISK), is_refused);
+        assert_eq!(project.stderr("render -q").contains(RISK), is_refused);
+    }
+}
 
-    draft.replace("fabkube.lock", "p/orderer-orderer1", "kube-system/dns");
-    assert_lacks!(draft.stdout(HOSTS), "former");
-    pinned.write("configtx.yaml", &original.read("configtx.yaml"));
-    assert_lacks!(pinned.stdout(HOSTS), "former");
+#[test]
+fn hosts_in_an_older_lock_file_are_ignored_and_dropped() {
+    let project = rendered(&original_files("domain"));
+    let lock = project.read("fabkube.lock");
+    let old_key = "ordererHosts: {db.example.com: p/evil}\n";
+    project.write("fabkube.lock", &format!("{old_key}{lock}"));
+    assert_lacks!(project.stdout("render --frozen"), "evil");
+    project.ok("render");
+    assert_eq!(project.read("fabkube.lock"), lock);
 }
 
 #[test]
@@ -95,19 +101,6 @@ fn an_orderer_of_which_only_the_removal_is_known_gets_an_override() {
         project.stdout("render -s ConfigMap/org1-peer-config"),
         "reverted.example.com:7050"
     );
-}
-
-#[test]
-fn an_orderer_names_its_hosts_for_apply() {
-    for addressing in ["service", "domain"] {
-        let manifest =
-            rendered(&original_files(addressing)).stdout("render -s StatefulSet/orderer-orderer1");
-        assert_eq!(
-            manifest.contains("fabkube/hosts: orderer1.example.com\n"),
-            addressing == "domain",
-            "{manifest}"
-        );
-    }
 }
 
 #[test]
@@ -166,20 +159,7 @@ fn neither_new_keys_nor_quiet_hide_the_note() {
 }
 
 #[test]
-fn another_port_of_the_anchor_peer_gets_the_note_only_with_a_refused_edit() {
-    let mut files = Files {
-        replacements: vec![("7051", "8051")],
-        ..Files::default()
-    };
-    let original = rendered(&files);
-    files.replacements.clear();
-    assert_lacks!(edited_copy(&original, &files, true).stderr("render"), NOTE);
-    files.capability = "V2_5";
-    assert_contains!(edited_copy(&original, &files, true).stderr("render"), NOTE);
-}
-
-#[test]
-fn a_host_in_another_domain_stays_with_its_former_orderer_or_gets_the_note() {
+fn a_host_that_moves_to_a_new_orderer_gets_the_note() {
     let original = Project::empty();
     original.ok("init . --org Org1 --peers 1 --orderers 1");
     original.write("values.yaml", "{addressing: domain, network: {name: p}}");
@@ -207,7 +187,6 @@ fn a_host_in_another_domain_stays_with_its_former_orderer_or_gets_the_note() {
     edit(&original, "orderer0", "orderer1");
     edit(&original, "raft0", "raft1");
     assert_lacks!(original.stderr("render"), NOTE);
-    assert_contains!(original.stdout(HOSTS), "raft0.corp.io orderer-orderer0.");
 }
 
 #[test]
@@ -229,13 +208,4 @@ fn earlier_edits_neither_hide_nor_cause_the_note() {
     files.capability = "V2_5";
     assert!(!has_note(&files));
     assert!(has_note(&with_other_port(&files)));
-
-    let mut files = Files::default();
-    let project = edited_copy(&rendered(&files), &files, true);
-    files.orderers = vec![1];
-    files.write(project.path(), "p");
-    assert_contains!(project.stderr("render"), NOTE);
-    files.orderers = vec![1, 2];
-    files.write(project.path(), "p");
-    assert_lacks!(project.stderr("render"), NOTE);
 }

@@ -15,7 +15,6 @@ use fabkube_network::{Channel, Network};
 use fabkube_project::lock::{ChannelLock, Lock};
 use fabkube_project::store::Store;
 use fabric_proto::configtx::ConfigGroup;
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network.
@@ -27,8 +26,6 @@ pub struct Artifacts {
     pub created_files: Vec<String>,
     /// How the orderers have changed since these blocks.
     pub orderer_history: OrdererHistory,
-    /// The [`Network::former_orderer_hosts`], which running channels may still name.
-    pub former_hosts: BTreeMap<String, String>,
 }
 
 impl Artifacts {
@@ -173,13 +170,7 @@ pub fn ensure_genesis_blocks(
 
     problems.extend(orderer_history.warnings());
     problems.stop_on_errors()?;
-    let followed_addresses: Vec<_> = blocks
-        .iter()
-        .filter_map(|block| block.newest_block.as_ref())
-        .flat_map(|block| &block.content.addresses)
-        .collect();
     Ok(Artifacts {
-        former_hosts: network.former_orderer_hosts(lock, &followed_addresses),
         blocks,
         created_files,
         orderer_history,

@@ -2,7 +2,7 @@
 
 use super::{Agent, AgentKind};
 use crate::backup::BackupLocation;
-use crate::{Network, Org, names};
+use crate::{Addressing, Network, Org, names};
 use serde::Serialize;
 
 /// A Role for an agent, and its RoleBinding.
@@ -218,11 +218,18 @@ fn names_per_channel(
         .map(move |channel| name_for(&network.name, &channel.name))
 }
 
+/// The name of the record of hosts, if pods read one.
+fn hosts_record(network: &Network) -> Option<String> {
+    (network.addressing == Addressing::Domain).then(|| names::hosts_record(&network.name))
+}
+
 fn script_rules(network: &Network) -> Vec<RoleRule> {
     let read_only_config_maps = [
         names::current_job_config_map(&network.name),
         names::restore_marker(&network.name),
     ];
+    let writable_config_maps =
+        names_per_channel(network, names::digests_config_map).chain(hosts_record(network));
     let mut rules = node_listing_rules();
     rules.extend(lease_rules());
     rules.extend([
@@ -231,8 +238,7 @@ fn script_rules(network: &Network) -> Vec<RoleRule> {
         // No `create`: the scripts only patch the genesis entry of records that `apply` wrote.
         RoleRule::core("configmaps", "get patch")
             .restricted_to(names_per_channel(network, names::record_config_map)),
-        RoleRule::core("configmaps", "get create patch")
-            .restricted_to(names_per_channel(network, names::digests_config_map)),
+        RoleRule::core("configmaps", "get create patch").restricted_to(writable_config_maps),
     ]);
     rules
 }
@@ -247,7 +253,8 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
     let writable_config_maps = names_per_channel(network, names::record_config_map)
         .chain(names_per_channel(network, names::signatures_config_map))
         .chain(names_per_channel(network, names::digests_config_map))
-        .chain([names::history_config_map(&network.name)]);
+        .chain([names::history_config_map(&network.name)])
+        .chain(hosts_record(network));
     let fabric_cas = network.orgs_in(namespace).flat_map(|org| &org.fabric_ca);
     let stateful_set_names = nodes()
         .map(|node| &node.name)

@@ -4,7 +4,6 @@
 
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
-use super::outages::Outage;
 use crate::desired::{digest, sanitize_subject};
 use crate::{Generated, Stores};
 use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
@@ -70,6 +69,16 @@ pub(crate) fn find_edits_by_channel(
     edits_by_channel
 }
 
+/// Begins the help for an edit that a Job may refuse with what that would put at risk.
+pub(super) fn add_risk_of_refusal(problem: &mut Problem) {
+    const RISK: &str = "if the Job refuses this edit, kubectl applies the other manifests anyway, \
+                        which can stop a running network, at once or when nodes restart";
+    problem.help = Some(match problem.help.take() {
+        Some(help) => advice!("{RISK}\n{}", help),
+        None => RISK.into(),
+    });
+}
+
 /// A note for each org whose new `Name` no update gives to its channels.
 pub(super) fn renamed_org_notes(channels: &[PreparedChannel<'_>]) -> Vec<Problem> {
     let mut notes = BTreeMap::new();
@@ -81,7 +90,9 @@ pub(super) fn renamed_org_notes(channels: &[PreparedChannel<'_>]) -> Vec<Problem
                 .orgs()
                 .find(|(_, org)| org.name == renamed.new_name && org.local_org_id().is_some());
             if let Some((_, org)) = own_org {
-                let note = renamed.note(&channel.name).at(&org.place);
+                let mut note = renamed.note(&channel.name).at(&org.place);
+                // The scripts take a renamed org for another one.
+                add_risk_of_refusal(&mut note);
                 notes.entry(&renamed.new_name).or_insert(note);
             }
         }
@@ -244,7 +255,7 @@ pub(crate) fn corrected_fault_notes(
 pub(crate) fn undeployable_edits_note(
     generated: &Generated,
     bundle_content: &BundleContent,
-    outage: Option<&Outage>,
+    impossible_edit: Option<&Problem>,
 ) -> Option<Problem> {
     let Generated {
         network, stores, ..
@@ -253,9 +264,9 @@ pub(crate) fn undeployable_edits_note(
 
     let mut edited_channels = Vec::new();
     let mut edited_parts = BTreeSet::new();
-    let mut most_drastic_remedy = match outage {
-        Some(outage) if !outage.can_be_applied => Remedy::UndoEdit,
-        _ => Remedy::Apply,
+    let mut most_drastic_remedy = match impossible_edit {
+        Some(_) => Remedy::UndoEdit,
+        None => Remedy::Apply,
     };
     for (name, edits) in &stores.new_lock.edits_since_genesis {
         let channel = network.channel(name)?;

@@ -6,7 +6,7 @@
 //! - `descriptions` describes channels and chaincodes in ConfigMaps, for the diffs of manifests.
 //! - `genesis_edits` notices edits since a genesis block that `kubectl apply` cannot deploy.
 //! - `jobs` renders the Jobs, with their scripts and files.
-//! - `outages` notices edits whose manifests would stop a running network.
+//! - `outages` notices the edits that would stop a running network, and that `apply` cannot make.
 //! - `removals` notices the nodes, channels and chaincodes that have left the files.
 
 pub(crate) mod bundle;
@@ -25,7 +25,6 @@ use fabkube_crypto::Wallet;
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop};
 use fabkube_network::Network;
 use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
-use outages::Outage;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The keys, blocks and rendered objects of a network, in memory: the result of [`build`]. To keep
@@ -38,8 +37,9 @@ pub struct Build {
     pub(crate) content: BundleContent,
     /// All rendered objects, including those that only Jobs need.
     pub(crate) objects: Vec<Object>,
-    /// Why these objects would stop the network of the last render. Only [`build`] looks for that.
-    outage: Option<Outage>,
+    /// The note about an edit since the last render that not even `apply` can make. Only [`build`]
+    /// looks for one.
+    impossible_edit: Option<Problem>,
 }
 
 /// Builds the keys, the blocks, the lock file and all objects of a network. Reports all problems,
@@ -83,7 +83,7 @@ pub fn build(
     fabkube_crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
     fabkube_crypto::note_orphaned_folders(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;
-    build.outage = Outage::find(&build.generated, &kept_blocks);
+    build.impossible_edit = outages::impossible_edit_note(&build.generated, &kept_blocks);
     Ok(build)
 }
 
@@ -180,7 +180,7 @@ pub fn build_without_deploy_checks(
         faults,
         content,
         objects,
-        outage: None,
+        impossible_edit: None,
     })
 }
 
@@ -203,14 +203,15 @@ fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
 impl Build {
     /// The problems of genesis blocks that the files no longer match: a note for a replaced draft,
     /// a warning for a draft that cannot be replaced or is being pinned, and a note for a new edit
-    /// of a pinned block. Another note says if the manifests would stop a running network.
+    /// of a pinned block, or for a removed org or orderer. A Job refuses all these edits, and the
+    /// last problem says what that puts at risk.
     pub fn block_problems(&self) -> Vec<Problem> {
         let generated = &self.generated;
         let mut problems = genesis_edits::corrected_fault_notes(generated, &self.faults);
         problems.extend(genesis_edits::undeployable_edits_note(
             generated,
             &self.content,
-            self.outage.as_ref(),
+            self.impossible_edit.as_ref(),
         ));
         if generated.stores.has_had_drafts() {
             for problem in &mut problems {
@@ -218,12 +219,10 @@ impl Build {
             }
         }
 
-        if let Some(outage) = &self.outage {
-            if !outage.can_be_applied {
-                // The note about the outage replaces these.
-                problems.retain(|problem| problem.severity != Severity::Note);
-            }
-            problems.push(outage.note());
+        if let Some(note) = &self.impossible_edit {
+            // That note replaces the others, whose remedies would not work.
+            problems.retain(|problem| problem.severity != Severity::Note);
+            problems.push(note.clone());
         }
 
         let reason = if generated.stores.new_lock.has_drafts() {
@@ -238,6 +237,15 @@ impl Build {
                 kept_path.display()
             );
             problems.push(Problem::new(Code::DraftReplaced, message));
+        }
+
+        // Undoing the addition of an org or an orderer leads back to the genesis block, but a
+        // running channel still has them.
+        if problems.is_empty() && removals::removes_org_or_orderer(&generated.stores) {
+            problems.extend(self.removal_note());
+        }
+        if let Some(last_problem) = problems.last_mut() {
+            genesis_edits::add_risk_of_refusal(last_problem);
         }
         problems
     }

@@ -5,7 +5,7 @@ use crate::Stores;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_network::Network;
+use fabkube_network::{Network, previous_nodes};
 use fabkube_project::lock::{Lock, folder_key};
 use std::collections::BTreeSet;
 
@@ -64,6 +64,17 @@ pub(super) fn removal_note(network: &Network, stores: &Stores) -> Option<Problem
     );
     let help = removal_help(&removed_parts, network, old_lock);
     Some(Problem::new(Code::RemovalNeedsApply, message).help(help))
+}
+
+/// Whether the files have lost an orderer of the last render, or an org with all its nodes.
+pub(super) fn removes_org_or_orderer(stores: &Stores) -> bool {
+    let new_nodes = previous_nodes(&stores.new_lock);
+    previous_nodes(&stores.old_lock).iter().any(|old| {
+        !new_nodes.iter().any(|new| {
+            new.deployed_org.org_dir == old.deployed_org.org_dir
+                && (new.common_name == old.common_name || !old.is_orderer())
+        })
+    })
 }
 
 /// How to complete a removal, and what Fabric keeps despite it.

@@ -64,6 +64,7 @@ impl Desired {
             channels: desired_channels(network),
             genesis_fingerprints,
             other_namespaces,
+            hosts: network.host_lines(),
             allowed_hazards: network.agents.allowed_changes.clone(),
         }
     }

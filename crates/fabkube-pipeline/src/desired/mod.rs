@@ -61,6 +61,11 @@ pub struct Desired {
     /// The namespaces that the files name for other purposes than workloads: for applications, for
     /// the Jobs of chaincodes, and for redirections to partners.
     pub other_namespaces: BTreeSet<String>,
+    /// The lines from which pods write their hosts files, as [`Network::host_lines`] has them.
+    ///
+    /// [`Network::host_lines`]: fabkube_network::Network::host_lines
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
     /// The IDs of the hazards that `operator.allow` accepts.
     pub allowed_hazards: BTreeSet<String>,
 }

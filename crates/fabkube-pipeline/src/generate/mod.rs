@@ -58,7 +58,6 @@ pub fn generate(
         &stores.old_lock,
     )
     .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
-    stores.new_lock.orderer_hosts = network.orderer_hosts_to_record(&stores.old_lock);
     let (material, artifacts) = provision_keys_and_blocks(options, &network, &mut stores, problems)
         .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
 

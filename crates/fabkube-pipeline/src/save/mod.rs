@@ -118,8 +118,9 @@ impl Stores {
             keys: keys.begin_staging(),
             blocks: blocks.begin_staging(),
             new_lock: Lock {
-                // This makes the locks differ if the file has merge conflicts, so it is rewritten.
+                // These two make the locks differ if the file must be rewritten.
                 has_conflicts_on_disk: false,
+                obsolete_hosts: BTreeMap::new(),
                 user_kinds,
                 ..old_lock.clone()
             },
@@ -192,7 +193,6 @@ impl Stores {
         if is_first_run {
             // Keep these settings, because the keys and blocks just generated depend on them.
             lock.addressing = preview_lock.addressing;
-            lock.orderer_hosts = preview_lock.orderer_hosts;
             lock.system_channel = preview_lock.system_channel;
         }
         if is_first_run || !self.additions.is_empty() {

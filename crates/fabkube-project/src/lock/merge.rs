@@ -217,10 +217,7 @@ impl Merge {
             match path {
                 // The next two arms report nothing: their entries are recomputed from other files,
                 // where a real disagreement causes its own merge conflict.
-                [
-                    "deployed" | "chaincodes" | "editsSinceGenesis" | "ordererHosts",
-                    ..,
-                ] => {}
+                ["deployed" | "chaincodes" | "editsSinceGenesis", ..] => {}
                 ["immutable", _] | ["orgs", _, "admin"] => return None,
                 _ => problems.push(self.disagreement_problem(path, &values)),
             }

@@ -95,10 +95,9 @@ pub struct Lock {
     /// a replaced block by its fingerprint. Channels without such changes have no entry.
     #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_history: BTreeMap<String, OrdererStates>,
-    /// With `addressing: domain`, the Service (`NAMESPACE/NAME`) of each host that an orderer has
-    /// or has had. Entries are only added, because a render cannot see the running channels.
-    #[serde(rename = "ordererHosts", skip_serializing_if = "BTreeMap::is_empty")]
-    pub orderer_hosts: BTreeMap<String, String>,
+    /// A key that earlier versions have written. It is accepted, but never used or written.
+    #[serde(rename = "ordererHosts", skip_serializing)]
+    pub obsolete_hosts: BTreeMap<String, String>,
     /// The edits since each genesis block that the Job's scripts cannot make, by channel name.
     /// `render` reports an edit only when it first records it here.
     #[serde(
@@ -326,11 +325,6 @@ const HEADER: &str = "# Written by fabkube: public data about the keys and block
 const END_MARKER: &str = "# The end.";
 
 impl Lock {
-    /// Whether the network was last rendered with `addressing: domain`.
-    pub fn has_domain_addressing(&self) -> bool {
-        self.addressing == "domain"
-    }
-
     /// Whether no org, node port, external node or imported channel is recorded. No run writes such
     /// a file.
     pub fn is_empty(&self) -> bool {

@@ -71,6 +71,11 @@ pub struct Inventory {
     /// The digests of the files that were last deployed to each channel, by the ConfigMap that
     /// stores them. Each namespace has its own.
     pub channel_digests: BTreeMap<NamespacedName, desired::Digests>,
+    /// The lines in the record of hosts, by namespace. A namespace without one has no entry.
+    pub recorded_hosts: BTreeMap<String, Vec<String>>,
+    /// The lines of the rendered list of hosts in the cluster, by namespace. They are read only if
+    /// that namespace has no record, and never by agents, whose own files may be older.
+    pub running_hosts: BTreeMap<String, Vec<String>>,
     /// The records of networks with other names in the same namespaces.
     pub foreign_records: Vec<Record>,
     /// The namespaces in which the network has records or other bookkeeping.

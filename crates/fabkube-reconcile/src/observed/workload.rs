@@ -16,8 +16,8 @@ pub struct ObservedWorkload {
     pub network: String,
     /// Whether the workload is a peer or an orderer.
     pub is_node: bool,
-    /// The hosts that lead to an orderer in the hosts files of pods, from its annotation.
-    pub orderer_hosts: BTreeSet<String>,
+    /// The MSP ID in the environment of the main container, as peers and orderers have it.
+    pub msp_id: Option<String>,
     /// The image of the main container in the pod template.
     pub image: String,
     /// The checksum of the manifest that was last applied, from its annotation; otherwise empty.

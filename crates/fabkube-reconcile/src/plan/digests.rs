@@ -91,7 +91,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether an empty plan shows that the files are carried out in a namespace.
-    fn covers_whole_namespace(&self, namespace: &str) -> bool {
+    pub(super) fn covers_whole_namespace(&self, namespace: &str) -> bool {
         let desired = self.desired;
         let scope = self.scope;
         scope.limits.chaincodes.is_none()

@@ -137,7 +137,7 @@ impl Planner<'_> {
                 matches!(
                     step.action.kind(),
                     ActionKind::Object | ActionKind::Volume | ActionKind::Start
-                )
+                ) || matches!(step.action, Action::WriteHosts { .. })
             });
         } else {
             plan.steps.clear();

@@ -24,6 +24,7 @@ mod digests;
 mod gateways;
 mod groups;
 mod guards;
+mod hosts;
 mod joins;
 mod keys;
 mod marks;
@@ -89,6 +90,9 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     if let Some(problem) = planner.version_jump_problem() {
         plan.refuse(problem);
     }
+    if let Some(problem) = planner.unreachable_consenter_problem(&views) {
+        plan.refuse(problem);
+    }
     plan.append(planner.plan_starts());
     plan.append(planner.plan_installs());
     plan.append(planner.hold_back_for_deleted_claims(channel_changes.plan));
@@ -103,6 +107,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         plan = planner.restrict_to_agent(plan);
     }
     plan = planner.with_volume_marks(&views, plan);
+    plan = planner.with_host_records(plan);
     plan = planner.with_digest_steps(plan);
     plan = planner.restrict_until_ledgers_are_compared(plan);
 

@@ -424,12 +424,6 @@ impl<'a> ScopeBuilder<'a> {
             );
         }
 
-        if node.role == Role::Orderer {
-            let mut hosts = self.network.hosts_to_resolve();
-            hosts.retain(|_, target| target.id == node.id);
-            let hosts: Vec<_> = hosts.into_keys().collect();
-            variables.push(("own_hosts", variable(hosts)));
-        }
         if node.role == Role::Peer {
             let overrides = self.add_address_overrides(node, artifacts, &mut identity);
             variables.push(("address_overrides", variable(overrides)));

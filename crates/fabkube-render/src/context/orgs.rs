@@ -17,12 +17,8 @@ impl ScopeBuilder<'_> {
         let mut variables = vec![("namespace", variable(namespace))];
         if namespace.hosts_config_map_labels.is_some() {
             let mut host_lines = String::new();
-            for (host, node) in self.network.hosts_to_resolve() {
-                // The dot at the end prevents DNS from searching other domains.
-                host_lines.push_str(&format!("{host} {}.\n", self.network.service_fqdn(node)));
-            }
-            for (host, service) in &artifacts.former_hosts {
-                host_lines.push_str(&format!("{host} {service}. former\n"));
+            for line in self.network.host_lines() {
+                host_lines.push_str(&format!("{line}\n"));
             }
             variables.push(("hosts", variable(host_lines)));
         }

@@ -25,6 +25,8 @@ data:
     masked job/_document.sh
   _fabric.sh: |
     masked job/_fabric.sh
+  _hosts.sh: |
+    masked job/_hosts.sh
   _kubernetes.sh: |
     masked job/_kubernetes.sh
   _main.sh: |

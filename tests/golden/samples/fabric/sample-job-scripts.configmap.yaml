@@ -740,10 +740,17 @@ data:
       exit 1
     }
 
-    # Fails the Job, from any of its processes.
-    stop() {
+    # Fails the Job, from any of its processes. Usage: abort REASON
+    abort() {
       echo "${channel:+$channel: }${chaincode:+$chaincode: }$(printable "$1")" >>"$work/failed"
       exit 3
+    }
+
+    # Fails the Job because it will not carry out the files, and says what is at stake. `fabkube status`
+    # knows this text. Usage: stop REASON
+    stop() {
+      abort "$1. kubectl has applied the other manifests anyway, which can stop a running network, at once \
+    or when nodes restart, so act now"
     }
 
     # Fails the Job for something that needs `fabkube apply`. Usage: refuse REASON
@@ -753,7 +760,7 @@ data:
 
     # Fails the Job for something that waiting has not cured, and says how to retry. Usage: give_up REASON
     give_up() {
-      stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same \
+      abort "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same \
     files after \`kubectl -n $NAMESPACE delete job $JOB\`"
     }
 
@@ -1210,6 +1217,33 @@ data:
       grep --quiet "$(digest "$2")" <<<"$recorded" ||
         refuse "${1/#chaincode */the definition} differs from your files, and somebody else may have changed it"
     }
+  _hosts.sh: |
+    # Keeps the record of hosts, with `addressing: domain`. Pods resolve its hosts besides those of the
+    # newest manifests, so a refused edit takes away none that a channel needs. The hosts come from this
+    # Job's checked files, because the ConfigMap that pods read may be newer.
+
+    # Adds the hosts of the files to the record, after its older lines.
+    add_hosts() {
+      write_hosts '$old + (.hosts - $old)'
+    }
+
+    # Removes all other hosts from the record, unless a newer Job may have added them. Only a Job that has
+    # carried out everything may do that.
+    remove_other_hosts() {
+      local current
+      current=$(current_job)
+      [[ $current != "$JOB" ]] || write_hosts .hosts
+    }
+
+    # Replaces the record by the result of a filter for `get`, which has its present lines as $old.
+    write_hosts() {
+      local name=$NETWORK-recorded-hosts found record
+      found=$(api GET "$config_maps/$name")
+      record=$(get '($found[0].data.recorded // "" | split("\n") - [""]) as $old | ('"$1"') as $new | select($new != $old)
+        | {apiVersion: "v1", kind: "ConfigMap", metadata: {$name, labels: .record_labels, annotations: .record_annotations},
+           data: {format: "1", recorded: ($new | join("\n") + "\n")}}' --arg name "$name" --slurpfile found /dev/stdin <<<"$found")
+      [[ -z $record ]] || api PATCH "$config_maps/$name?fieldManager=fabkube&force=true" --data @- <<<"$record" >/dev/null
+    }
   _kubernetes.sh: |
     # Calls Kubernetes, and keeps other writers out.
     config_maps=/api/v1/namespaces/$NAMESPACE/configmaps
@@ -1261,13 +1295,18 @@ data:
       curl --silent --noproxy '*' --max-time 30 "https://kubernetes.default.svc.$1./" >/dev/null || (($? != 6))
     }
 
+    # Prints the name of the Job in the manifests that were applied last.
+    current_job() {
+      api GET "$config_maps/$NETWORK-job" | jq -r .data.current
+    }
+
     # Deletes the network's other Jobs and its operator. kubectl never runs a Job twice, so this lets them
     # run again after an undo. The Jobs are listed first, because a newer Job is created only after the
     # ConfigMap has its name.
     replace_jobs() {
       local all current job
       all=$(api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" | jq -r '.items[].metadata.name')
-      current=$(api GET "$config_maps/$NETWORK-job" | jq -r .data.current)
+      current=$(current_job)
       if [[ $current != "$JOB" ]]; then
         ((waited < 15)) || delete "$jobs/$JOB"
         fail "other manifests were applied after those of this Job"
@@ -1290,7 +1329,7 @@ data:
       for lease in $leases; do take_lease "$lease"; done
 
       restore=$(api GET "$config_maps/$NETWORK-restore")
-      [[ $restore == null ]] || stop "a restore is unfinished: complete it with \`fabkube backup restore\`"
+      [[ $restore == null ]] || abort "a restore is unfinished: complete it with \`fabkube backup restore\`"
 
       # The command gets a process group, so that all of it can be stopped if a Lease is lost.
       set -m
@@ -1357,6 +1396,7 @@ data:
     source "$scripts/_volumes.sh"
     source "$scripts/_nodes.sh"
     source "$scripts/_record.sh"
+    source "$scripts/_hosts.sh"
     source "$scripts/_fabric.sh"
     source "$scripts/_channels.sh"
     source "$scripts/_chaincodes.sh"
@@ -1371,6 +1411,7 @@ data:
       load_facts
       check_domain /etc/resolv.conf
       await "the volumes could not be listed" check_owner
+      if has hosts; then await "the hosts were not recorded" exclusively add_hosts; fi
       await "the records could not be read" exclusively for_channels_in_parallel check_record
       await "the manifests were not applied" has_manifests
       await "the StatefulSets could not be listed" check_sizes
@@ -1380,8 +1421,14 @@ data:
       # node needs a restart before it answers.
       set_up &
       roll_out $!
-      await "the records could not be written" exclusively for_channels_in_parallel record_end
+      await "the records could not be written" exclusively record_completion
       say "done"
+    }
+
+    # Records that the files have been carried out. `record_end` stops if others have deployed theirs.
+    record_completion() {
+      for_channels_in_parallel record_end
+      if has hosts; then remove_other_hosts; fi
     }
 
     # Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come
@@ -1403,7 +1450,7 @@ data:
       for_each_org orgs install_packages
       for_channels_in_parallel if_touched await_blocks
       if has lacks_package; then
-        stop "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
+        abort "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
       fi
       for_each_channel for_each_chaincode set_up_chaincode
     }

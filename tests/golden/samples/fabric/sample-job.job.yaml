@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-970b68f701
+  name: sample-job-b335eafac0
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "a0c90cf621ccd27c741419cb0ac185353d03d7fd50837343a3413ee054f0979e"
+            - "66723b052b655fc8c7a35d10f4de274fe638dadf0ce6ca0f35e7cb311f021987"
           env:
             - name: NAMESPACE
               value: fabric

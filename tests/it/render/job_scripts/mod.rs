@@ -4,6 +4,7 @@
 mod followed;
 mod genesis;
 mod hostile;
+mod hosts;
 mod moved;
 mod nodes;
 mod untouched;
@@ -75,7 +76,10 @@ impl Job {
             drop(std::fs::remove_dir_all(&folder));
             std::fs::create_dir(&folder).unwrap();
             let sources = entries(&volume["projected"]["sources"]).chain([volume]);
-            for name in sources.filter_map(|source| source["configMap"]["name"].as_str()) {
+            for name in sources
+                .filter(|source| source["configMap"]["optional"] != true)
+                .filter_map(|source| source["configMap"]["name"].as_str())
+            {
                 let map = cluster.find(job, "ConfigMap", name).unwrap();
                 for (name, text) in map["data"].as_object().into_iter().flatten() {
                     std::fs::write(folder.join(name), text.as_str().unwrap()).unwrap();

@@ -98,6 +98,10 @@ impl Executor<'_> {
                     .write_digests(&self.live.desired, key, digests)
                     .await?;
             }
+            Action::WriteHosts { namespace, lines } => {
+                let network = &self.live.desired.name;
+                cluster.write_hosts(network, namespace, lines).await?;
+            }
             Action::MarkVolume {
                 claim,
                 mark,

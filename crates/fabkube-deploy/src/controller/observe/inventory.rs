@@ -55,6 +55,7 @@ impl NetworkClient {
         let scope = self.scope();
         let inventory_request = async {
             let mut inventory = self.read_inventory().await?;
+            self.add_running_hosts(&mut inventory).await?;
             if !scope.applies_manifests() {
                 inventory.bundle_checksums = self.read_bundle_checksums().await?;
             }
@@ -98,6 +99,27 @@ impl NetworkClient {
             inventory,
             ..observed
         })
+    }
+
+    /// Fills [`Inventory::running_hosts`].
+    async fn add_running_hosts(
+        &self,
+        inventory: &mut Inventory,
+    ) -> Result<(), fabkube_kubernetes::Error> {
+        let scope = self.scope();
+        if scope.is_agent() || self.desired.hosts.is_empty() {
+            return Ok(());
+        }
+        for namespace in scope.managed_namespaces() {
+            if !inventory.recorded_hosts.contains_key(namespace) {
+                let lines = self
+                    .cluster
+                    .running_hosts(&self.desired.name, namespace)
+                    .await?;
+                inventory.running_hosts.insert(namespace.to_owned(), lines);
+            }
+        }
+        Ok(())
     }
 
     /// The network's objects that are not among the `rendered` ones, and that `apply` would delete.
@@ -229,12 +251,19 @@ impl NetworkClient {
         let mut own_records = Vec::new();
         for (namespace, answer) in run_concurrently(requests).await {
             let (claims, bookkeeping) = answer?;
-            let bookkeeping = bookkeeping.without_abandoned_networks(desired, &claims);
+            let mut bookkeeping = bookkeeping.without_abandoned_networks(desired, &claims);
             inventory.claims.extend(claims);
             if bookkeeping.networks.contains(&desired.name) {
                 inventory
                     .namespaces_with_bookkeeping
                     .insert(namespace.to_owned());
+            }
+
+            if let Some(lines) = bookkeeping
+                .hosts
+                .remove(&names::hosts_record(&desired.name))
+            {
+                inventory.recorded_hosts.insert(namespace.to_owned(), lines);
             }
 
             let digests_name_prefix = names::channel_config_map_prefix(&desired.name);

@@ -344,9 +344,6 @@ pub const BUNDLE_CHECKSUM: &str = "checksum/files";
 /// The annotation by which fabkube sees that an object has its current manifest.
 pub const MANIFEST_CHECKSUM: &str = "checksum/manifest";
 
-/// The annotation of an orderer's StatefulSet with the hosts that lead to it, separated by spaces.
-pub const ORDERER_HOSTS: &str = "fabkube/hosts";
-
 /// The name of the Lease that a run holds while it changes a namespace, so that only one does.
 pub const LEASE: &str = "fabkube";
 
@@ -363,6 +360,16 @@ pub fn stop_marker(network: &str) -> String {
 /// The name of the ConfigMap with the history of the network's last runs.
 pub fn history_config_map(network: &str) -> String {
     format!("{network}-history")
+}
+
+/// The rendered ConfigMap with the hosts of the files, for the hosts files of pods.
+pub fn hosts_config_map(network: &str) -> String {
+    format!("{network}-hosts")
+}
+
+/// The ConfigMap with the hosts that were deployed in a namespace since the last complete run.
+pub fn hosts_record(network: &str) -> String {
+    format!("{network}-recorded-hosts")
 }
 
 /// The common prefix of the ConfigMaps with a network's channel records, signatures and digests.

@@ -30,6 +30,9 @@ pub(super) struct Document<'a> {
     lease_namespaces: BTreeSet<&'a str>,
     record_labels: Labels,
     record_annotations: BTreeMap<&'static str, &'static str>,
+    /// The [`Desired::hosts`], for their record.
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    hosts: &'a [String],
     /// The checksum of the certificates in the nodes' Secrets.
     #[serde(rename = "certificates")]
     certificates_checksum: String,
@@ -138,6 +141,7 @@ impl<'a> Document<'a> {
             namespaces,
             record_labels: names::network_wide_labels(&network.name, "fabkube", names::RECORD),
             record_annotations: names::KEEP_ANNOTATIONS.into(),
+            hosts: &desired.hosts,
             certificates_checksum,
             uses_legacy_lifecycle: network
                 .installed_chaincodes()

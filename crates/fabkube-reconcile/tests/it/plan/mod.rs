@@ -6,6 +6,7 @@ mod consenters;
 mod control;
 mod deleted_claims;
 mod digests;
+mod hosts;
 mod keys;
 mod lessons;
 mod marks;

@@ -69,6 +69,7 @@ fn desired() -> Desired {
         ..Default::default()
     };
     Desired {
+        hosts: Vec::new(),
         name: "sample".into(),
         orgs: vec![desired::DesiredOrg {
             msp_secret: key("msp"),
