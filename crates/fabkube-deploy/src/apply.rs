@@ -197,7 +197,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             plan = match self.state.converge(target, plan, &consent, user).await? {
                 Ending::Done => return Ok(self.state.plan().foreign_rights_problems.clone()),
                 Ending::Unconfirmed(changed_plan) => changed_plan,
-                Ending::WaitsForOtherOrgs(waiting_plan) => {
+                Ending::WaitsForOtherOrgs(mut waiting_plan) => {
                     proposals::write_for_other_orgs(
                         target,
                         &waiting_plan,
@@ -206,6 +206,8 @@ impl<U: UserInterface> ApplyRun<'_, U> {
                         user,
                     )
                     .await?;
+                    // The earlier warnings were shown before the plan.
+                    waiting_plan.warnings = target.removed_signer_warnings(&waiting_plan).await;
                     return Err(Error::WaitingForOthers(
                         waiting_plan.into(),
                         self.waiting_proposals.clone(),

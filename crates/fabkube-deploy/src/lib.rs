@@ -8,6 +8,7 @@ mod apply;
 mod prepare;
 mod proposals;
 mod removed_orderers;
+mod removed_signers;
 mod running_blocks;
 mod stages;
 mod state;

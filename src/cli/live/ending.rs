@@ -138,6 +138,9 @@ fn report_waiting_for_others(
         ));
     }
     report::print_error_or_warning(text.trimmed());
+    if !plan.warnings.is_empty() {
+        report_refusals(project_args, &plan.warnings);
+    }
     Exit::WAITING_FOR_OTHERS.into()
 }
 
