@@ -5,6 +5,7 @@ use crate::configtx::ConfigTx;
 use crate::crypto_config::CryptoConfig;
 use crate::network_file::{ChannelEntry, NetworkFile};
 use crate::network_overrides::{NetworkOverrides, NetworkValues};
+use crate::pivt::UnsupportedKey;
 use crate::values::{self, Sources, Values};
 use crate::{
     ConfigTxFile, Inputs, NetworkInput, Project, SetOption, find, org_names, pivt, unread,
@@ -68,6 +69,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         values,
         sources,
         network_overrides,
+        unsupported_keys,
     } = merge_values(project, problems)?;
     let version_in_values = values
         .as_ref()
@@ -90,7 +92,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         .map_or_else(Place::default, |file| Place::file(file));
     let crypto_config = load_crypto_config(project, &crypto_config_files, dialect, problems)?;
     let configtx = configtx_tree.and_then(|tree| read_configtx(project, tree, dialect, problems));
-    let network = load_network(project, network_overrides, problems)?;
+    let network = load_network(project, network_overrides, unsupported_keys, problems)?;
 
     problems.stop_on_errors()?;
     let mut values = values.ok_or(Stop::Reported)?;
@@ -246,9 +248,12 @@ fn read_configtx(
     })
 }
 
+/// Loads network.yaml with its overrides. Also reports the `unsupported_keys` of the values, because
+/// that file decides whether they are errors.
 fn load_network(
     project: &Project,
     overrides: NetworkOverrides,
+    mut unsupported_keys: Vec<UnsupportedKey>,
     problems: &mut Problems,
 ) -> Result<Option<NetworkInput>, Stop> {
     let file = project.network_file();
@@ -266,13 +271,14 @@ fn load_network(
         };
         tree.overlay(apply_network_merges(file_tree, problems));
         remove_extension_keys(&mut tree);
-        pivt::remove_unsupported_keys(&mut tree, problems);
+        pivt::remove_unsupported_keys(&mut tree, &mut unsupported_keys, problems);
     }
 
     let base_dir = project.user_path(project.base_dir_of(&file));
     overrides.apply(&mut tree, &base_dir, problems)?;
     // The overrides may have added unsupported PIVT keys of their own.
-    pivt::remove_unsupported_keys(&mut tree, problems);
+    pivt::remove_unsupported_keys(&mut tree, &mut unsupported_keys, problems);
+    pivt::report_unsupported_keys(unsupported_keys, &tree, problems);
 
     let mut content: NetworkFile =
         fabkube_yaml::read(&tree, NETWORK_FILE_RULES, problems).unwrap_or_default();
@@ -337,13 +343,21 @@ struct LoadedValues {
     values: Option<Values>,
     sources: Sources,
     network_overrides: NetworkOverrides,
+    /// The keys of other Helm charts, which have been removed, but not reported.
+    unsupported_keys: Vec<UnsupportedKey>,
 }
 
 fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
     let mut network_overrides = NetworkOverrides::default();
+    let mut unsupported_keys = Vec::new();
     let mut sources = Sources {
         place: Place::file(&project.environment_path("values.yaml")),
-        files: read_values_files(project, &mut network_overrides, problems)?,
+        files: read_values_files(
+            project,
+            &mut network_overrides,
+            &mut unsupported_keys,
+            problems,
+        )?,
         assignments: Vec::new(),
     };
 
@@ -359,9 +373,10 @@ fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValu
 
     // Fabric's files have the other names of orgs, but reading those files needs these values.
     Ok(LoadedValues {
-        values: sources.merge(&|_| None, problems)?,
+        values: sources.merge(&|_| None, &mut unsupported_keys, problems)?,
         sources,
         network_overrides,
+        unsupported_keys,
     })
 }
 
@@ -370,6 +385,7 @@ fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValu
 fn read_values_files(
     project: &Project,
     network_overrides: &mut NetworkOverrides,
+    unsupported_keys: &mut Vec<UnsupportedKey>,
     problems: &mut Problems,
 ) -> Result<Vec<YamlNode>, Stop> {
     let optional_files = project.default_values_files();
@@ -408,7 +424,7 @@ fn read_values_files(
         let mut file_tree = file_tree.apply_merges(Dialect::Strict, problems);
         remove_extension_keys(&mut file_tree);
         remove_repeated_patches(&mut file_tree, project.user_path(file), &mut patch_files);
-        pivt::remove_unsupported_keys(&mut file_tree, problems);
+        pivt::remove_unsupported_keys(&mut file_tree, unsupported_keys, problems);
         network_overrides.files.push(NetworkValues {
             tree: pivt::take_network_keys(&mut file_tree),
             is_shared_by_environments: *file == project.shared_path("values.yaml"),

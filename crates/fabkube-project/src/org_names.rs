@@ -43,7 +43,9 @@ pub(crate) fn replace_aliases_with_domains(
         .keys()
         .any(|key| domain_for(key).is_some());
     // The first merge has already reported the problems of the sources.
-    if has_alias && let Some(renamed) = sources.merge(&domain_for, &mut Problems::new())? {
+    if has_alias
+        && let Some(renamed) = sources.merge(&domain_for, &mut Vec::new(), &mut Problems::new())?
+    {
         *values = renamed;
     }
     values.rename_orgs_of_namespaces(&domain_for);

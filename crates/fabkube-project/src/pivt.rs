@@ -1,11 +1,10 @@
 //! Keys of PIVT's Helm charts in network.yaml, values.yaml and `--set`. The keys of PIVT's
-//! network.yaml work in all three. Each other key is removed with a warning that names the
-//! replacement.
+//! network.yaml work in all three. Each other key is removed and reported, with its replacement.
 
-use fabkube_diagnostics::{Code, Problems};
+use fabkube_diagnostics::{Code, Place, Problems};
 use fabkube_yaml::{PathStep, YamlContent, YamlNode};
 
-const FLOW_HELP: &str = "remove it: it configures PIVT's Argo flows";
+const FLOW_HELP: &str = "remove it: fabkube's Job and Argo flows take their steps from your files";
 
 const BACKUP_HELP: &str =
     "remove it: run `fabkube backup create` or `fabkube backup restore` instead";
@@ -200,6 +199,16 @@ const NETWORK_FILE_KEYS: &[&str] = &[
     "network.chaincodes",
 ];
 
+/// The keys of network.yaml that show a project to be from PIVT.
+const MARKER_KEYS: &[&str] = &["tlsEnabled", "useActualDomains", "network.systemChannelID"];
+
+/// A key from [`UNSUPPORTED_KEYS`] that the user has set.
+pub(crate) struct UnsupportedKey {
+    path: &'static str,
+    place: Place,
+    help: String,
+}
+
 /// Moves the keys of network.yaml from the values into a separate tree.
 pub(crate) fn take_network_keys(values: &mut YamlNode) -> YamlNode {
     let mut network = YamlNode::empty_map(values.place.clone());
@@ -255,17 +264,51 @@ pub(crate) fn remove_overridden_values(
     }
 }
 
-/// Removes the keys of PIVT's charts that have no effect from a tree, with a warning for each.
-pub(crate) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Problems) {
+/// Reports unsupported keys. They are warnings only if `network_tree`, which is network.yaml with
+/// its overrides, is from PIVT. Elsewhere, the user has guessed them from other Helm charts, and
+/// expects an effect.
+pub(crate) fn report_unsupported_keys(
+    keys: Vec<UnsupportedKey>,
+    network_tree: &YamlNode,
+    problems: &mut Problems,
+) {
+    let is_from_pivt = MARKER_KEYS
+        .iter()
+        .filter_map(|path| network_tree.get_by_dotted_path(path))
+        .any(|value| !value.is_null());
+    for UnsupportedKey { path, place, help } in keys {
+        if is_from_pivt {
+            let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
+            problems.report_at(Code::PivtSetting, &place, message, help);
+        } else {
+            problems.report_at(
+                Code::UnknownKey,
+                &place,
+                format!("unknown key `{path}`"),
+                help,
+            );
+        }
+    }
+}
+
+/// Moves the keys of PIVT's charts that have no effect from a tree to `removed_keys`.
+pub(crate) fn remove_unsupported_keys(
+    tree: &mut YamlNode,
+    removed_keys: &mut Vec<UnsupportedKey>,
+    problems: &mut Problems,
+) {
     for &(path, help_template) in UNSUPPORTED_KEYS {
         remove_at_path(tree, path, &mut |key, value| {
-            let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
             // The help suggests the equivalent setting, with `…` standing for the user's value.
             let help = match value.text() {
                 Some(text) if !text.is_empty() => help_template.replace('…', text),
                 _ => help_template.to_owned(),
             };
-            problems.report_at(Code::PivtSetting, &key.place, message, help);
+            removed_keys.push(UnsupportedKey {
+                path,
+                place: key.place,
+                help,
+            });
         });
     }
 

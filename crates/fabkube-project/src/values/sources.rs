@@ -16,10 +16,11 @@ pub(crate) struct Sources {
 impl Sources {
     /// Merges the sources with the defaults, and reports wrong values. `None` if no settings can be
     /// read. Keys of `orgs` for which `new_name_for` returns a name get it first, so that all names
-    /// of an org mean the same section.
+    /// of an org mean the same section. Keys of other Helm charts are added to `unsupported_keys`.
     pub(crate) fn merge(
         &self,
         new_name_for: &dyn Fn(&str) -> Option<String>,
+        unsupported_keys: &mut Vec<pivt::UnsupportedKey>,
         problems: &mut Problems,
     ) -> Result<Option<Values>, Stop> {
         // Keep the user's values separate until the end, so that a null can restore a default.
@@ -41,7 +42,7 @@ impl Sources {
             assign(&mut user_values, &path, value.clone());
         }
 
-        pivt::remove_unsupported_keys(&mut user_values, problems);
+        pivt::remove_unsupported_keys(&mut user_values, unsupported_keys, problems);
         reset_null_settings(&mut user_values).map_err(Stop::Internal)?;
         check(&user_values, problems);
         let mut effective_values = defaults(problems).ok_or(Stop::Reported)?;
