@@ -124,6 +124,7 @@ fn main() -> ExitCode {
         trial(refused::long_edits_with_domains_and_policies),
         trial(refused::long_edits_with_services),
         trial(refused::long_reverted_organization),
+        trial(refused::long_reverted_organization_in_its_own_namespace),
         trial(refused::long_two_edits_in_a_row),
         trial(scenarios::long_bft),
         trial(scenarios::long_fabric_3_1),

@@ -4,7 +4,6 @@
 use crate::DeployTarget;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_reconcile::Plan;
-use fabkube_reconcile::action::Action;
 use std::collections::BTreeSet;
 
 impl DeployTarget {
@@ -12,19 +11,21 @@ impl DeployTarget {
     /// in the network's namespaces. Namespaces that cannot be read are skipped.
     pub(crate) async fn removed_signer_warnings(&self, plan: &Plan) -> Vec<Problem> {
         let desired = &self.live.desired;
+        let cluster = &self.live.cluster;
+        let labelled_namespaces = cluster.labelled_namespaces(&desired.name).await;
         let mut namespaces = desired.namespaces();
-        let mut awaited_msp_ids = BTreeSet::new();
-        for step in &plan.steps {
-            awaited_msp_ids.extend(&step.awaited_orgs);
-            if let Action::Delete(object) = &step.action {
-                namespaces.insert(&object.key.namespace);
-            }
-        }
+        namespaces.extend(labelled_namespaces.iter().flatten().map(String::as_str));
+
+        let mut awaited_msp_ids: BTreeSet<_> = plan
+            .steps
+            .iter()
+            .flat_map(|step| &step.awaited_orgs)
+            .collect();
         awaited_msp_ids.retain(|msp_id| desired.orgs.iter().all(|org| org.msp_id != **msp_id));
 
         let mut warnings = Vec::new();
         for namespace in namespaces {
-            let workloads = self.live.cluster.workloads(namespace).await;
+            let workloads = cluster.workloads(namespace).await;
             for (key, workload) in workloads.into_iter().flatten() {
                 if let Some(msp_id) = &workload.msp_id
                     && workload.is_node

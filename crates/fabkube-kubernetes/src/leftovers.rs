@@ -1,8 +1,9 @@
-//! Finds the user's objects of kinds that fabkube never deletes, because they can hold data.
+//! Finds what fabkube never deletes, because it can hold data: namespaces, and the user's objects of
+//! other kinds.
 
-use crate::labels::{any_network_selector, array_items, label_value, name_of};
-use crate::manifests::{PRUNED_KINDS, api_path};
-use crate::{Cluster, Error, tools};
+use crate::labels::{any_network_selector, array_items, label_value, name_of, network_selector};
+use crate::manifests::{PRUNED_KINDS, api_path, resource_api};
+use crate::{Cluster, Error, objects, tools};
 use fabkube_network::names;
 use fabkube_pipeline::desired::ObjectKey;
 use kube::api::ListParams;
@@ -20,6 +21,18 @@ pub struct UnprunedObject {
 }
 
 impl Cluster {
+    /// The names of the namespaces that have a network's labels, also if its files lack them.
+    pub async fn labelled_namespaces(&self, network: &str) -> Result<Vec<String>, Error> {
+        let cluster_wide = "";
+        let path = resource_api("v1", "Namespace", cluster_wide).url_path;
+        let list_params = ListParams::default().labels(&network_selector(network));
+        let namespaces: Vec<objects::DataObject> = self.list(path, &list_params).await?;
+        Ok(namespaces
+            .into_iter()
+            .map(|namespace| namespace.metadata.name)
+            .collect())
+    }
+
     /// The objects of one `API_VERSION/KIND` in a namespace that were rendered for a network. Empty
     /// if fabkube deletes that kind. Fails with `NotFound` if the cluster lacks that API version.
     pub async fn unpruned_objects(

@@ -3,8 +3,9 @@
 mod edits;
 
 use crate::files::Files;
-use crate::network::Network;
+use crate::network::{Network, Way};
 use edits::Outage;
+use serde_json::{Value, json};
 
 pub fn long_edits_with_domains_and_policies() {
     try_each_edit("domain");
@@ -53,26 +54,32 @@ fn recorded_hosts(network: &Network) -> String {
     network.sh("kubectl -n $NS get configmap $NS-recorded-hosts -o 'jsonpath={.data.recorded}'")
 }
 
-/// Each org has its own namespace, and there are no network policies.
 pub fn long_reverted_organization() {
-    let mut files = Files {
-        orgs: [(1, 1)].into(),
-        ..Files::default()
-    };
-    files.values["addressing"] = "domain".into();
-    files.values["namespaces"] = serde_json::json!({"mode": "per-org", "of": {
-        "Org1": "e2e-reverted", "Org2": "e2e-reverted-2", "Orderer": "e2e-reverted-orderer",
-    }});
-    let mut two_orgs = files.clone();
-    two_orgs.orgs.insert(2, 1);
-    files.values["namespaces"]["of"]
-        .as_object_mut()
-        .unwrap()
-        .remove("Org2");
+    revert_added_organization("reverted", Way::Scripts, json!({}));
+}
 
-    let mut network = Network::piped("reverted", files.clone());
+/// There are no network policies. Only `apply` can add an org here, because no Job has all keys.
+pub fn long_reverted_organization_in_its_own_namespace() {
+    let namespaces = json!({"mode": "per-org", "of": {
+        "Org1": "e2e-apart", "Org2": "e2e-apart-2", "Orderer": "e2e-apart-orderer",
+    }});
+    revert_added_organization("apart", Way::Apply, namespaces);
+}
+
+fn revert_added_organization(name: &str, way_of_adding: Way, namespaces: Value) {
+    let mut two_orgs = Files::default();
+    two_orgs.values["addressing"] = "domain".into();
+    two_orgs.values["namespaces"] = namespaces;
+    let mut files = two_orgs.clone();
+    files.orgs.remove(&2);
+    if let Some(Value::Object(namespaces)) = files.values.pointer_mut("/namespaces/of") {
+        namespaces.remove("Org2");
+    }
+
+    let mut network = Network::piped(name, files.clone());
     network.sh("cp fabkube.lock ../one.lock");
     network.files = two_orgs;
+    network.way = way_of_adding;
     network.green();
 
     // As after `git revert`, not even the lock file knows Org2, which endorses each transaction.
