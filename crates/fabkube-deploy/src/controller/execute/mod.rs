@@ -14,11 +14,12 @@ use super::{ApplyInputs, NetworkClient};
 use crate::controller::NodeFailure;
 use fabkube_channel::Setting;
 use fabkube_crypto::Credentials;
-use fabkube_kubernetes::{Script, WriteMode};
+use fabkube_kubernetes::{Backoff, Script, WriteMode};
 use fabkube_network::{Paths, Role};
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::action::{Action, Step, UpdateDelivery};
+use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use fabric_client::proposal::EndorsedTransaction;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -359,7 +360,7 @@ impl Executor<'_> {
                         let orderer = self.live.orderer_client_as_admin(node, channel)?;
                         orderer.broadcast(&transaction.envelope).await
                     }
-                    Role::Peer => self.live.peer_as_admin(node)?.submit(transaction).await,
+                    Role::Peer => self.submit_through_gateway(node, transaction).await,
                 }
             };
             let Err(error) = send_transaction.await else {
@@ -374,6 +375,25 @@ impl Executor<'_> {
             }
         }
         Err(last_failure)
+    }
+
+    /// Sends a transaction through a peer's gateway, and repeats that while it meets an orderer
+    /// that does not order the channel yet. The gateway chooses one at random, and tries no other
+    /// after such an answer (fabric `internal/pkg/gateway/submit.go`).
+    async fn submit_through_gateway(
+        &self,
+        peer: &DesiredNode,
+        transaction: &EndorsedTransaction,
+    ) -> fabric_client::Result<()> {
+        let gateway = self.live.peer_as_admin(peer)?;
+        let backoff = Backoff::new(RETRY_TIME_LIMIT);
+        loop {
+            let result = gateway.submit(transaction).await;
+            let met_follower = matches!(result, Err(fabric_client::Error::NotFound(_)));
+            if !met_follower || !backoff.wait_for_retry().await {
+                return result;
+            }
+        }
     }
 }
 
