@@ -275,8 +275,13 @@ impl Import {
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<Vec<BlockToImport>, Stop> {
+        let org_count = self.organizations.len() + export.organizations.len();
         for organization in export.organizations {
             self.add_organization(organization, local, problems)?;
+        }
+        // The blocks contain the organizations, so they would only repeat the fault of one.
+        if self.organizations.len() < org_count {
+            return Ok(Vec::new());
         }
 
         // `export` always writes `channels`, and writes it last, so a file without it was cut off.

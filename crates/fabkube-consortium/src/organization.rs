@@ -184,8 +184,9 @@ pub(crate) fn check(
         );
         return Err(import_problem(message).help(
             "if you run this organization, do not import the file; if another company runs it, \
-             remove it from crypto-config.yaml; if these are two organizations, they cannot share \
-             a channel, so ask the sender to leave this one out with `export --org NAME`",
+             remove it from crypto-config.yaml; if these are two organizations, rename the one that \
+             has not run yet (`fabkube explain parties#bring-your-own-orderers`), or ask the \
+             sender to leave this one out with `export --org NAME`",
         ));
     }
 
