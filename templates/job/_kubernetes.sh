@@ -1,6 +1,8 @@
 # Calls Kubernetes, and keeps other writers out.
 config_maps=/api/v1/namespaces/$NAMESPACE/configmaps
 jobs=/apis/batch/v1/namespaces/$NAMESPACE/jobs
+# The name under which this Job holds Leases.
+identity="the pod $NAMESPACE/$HOSTNAME"
 
 # Prints the answer, or `null` if the object does not exist. Usage: http URL [CURL_OPTION...]
 http() {
@@ -109,7 +111,8 @@ take_lease() {
     read -r version holder <<<"$found"
     [[ $version == "$seen" ]] || since=$SECONDS
     if [[ -z $holder ]] || ((SECONDS - since > 15)); then break; fi
-    [[ -n $seen ]] || say "waiting: $holder is changing the network"
+    # The processes of this Job also wait for each other.
+    [[ -n $seen || $holder == "$identity" ]] || say "waiting: $holder is changing the network"
     seen=$version
     sleep "$PAUSE"
   done
@@ -124,7 +127,7 @@ write_lease() {
   [[ -n ${versions[$1]} ]] || request=(POST "$1")
   versions[$1]=$(api "${request[@]}" --max-time 4 --data @- <<END | jq -r .metadata.resourceVersion
 {"metadata": {"name": "fabkube", "resourceVersion": "${versions[$1]}"},
- "spec": {"holderIdentity": "the pod $NAMESPACE/$HOSTNAME", "leaseDurationSeconds": 15,
+ "spec": {"holderIdentity": "$identity", "leaseDurationSeconds": 15,
           "renewTime": "$(date -u +%FT%T.000000Z)"}}
 END
   )

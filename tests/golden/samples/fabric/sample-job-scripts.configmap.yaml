@@ -1248,6 +1248,8 @@ data:
     # Calls Kubernetes, and keeps other writers out.
     config_maps=/api/v1/namespaces/$NAMESPACE/configmaps
     jobs=/apis/batch/v1/namespaces/$NAMESPACE/jobs
+    # The name under which this Job holds Leases.
+    identity="the pod $NAMESPACE/$HOSTNAME"
 
     # Prints the answer, or `null` if the object does not exist. Usage: http URL [CURL_OPTION...]
     http() {
@@ -1356,7 +1358,8 @@ data:
         read -r version holder <<<"$found"
         [[ $version == "$seen" ]] || since=$SECONDS
         if [[ -z $holder ]] || ((SECONDS - since > 15)); then break; fi
-        [[ -n $seen ]] || say "waiting: $holder is changing the network"
+        # The processes of this Job also wait for each other.
+        [[ -n $seen || $holder == "$identity" ]] || say "waiting: $holder is changing the network"
         seen=$version
         sleep "$PAUSE"
       done
@@ -1371,7 +1374,7 @@ data:
       [[ -n ${versions[$1]} ]] || request=(POST "$1")
       versions[$1]=$(api "${request[@]}" --max-time 4 --data @- <<END | jq -r .metadata.resourceVersion
     {"metadata": {"name": "fabkube", "resourceVersion": "${versions[$1]}"},
-     "spec": {"holderIdentity": "the pod $NAMESPACE/$HOSTNAME", "leaseDurationSeconds": 15,
+     "spec": {"holderIdentity": "$identity", "leaseDurationSeconds": 15,
               "renewTime": "$(date -u +%FT%T.000000Z)"}}
     END
       )

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-b335eafac0
+  name: sample-job-b6e3968b82
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "66723b052b655fc8c7a35d10f4de274fe638dadf0ce6ca0f35e7cb311f021987"
+            - "f847e47c6d44ff64e4b9a72411d51aac936e01a108805707f4022fb749e0fbbc"
           env:
             - name: NAMESPACE
               value: fabric
