@@ -186,8 +186,9 @@ fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
             .any(|name| reason.contains(name))
     {
         return advice!(
-            "remove it: a map or a list can be a whole value, at any indentation; in a block scalar, \
-             write `| tojson | canonical`"
+            "remove it from a map or a list, which can be a whole value at any indentation; write the \
+             text of a macro on its own line, with `| indent(4)` after four spaces; in a block \
+             scalar, write `| tojson | canonical`"
         );
     }
     if [ErrorKind::UnknownFilter, ErrorKind::UnknownMethod].contains(&error.kind()) {
