@@ -44,8 +44,8 @@ struct SelectionArgs {
     /// Renew the identity and TLS certificates of this node or user; repeatable
     #[arg(long, value_name = "NAME")]
     node: Vec<String>,
-    /// With `--new-key`: all nodes and the administrator of this organization; repeatable
-    #[arg(long, value_name = "ORG", requires = "new_key")]
+    /// Renew the certificates of all nodes and the administrator of this organization; repeatable
+    #[arg(long, value_name = "ORG")]
     org: Vec<String>,
     /// Renew the certificate of this CA; repeatable
     #[arg(long, value_name = "NAME")]
@@ -92,6 +92,7 @@ impl Args {
             adds_missing_sans: *missing_sans,
             adds_missing_roles: *node_ous,
             member_names,
+            org_names,
             ca_names,
             san_retention,
         };

@@ -246,6 +246,22 @@ fn verify_rejects_a_folder_without_the_networks_certificates() {
 }
 
 #[test]
+fn renew_selects_the_nodes_and_the_administrator_of_an_org_and_keeps_their_keys() {
+    let project = Project::sample_with_stores();
+    let key = format!("{PEER}/tls/server.key");
+    let old_key = project.read(&key);
+    let said = project.stderr("crypto renew --org Org1");
+    // Two peers and the administrator each have two certificates.
+    assert_count!(said, "renewed crypto-config/peerOrganizations/org1.", 6);
+    assert_count!(said, "renewed crypto-config/", 6);
+    assert_eq!(project.read(&key), old_key);
+    assert_contains!(
+        project.refusal("crypto renew --org Org9"),
+        "unknown organization"
+    );
+}
+
+#[test]
 fn renew_keeps_other_certificates_in_the_same_file() {
     let project = Project::sample_with_stores();
     let org = "crypto-config/peerOrganizations/org1.example.com";

@@ -52,6 +52,8 @@ pub struct RenewalSelection<'a> {
     pub adds_missing_roles: bool,
     /// The names of the nodes and users whose certificates are renewed.
     pub member_names: &'a [String],
+    /// The names of the orgs in which the certificates of all nodes and of `Admin` are renewed.
+    pub org_names: &'a [String],
     /// The names of the CAs whose own certificates are renewed, such as `ca.org1.example.com`.
     pub ca_names: &'a [String],
     pub san_retention: SanRetention,
@@ -119,9 +121,22 @@ pub fn renew(
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
     let orgs_with_unusable_ca = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
+
+    let mut member_names = selection.member_names.to_vec();
+    for org_name in selection.org_names {
+        let org = network.select_org(org_name, problems)?;
+        for (member, _) in stored_orgs[org.id.index()].members_of(org) {
+            if member.is_node_or_admin() {
+                member_names.push(member.common_name().to_owned());
+            }
+        }
+    }
     let renewal = Renewal {
         request,
-        selection,
+        selection: &RenewalSelection {
+            member_names: &member_names,
+            ..*selection
+        },
         now: issue::now(),
     };
     renewal.check_names(&stored_orgs, problems);

@@ -22,6 +22,7 @@ const NOTHING: RenewalSelection<'_> = RenewalSelection {
     adds_missing_sans: false,
     adds_missing_roles: false,
     member_names: &[],
+    org_names: &[],
     ca_names: &[],
     san_retention: SanRetention::KeepOldHosts,
 };
