@@ -57,7 +57,7 @@ use tracing_subscriber::filter::LevelFilter;
     version,
     propagate_version = true,
     after_help = "Examples:\n  \
-                  fabkube init trade --sample go && cd trade\n  \
+                  fabkube init demo --sample go && cd demo\n  \
                   fabkube chaincode build\n  \
                   fabkube render | kubectl apply -f -\n  \
                   fabkube status --wait\n  \

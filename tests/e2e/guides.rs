@@ -11,17 +11,22 @@ use std::time::Instant;
 const WORKFLOW: &str = ".github/workflows/fabric.yml";
 
 pub fn readme() {
-    let mut project = Project::new("readme", "fabric");
+    let mut project = Project::new("readme", "demo");
+    // The program under test is already built.
+    project.terminal.stand_in("cargo", "");
     project.sh(&format!(
         "mkdir samples; cp '{REPOSITORY}'/samples/*.yaml samples"
     ));
-    // The program under test is already built.
-    project.terminal.stand_in("cargo", "");
     let members = ["Org1MSP", "Org2MSP"];
     assert_eq!(
         project.follow_page("README.md"),
-        [json!(["2s", members, null]), json!(["1s", members, null])]
+        [json!(["300ms", members, "1.0"])]
     );
+    assert!(project.has_car(""));
+
+    // The page says that the same pipe deploys its edit.
+    project.sh("fabkube render | kubectl apply -f -; fabkube status --wait");
+    assert_eq!(project.state(""), json!(["1s", members, "1.0"]));
 }
 
 pub fn first_network_changes_and_ci() {

@@ -55,7 +55,7 @@ fn the_table_of_contents_lists_each_page() {
 fn links_lead_to_existing_files_and_headings() {
     let link = Regex::new(r"\]\(([^):#]*)#?([^):]*)\)").unwrap();
     let mut broken = Vec::new();
-    for page in ["*.md", "crates/*.md", "docs/**/*.md"]
+    for page in ["*.md", "crates/*.md", "samples/*.md", "docs/**/*.md"]
         .into_iter()
         .flat_map(files)
     {
