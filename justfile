@@ -2,6 +2,11 @@
 check:
     .ci/run
 
+# Run the unit tests, the planner's tests, the expected reports and the golden files.
+quick:
+    cargo test --lib --bins --test diagnostics
+    cargo test --test it -- plan:: status:: samples::
+
 # Test the main promises on the cluster of KUBECONFIG; `long` or a part of a name selects other tests.
 e2e *names:
     tests/e2e/run {{names}}

@@ -29,6 +29,7 @@ jobs:
         run: sudo apt-get update && sudo apt-get install --yes age shellcheck strace
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: .ci/run
 
   oldest-rust:
@@ -37,6 +38,7 @@ jobs:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
       - run: rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: cargo check --locked --all-targets
 
   macos:
@@ -44,6 +46,7 @@ jobs:
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - name: Test with only Rust and the programs of macOS
         run: PATH="$(dirname "$(rustup which cargo)"):/usr/bin:/bin" cargo test --locked
 
@@ -80,6 +83,7 @@ jobs:
           echo "FABKUBE_TOOLS_BIN=$RUNNER_TEMP/tools/bin" >>"$GITHUB_ENV"
       - name: Allow user namespaces, which give each node its own hosts file
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: just conformance "$RUNNER_TEMP/fabric/bin"
 
   e2e:

@@ -24,6 +24,10 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
+        # These commands build with different profiles.
+        with:
+          key: ${{ contains(inputs.command, 'just e2e') && 'e2e' || 'it' }}
       - name: Configure several machines with ipvs
         if: contains(inputs.command, 'long')
         run: cargo run --locked --release --package fabkube -- cluster kind --workers 3 >"$RUNNER_TEMP/kind.yaml"

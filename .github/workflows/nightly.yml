@@ -32,12 +32,36 @@ jobs:
     with:
       command: FABKUBE_FULL_TESTS=1 cargo test --locked --test it -- --ignored settings::junk
 
+  histories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
+      - name: Simulate histories that no earlier night has tried
+        run: FABKUBE_SEED=$((GITHUB_RUN_NUMBER * 10000)) FABKUBE_CASES=10000 cargo test --locked --package fabkube-simulation random_histories
+
+  generator:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
+        with: {persist-credentials: false}
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
+      - name: Check that the generator alone renders the same golden files
+        run: |
+          cargo build --locked --package fabkube --no-default-features
+          cp target/debug/fabkube "$RUNNER_TEMP/generator"
+          FABKUBE_PROGRAM="$RUNNER_TEMP/generator" cargo test --locked --test it -- --include-ignored samples:: builds::
+
   release-binary:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@9c091bb21b7c1c1d1991bb908d89e4e9dddfe3e0 # v7.0.0
         with: {persist-credentials: false}
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: cargo build --locked --profile dist
       - run: FABKUBE_FULL_TESTS=1 cargo test --locked --test it --test diagnostics
         env:
@@ -66,6 +90,7 @@ jobs:
           docker cp "$(docker create ghcr.io/hyperledger-labs/fabric-builder-k8s/k8s-fabric-peer:0.15.2):/opt/hyperledger/k8s_builder" builder
       - name: Allow user namespaces, which give each node its own hosts file
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: 'cargo test --locked --test it -- --ignored alerts:: fabric_ca:: hsm:: k8s_builder:: redaction::'
         env:
           FABKUBE_FABRIC_BIN: ${{ runner.temp }}/fabric/bin

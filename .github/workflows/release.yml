@@ -62,6 +62,7 @@ jobs:
           echo "CC_${TARGET//-/_}=musl-gcc" >>"$GITHUB_ENV"
       # The same Rust as in CI and in the Dockerfile.
       - run: rustup default 1.95.0 && rustup target add "$TARGET"
+      # There is no cache, so that nothing from another run gets into a release.
       - run: cargo build --locked --profile dist --target "$TARGET"
       - run: tar -czf "$ARCHIVE" LICENSE -C "target/$TARGET/dist" fabkube
       - name: Render the golden files with the packed program

@@ -416,7 +416,7 @@ fn random_histories_converge_without_harm() {
         let events: Vec<_> = (0..rng.usize(..12)).map(|_| rng.u64(..)).collect();
         (rng.choice(&starts).unwrap(), events)
     };
-    let results: Vec<_> = test_sampling::seeds(test_sampling::size(200, 10_000))
+    let results: Vec<_> = test_sampling::seeds(test_sampling::size(200, 1_000))
         .into_par_iter()
         .map(|seed| {
             let (start, events) = history(seed);
