@@ -180,22 +180,35 @@ impl FailedDial {
 fn messages_at_start(log: &[String]) -> impl Iterator<Item = (&str, &String)> {
     log.iter()
         .take_while(|line| !line.contains(PEER_STARTED_MESSAGE))
-        .filter_map(|line| {
-            let (_, message) = line.split_once(" -> ").or(line.split_once(r#""msg":""#))?;
-            Some((message, line))
-        })
+        .filter_map(|line| Some((logged_message(line)?, line)))
+}
+
+/// The message in the first line of a log entry, as text or JSON; `None` for its further lines.
+fn logged_message(line: &str) -> Option<&str> {
+    let (_, message) = line.split_once(" -> ").or(line.split_once(r#""msg":""#))?;
+    Some(message)
 }
 
 const PEER_STARTED_MESSAGE: &str = "Started peer with ID";
 
-/// The channels whose ledgers a peer has failed to load at its start, each with the line of its log
+/// The channels whose ledgers a peer has failed to load at its start, each with the text in its log
 /// (fabric `core/peer/peer.go`, Initialize).
-pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, &String)> {
+pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, String)> {
     messages_at_start(log).filter_map(|(message, line)| {
-        let (channel, _) = message
-            .strip_prefix("Failed to load ledger ")?
-            .split_once('(')?;
-        Some((channel, line))
+        let (what, rest) = message.strip_prefix("Failed to load ")?.split_once(' ')?;
+        let (channel, _) = rest.split_once('(')?;
+
+        // Fabric prints only the root cause in the first line, and what it was doing in later ones.
+        let later_lines = log.iter().skip_while(|other| *other != line).skip(1);
+        let machine_failure = later_lines
+            .take_while(|later_line| logged_message(later_line).is_none())
+            .find(|later_line| is_machine_failure(later_line));
+        let text = match machine_failure {
+            Some(later_line) => format!("{line}: {later_line}"),
+            None => line.clone(),
+        };
+        // The "chain" is loaded after the ledger, so its other failures are no damage.
+        (what == "ledger" || is_machine_failure(&text)).then_some((channel, text))
     })
 }
 
@@ -253,6 +266,23 @@ mod tests {
         assert!(!has_started_without_channel(&log, "trade2"));
         assert!(!has_started_without_channel(&log, "dock"));
         assert!(!has_started_without_channel(&log[2..], "trade"));
+    }
+
+    #[test]
+    fn a_database_that_times_out_is_recognized_by_a_later_line() {
+        let log = [
+            "ERRO [peer] Initialize -> Failed to load ledger one(the state database is ahead)",
+            "ERRO [peer] Initialize -> Failed to load ledger two(Post \"http://127.0.0.1:5984/two_\": \
+             context deadline exceeded",
+            "http error calling couchdb",
+            "ERRO [peer] Initialize -> Failed to load chain three(http error calling couchdb: EOF)",
+            "ERRO [peer] Initialize -> Failed to load chain four(unsupported capability)",
+        ];
+        let log = log.map(str::to_owned);
+        let channels: Vec<_> = unloaded_channels(&log)
+            .map(|(channel, text)| (channel, is_machine_failure(&text)))
+            .collect();
+        assert_eq!(channels, [("one", false), ("two", true), ("three", true)]);
     }
 
     #[test]

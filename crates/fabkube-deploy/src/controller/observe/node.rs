@@ -276,7 +276,7 @@ impl<'a> NodeProbe<'a> {
             .first_log_lines(&node.pod(), node.role.as_str())
             .await;
         self.observed.unloaded_channels = unloaded_channels(&log_lines)
-            .map(|(channel, line)| (channel.to_owned(), line.clone()))
+            .map(|(channel, text)| (channel.to_owned(), text))
             .filter(|(channel, _)| {
                 node.channels.contains(channel) && !ledgers.contains_key(channel)
             })
