@@ -9,8 +9,8 @@ use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeMap;
 
 /// The remedy for deleted claims.
-pub const HELP: &str = "do not restart these pods: first keep or give up their data, as `fabkube \
-                        explain deleted claim` shows";
+pub const HELP: &str = "do not restart the pods with deleted claims: first keep or give up their \
+                        data, as `fabkube explain deleted claim` shows";
 
 /// The claims that are being deleted, and that only the pods of some workloads still keep.
 #[derive(Clone, Debug, Default)]
@@ -25,23 +25,31 @@ impl Observed {
         &self,
         workloads: impl IntoIterator<Item = &'k NamespacedName>,
     ) -> DeletedClaims {
+        let deleted_claims: Vec<_> = self
+            .inventory
+            .claims
+            .iter()
+            .filter(|(_, claim)| claim.is_being_deleted)
+            .map(|(key, _)| key)
+            .collect();
+
         let mut names_by_workload = BTreeMap::new();
         for key in workloads {
-            let Some(workload) = self.workloads.get(key) else {
-                continue;
+            let is_kept = |claim: &str| match self.workloads.get(key) {
+                Some(workload) => workload
+                    .pods
+                    .iter()
+                    .filter(|pod| pod.state != PodState::Stopping)
+                    .flat_map(|pod| &pod.claims)
+                    .any(|name| name == claim),
+                // A pod outlives its workload after `kubectl delete --cascade=orphan`. Without a
+                // pod, the claim would be gone at once.
+                None => key.owns_claim(claim),
             };
-            let is_being_deleted = |name: &&String| {
-                let claim = NamespacedName::new(&key.namespace, name);
-                let claim = self.inventory.claims.get(&claim);
-                claim.is_some_and(|claim| claim.is_being_deleted)
-            };
-            let names: Vec<String> = workload
-                .pods
+            let names: Vec<String> = deleted_claims
                 .iter()
-                .filter(|pod| pod.state != PodState::Stopping)
-                .flat_map(|pod| &pod.claims)
-                .filter(is_being_deleted)
-                .cloned()
+                .filter(|claim| claim.namespace == key.namespace && is_kept(&claim.name))
+                .map(|claim| claim.name.clone())
                 .collect();
             if !names.is_empty() {
                 names_by_workload.insert(key.clone(), names);

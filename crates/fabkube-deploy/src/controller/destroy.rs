@@ -105,9 +105,11 @@ impl NetworkClient {
         let workloads = deletable_objects
             .objects
             .keys()
-            .filter(|object| object.is_workload());
+            .filter(|object| object.is_workload())
+            .map(|object| &object.key)
+            .chain(scope.managed_workloads().map(|workload| &workload.key));
         let mut teardown = Teardown {
-            deleted_claims: observed.deleted_claims(workloads.map(|object| &object.key)),
+            deleted_claims: observed.deleted_claims(workloads),
             objects: deletable_objects.objects.into_keys().collect(),
             copied_objects: deletable_objects.copied_objects,
             claims: Vec::new(),

@@ -14,7 +14,8 @@ impl Diagnosis<'_> {
             .workloads
             .iter()
             .filter(|(_, workload)| workload.network == self.desired.name)
-            .map(|(key, _)| key);
+            .map(|(key, _)| key)
+            .chain(self.desired.workloads.iter().map(|workload| &workload.key));
         let claims = self.observed.deleted_claims(workloads);
         // The report cuts long lines.
         let lines: Vec<_> = claims

@@ -107,9 +107,9 @@ impl Status {
         };
 
         diagnosis.check_outdated_keys();
+        diagnosis.check_deleted_claims();
         let is_deployed = diagnosis.check_deployed();
         if is_deployed {
-            diagnosis.check_deleted_claims();
             diagnosis.check_damage();
             diagnosis.check_activity();
             diagnosis.check_backups(now);
@@ -213,7 +213,11 @@ impl Status {
         self.problems.iter().any(|finding| {
             let is_lasting = matches!(
                 finding.cause,
-                Cause::JobHeld | Cause::MissingMount | Cause::NoImage | Cause::NoRecord
+                Cause::JobHeld
+                    | Cause::MissingMount
+                    | Cause::MissingService
+                    | Cause::NoImage
+                    | Cause::NoRecord
             );
             finding.severity == FindingSeverity::Error && is_lasting
         })
@@ -268,7 +272,13 @@ fn drop_misleading_help(problems: &mut Vec<Finding>) {
         .map(|problem| problem.subjects.clone())
         .unwrap_or_default();
     for problem in problems.iter_mut() {
-        let is_endangered = |subject| endangered_workloads.contains(subject);
+        let is_endangered = |subject: &String| {
+            // The subject can also be a pod without an owner, such as `org1-peer0-0`.
+            let pod_owner = subject.rsplit_once('-').map(|(owner, _ordinal)| owner);
+            endangered_workloads
+                .iter()
+                .any(|workload| workload == subject || Some(workload.as_str()) == pod_owner)
+        };
         if problem.subjects.iter().any(is_endangered) {
             problem.help = deleted_claims::HELP.into();
         }

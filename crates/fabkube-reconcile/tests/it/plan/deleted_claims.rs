@@ -37,3 +37,15 @@ fn removing_the_node_names_the_loss() {
     );
     assert!(case.plan().obstacles.is_empty());
 }
+
+#[test]
+fn a_pod_without_its_stateful_set_gets_no_new_one() {
+    let mut case = with_deleted_claim("a0", |_| {});
+    case.observed.workloads.remove(&key("a0"));
+    case.observed
+        .inventory
+        .objects
+        .retain(|object, _| object.key != key("a0"));
+    assert!(!case.ready().contains(&"create StatefulSet: a0".to_owned()));
+    assert_eq!(case.plan().obstacles[0].code, Code::DeletedClaim);
+}
