@@ -208,6 +208,7 @@ impl Pod {
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct PodSpec {
     pub node_name: String,
+    service_account_name: Option<String>,
     pub containers: Vec<Container>,
     init_containers: Vec<Container>,
     security_context: SecurityContext,
@@ -232,6 +233,15 @@ impl PodSpec {
             .security_context
             .run_as_user
             .or(self.security_context.run_as_user)
+    }
+
+    /// The [`Self::required_secrets_and_config_maps`], and the pod's ServiceAccount.
+    pub(crate) fn required_objects(&self) -> BTreeSet<(&'static str, String)> {
+        let mut objects = self.required_secrets_and_config_maps();
+        if let Some(name) = &self.service_account_name {
+            objects.insert(("ServiceAccount", name.clone()));
+        }
+        objects
     }
 
     /// The kinds and names of the Secrets and ConfigMaps without which the pod cannot start.

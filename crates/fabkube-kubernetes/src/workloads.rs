@@ -356,7 +356,7 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
     ObservedWorkload {
         manifest_checksum: workload.manifest_checksum(),
         msp_id: variable("CORE_PEER_LOCALMSPID").or_else(|| variable("ORDERER_GENERAL_LOCALMSPID")),
-        mounts: spec.template.spec.required_secrets_and_config_maps(),
+        mounts: spec.template.spec.required_objects(),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
         package_id: variable("CHAINCODE_ID"),
         is_rolling_out: status.observed_generation < metadata.generation || is_replacing_pods,

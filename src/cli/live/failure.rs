@@ -131,7 +131,7 @@ pub(super) fn restart_advice(caller: &Caller, chaincode: &str) -> Advice {
         }
     }
     if servers_by_namespace.is_empty() {
-        return advice!("restart it as `fabkube explain restart` shows");
+        return advice!("restart it as `fabkube explain troubleshoot#restart-a-node` shows");
     }
 
     let mut advice = advice!("restart it with ");

@@ -45,8 +45,8 @@ pub struct Observed {
     /// The Secrets of the nodes in [`Self::nodes_with_outdated_secrets`] that another controller
     /// owns. It is empty for agents, which keep waiting for such a controller.
     pub stale_node_secrets: BTreeMap<NamespacedName, StaleSecret>,
-    /// The kind and key of each Secret or ConfigMap that pods need ([`ObservedWorkload::mounts`]),
-    /// but that is known not to exist. For a plan, it is filled only if a pod is outdated.
+    /// The kind and key of each object that pods need ([`ObservedWorkload::mounts`]), but that is
+    /// known not to exist. For a plan, it is filled only if a pod is outdated.
     pub missing_mounts: BTreeSet<(&'static str, NamespacedName)>,
     /// The nodes whose databases this run has emptied. The network itself does not show that.
     pub emptied_databases: BTreeSet<NamespacedName>,
@@ -279,7 +279,7 @@ impl Observed {
         })
     }
 
-    /// Why the next pod of a workload could not start, if a Secret or a ConfigMap is missing.
+    /// Why the next pod of a workload could not start, if an object that it needs is missing.
     pub fn missing_mount_reason(&self, key: &NamespacedName) -> Option<String> {
         let mounts = &self.workloads.get(key)?.mounts;
         let (kind, name) = mounts.iter().find(|(kind, name)| {

@@ -23,7 +23,7 @@ pub struct ObservedWorkload {
     /// The checksum of the manifest that was last applied, from its annotation; otherwise empty.
     pub manifest_checksum: String,
     /// The kinds and names of the Secrets and ConfigMaps that its pods must mount, or read
-    /// variables from.
+    /// variables from, and of their ServiceAccount.
     pub mounts: BTreeSet<(&'static str, String)>,
     /// The name of a Secret and a key in its data, for each file that its pods mount by name.
     pub secret_items: BTreeSet<(String, String)>,

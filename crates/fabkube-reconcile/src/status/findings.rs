@@ -55,7 +55,7 @@ pub enum Cause {
     JobFailed,
     /// A sidecar keeps the Job from ending.
     JobHeld,
-    /// A Secret or a ConfigMap that pods need does not exist.
+    /// A Secret, a ConfigMap or a ServiceAccount that pods need does not exist.
     MissingMount,
     /// A Service in the files does not exist.
     MissingService,

@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 impl NetworkClient {
     /// Fills in [`Observed::missing_mounts`].
     pub async fn add_missing_mounts(&self, observed: &mut Observed) -> Result<(), Error> {
-        for kind in ["ConfigMap", "Secret"] {
-            // An agent may not list Secrets.
-            if kind == "Secret" && self.scope().is_agent() {
+        for kind in ["ConfigMap", "Secret", "ServiceAccount"] {
+            // An agent may not list the other kinds.
+            if kind != "ConfigMap" && self.scope().is_agent() {
                 continue;
             }
 
