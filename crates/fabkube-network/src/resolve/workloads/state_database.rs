@@ -29,7 +29,10 @@ pub(super) fn resolve(
         }
         DatabaseKind::CouchDb => StateDatabase::CouchDb(CouchDb {
             image: settings::resolve_image(cx, &couchdb.image, settings::NO_DEFAULT_TAG),
-            is_published_image: couchdb.image.repository.as_str() == "library/couchdb",
+            is_published_image: matches!(
+                couchdb.image.repository.as_str(),
+                "library/couchdb" | "couchdb"
+            ),
             env: couchdb_env(cx, couchdb, credentials_secret),
             user: read_admin_user(cx, &couchdb.user),
             secret: credentials_secret.to_owned(),
