@@ -1,6 +1,8 @@
 # Runs an orderer.
 # Arguments: DATA_FOLDER [remove-old-logs] [no-repair]
 data=$1
+newline='
+'
 . ./_open-files.sh
 . ./_ledgers.sh
 check_block_folder "$data" "$data/chains"
@@ -8,13 +10,19 @@ check_block_folder "$data" "$data/chains"
 # Deletes the Raft logs and snapshots of channels that the orderer has left. Fabric keeps them, and
 # would use them for a new channel with the same name.
 remove_old_logs() {
-  [ -d "$data/chains" ] || return
   for folder in "$data"/etcdraft/*/; do
     cd "$folder" 2>/dev/null || continue
     for log in *; do
       if [ ! -e "$log" ] || [ -d "$data/chains/$log" ]; then continue; fi
       # Raft prepares a new log in `CHANNEL.tmp`.
-      [ -d "$data/chains/$(basename "$log" .tmp)" ] || rm -rf "./$log"
+      prepared=$(basename "$log" .tmp) || return
+      # On a file server, the test above can fail for a folder that exists, so only a listing proves that
+      # it is gone. The listing must be newer than the log, which a channel gets after its folder.
+      channels=$(ls "$data/chains" 2>/dev/null) || return
+      case $newline$channels$newline in
+        *"$newline$log$newline"* | *"$newline$prepared$newline"*) ;;
+        *) rm -rf "./$log" ;;
+      esac
     done
   done
 }

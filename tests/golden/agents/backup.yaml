@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-28bfb361e57e5ff61d41
+    checksum/manifest: sha256-3e6a30bd6bd4014c2cc1
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

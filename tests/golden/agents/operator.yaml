@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4d7cb9356169e06518b6
+    checksum/manifest: sha256-10550071fdb08ce3627b
 spec:
   replicas: 1
   strategy:
@@ -769,7 +769,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-30b20713d380dc079007
+    checksum/manifest: sha256-b56447644730c03a9995
 spec:
   replicas: 1
   strategy:

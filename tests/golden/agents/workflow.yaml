@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-d1c9a29c2fa38ecdf905
+    checksum/manifest: sha256-5094599618bcc6d2cb10
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

@@ -109,7 +109,9 @@ pub fn namespaces_and_orderer_budgets_are_consistent(case: &Case) {
         .unwrap();
     let allowed = survived.max(budgets.len());
     assert_eq!((covered, evicted), (orderers, allowed as u64), "{name}");
-    for budget in budgets {
-        assert_ne!(budget["spec"]["maxUnavailable"], 0, "{name}");
+    for budget in cluster.of_kind("PodDisruptionBudget") {
+        let spec = &budget["spec"];
+        assert_ne!(spec["maxUnavailable"], 0, "{name}");
+        assert_eq!(spec["unhealthyPodEvictionPolicy"], "AlwaysAllow", "{name}");
     }
 }

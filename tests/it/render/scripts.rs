@@ -390,3 +390,28 @@ fn a_release_that_repairs_its_raft_log_is_left_to_do_so() {
     };
     crash.assert_not_repaired();
 }
+
+#[test]
+fn a_raft_log_is_deleted_only_if_a_listing_lacks_its_channel() {
+    let script = text("orderer/_start.sh");
+    let (_, rest) = script.split_once("remove_old_logs() {").unwrap();
+    let (body, _) = rest.split_once("\n}\n").unwrap();
+
+    let volume = Project::empty();
+    let logs = ["kept", "kept.tmp", "left", "unsure", "unsure.tmp"];
+    for log in logs {
+        volume.write(&format!("etcdraft/wal/{log}/0.wal"), "");
+    }
+    volume.write("chains/kept/blockfile_000000", "");
+    // As on a file server that fails, the listing has this name, but the test for a folder fails.
+    volume.write("chains/unsure", "");
+    let remaining_logs = |prelude: &str| {
+        let script = format!("data=$PWD newline='\n'; {prelude}; run() {{{body}\n}}; run");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script]).current_dir(volume.path());
+        shell.status().unwrap();
+        logs.map(|log| volume.join("etcdraft/wal").join(log).exists())
+    };
+    assert_eq!(remaining_logs("ls() { return 2; }"), [true; 5]);
+    assert_eq!(remaining_logs(":"), [true, true, false, true, true]);
+}

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: compass
     fabkube/job: compass
 data:
-  current: compass-job-7cfe601b3f
+  current: compass-job-5cee132d24

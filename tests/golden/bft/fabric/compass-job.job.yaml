@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-7cfe601b3f
+  name: compass-job-5cee132d24
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
 data:
-  current: contracts-job-f59d7dcdab
+  current: contracts-job-5ab5582a87

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-f59d7dcdab
+  name: contracts-job-5ab5582a87
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: workshop
     fabkube/job: workshop
 data:
-  current: workshop-job-6a4519c7c3
+  current: workshop-job-82d8dc28c7

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-6a4519c7c3
+  name: workshop-job-82d8dc28c7
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: jobs
     fabkube/job: jobs
 data:
-  current: jobs-job-8f7b03a31c
+  current: jobs-job-0006ed5ab2

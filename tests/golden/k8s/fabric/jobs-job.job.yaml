@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-8f7b03a31c
+  name: jobs-job-0006ed5ab2
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-d75ec1502d
+  name: ordered-by-kafka-job-61e72b3c41
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

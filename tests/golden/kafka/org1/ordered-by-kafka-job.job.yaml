@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-b538630397
+  name: ordered-by-kafka-job-ee9163f38a
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: apart
     fabkube/job: apart
 data:
-  current: apart-job-1ca0c3a94f
+  current: apart-job-674331a9a0

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-1ca0c3a94f
+  name: apart-job-674331a9a0
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: apart
     fabkube/job: apart
 data:
-  current: apart-job-acc55a5152
+  current: apart-job-c739f80dcc

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-acc55a5152
+  name: apart-job-c739f80dcc
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

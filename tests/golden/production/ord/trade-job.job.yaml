@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-98eadf4a1c
+  name: trade-job-7b20977c80
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: trade
     fabkube/job: trade
 data:
-  current: trade-job-9b82342967
+  current: trade-job-bfce967f97

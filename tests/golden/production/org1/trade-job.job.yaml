@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-9b82342967
+  name: trade-job-bfce967f97
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-2f70cdc61f
+  name: trade-job-f42797ff4a
   namespace: org2
   labels:
     app.kubernetes.io/component: flow

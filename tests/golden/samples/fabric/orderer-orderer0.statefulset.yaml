@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c51a77124f6d1e8d2ec3
+    checksum/manifest: sha256-c535de844b7da66ca686
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -160,7 +160,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "30d2431cf588db1adb1bdb1513f6cc1a01a33fb1250ffda523ca594ace70f354"
+            - "b3f568440d2cb65fc5cfd416b1740d282785de056e3f0c6a3479ebb0440fe51e"
             - /var/hyperledger/production/orderer
             - remove-old-logs
           env:
@@ -277,7 +277,7 @@ spec:
                   fieldPath: metadata.annotations['config/orderer.yaml']
         - name: fabkube-scripts
           configMap:
-            name: orderer-orderer-scripts-e837e5ab6f
+            name: orderer-orderer-scripts-c6e4c0dcff
         - name: msp
           secret:
             secretName: orderer-orderer0-msp

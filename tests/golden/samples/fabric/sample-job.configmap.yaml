@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  current: sample-job-b6e3968b82
+  current: sample-job-e1502c4427

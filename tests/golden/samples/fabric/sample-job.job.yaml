@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-b6e3968b82
+  name: sample-job-e1502c4427
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "abd8a1f0a791249bfe79926b72692cd7b0f63f58ec47f289a48b7d2991dd646f"
+              value: "d7b63c9233162c361ab59f0df5ca7931f0bb292372992294beff5181200c648d"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-65c55efeef
+  name: solo-job-9aa7172166
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

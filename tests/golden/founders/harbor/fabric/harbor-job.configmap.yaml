@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-cb54f5758c
+  current: harbor-job-ede4baccac

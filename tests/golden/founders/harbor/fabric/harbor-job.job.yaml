@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-cb54f5758c
+  name: harbor-job-ede4baccac
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-dc1670fc5a
+  current: mill-job-c4d64a458a

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-dc1670fc5a
+  name: mill-job-c4d64a458a
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: quay
     fabkube/job: quay
 data:
-  current: quay-job-b271aec27a
+  current: quay-job-0dd09f6cc4

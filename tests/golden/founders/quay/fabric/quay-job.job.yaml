@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-b271aec27a
+  name: quay-job-0dd09f6cc4
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

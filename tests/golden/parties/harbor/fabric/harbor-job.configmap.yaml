@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-ec9357bf52
+  current: harbor-job-947590b8b3

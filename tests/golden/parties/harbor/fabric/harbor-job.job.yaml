@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-ec9357bf52
+  name: harbor-job-947590b8b3
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-80b4ecbaff
+  current: mill-job-fa15bbe98f

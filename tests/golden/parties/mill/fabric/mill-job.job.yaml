@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-80b4ecbaff
+  name: mill-job-fa15bbe98f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

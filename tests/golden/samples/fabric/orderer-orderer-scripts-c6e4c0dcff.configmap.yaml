@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: orderer-orderer-scripts-e837e5ab6f
+  name: orderer-orderer-scripts-c6e4c0dcff
   namespace: fabric
   labels:
     app.kubernetes.io/component: orderer
@@ -17,10 +17,12 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c7ad9496bca573122d22
+    checksum/manifest: sha256-7babad4ab8086792bda2
 data:
   start.sh: |
     data=$1
+    newline='
+    '
     if [ "$(ulimit -Sn)" -lt 65536 ]; then
       ulimit -Sn 65536 || ulimit -Sn "$(ulimit -Hn)"
     fi 2>/dev/null
@@ -41,12 +43,16 @@ data:
     check_block_folder "$data" "$data/chains"
 
     remove_old_logs() {
-      [ -d "$data/chains" ] || return
       for folder in "$data"/etcdraft/*/; do
         cd "$folder" 2>/dev/null || continue
         for log in *; do
           if [ ! -e "$log" ] || [ -d "$data/chains/$log" ]; then continue; fi
-          [ -d "$data/chains/$(basename "$log" .tmp)" ] || rm -rf "./$log"
+          prepared=$(basename "$log" .tmp) || return
+          channels=$(ls "$data/chains" 2>/dev/null) || return
+          case $newline$channels$newline in
+            *"$newline$log$newline"* | *"$newline$prepared$newline"*) ;;
+            *) rm -rf "./$log" ;;
+          esac
         done
       done
     }
