@@ -5,19 +5,23 @@
 //! No host is ever copied from one namespace to another, because different people can control them.
 //! `templates/job/_hosts.sh` has the same rules.
 
+use super::difference::workload_at;
 use super::draft::Plan;
 use super::planner::Planner;
 use super::view::ChannelView;
 use crate::action::{Action, Effect, Step, Wait};
-use fabkube_channel::Setting;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::addresses::normalize_host;
+use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
     /// Adds the hosts of the files to the records before anything else changes, and removes the
     /// other hosts when nothing else is left.
     pub(super) fn with_host_records(&self, mut plan: Plan) -> Plan {
+        if self.desired.hosts.is_empty() {
+            return plan;
+        }
         let is_limited_to_org = self.scope.limits.orgs.is_some() && !self.scope.is_agent();
         let has_converged = plan.is_empty() && !is_limited_to_org;
 
@@ -32,7 +36,7 @@ impl Planner<'_> {
             }
 
             let recorded_lines = self.observed.inventory.recorded_hosts.get(namespace);
-            if lines != recorded_lines.map_or(&[][..], Vec::as_slice) {
+            if recorded_lines != Some(&lines) {
                 let action = Action::WriteHosts {
                     namespace: namespace.to_owned(),
                     lines,
@@ -75,29 +79,31 @@ impl Planner<'_> {
             .map_or(&[], Vec::as_slice)
     }
 
-    /// The refusal if a new consenter could not resolve one that leaves, because its namespace has
-    /// never had that host. It would then get neither blocks nor votes from that consenter.
+    /// The refusal if a new consenter and a leaving one could not resolve each other. The namespace
+    /// of the new one may never have had the old host, and that of the leaving one gets no new hosts
+    /// if the files no longer have it.
     pub(super) fn unreachable_consenter_problem(
         &self,
         views: &[ChannelView<'_>],
     ) -> Option<Problem> {
         let namespaces = self.desired.namespaces();
-        let is_leaving = |host: &String| {
-            !has_host(&self.desired.hosts, host)
-                && namespaces
-                    .iter()
-                    .any(|namespace| has_host(self.deployed_hosts(namespace), host))
+        // The Service of a host that was deployed, and that the files lack.
+        let leaving_service = |host: &str| {
+            if find_service(&self.desired.hosts, host).is_some() {
+                return None;
+            }
+            namespaces
+                .iter()
+                .find_map(|namespace| find_service(self.deployed_hosts(namespace), host))
         };
 
         for view in views {
-            let leaving_hosts: Vec<_> = view
+            let running_hosts: Vec<_> = view
                 .comparison
                 .into_iter()
                 .flat_map(|comparison| comparison.running.values())
-                .filter_map(Setting::consenter_address)
-                .filter_map(|address| address.rsplit_once(':'))
+                .filter_map(|setting| setting.consenter_address()?.rsplit_once(':'))
                 .map(|(host, _port)| normalize_host(host))
-                .filter(is_leaving)
                 .collect();
             let new_consenters = view.orderers.iter().filter(|orderer| {
                 view.desired.consenters.contains(&orderer.key)
@@ -105,23 +111,15 @@ impl Planner<'_> {
                     && self.scope.manages(&orderer.org)
             });
             for orderer in new_consenters {
-                let namespace = &orderer.key.namespace;
-                let known_lines = self.deployed_hosts(namespace);
-                if let Some(host) = leaving_hosts
-                    .iter()
-                    .find(|host| !has_host(known_lines, host))
-                {
-                    let message = format!(
-                        "`{}` would start in the namespace `{namespace}`, whose pods cannot \
-                         resolve the leaving consenter `{host}`",
-                        orderer.key
-                    );
-                    let help = advice!(
-                        "make two edits, and run {} after each: first add the new orderers beside \
-                         the old ones, and then remove the old ones",
-                        command::apply()
-                    );
-                    return Some(Problem::new(Code::ConsenterNeedsTwoEdits, message).help(help));
+                let known_lines = self.deployed_hosts(&orderer.key.namespace);
+                let unreachable_host = running_hosts.iter().find(|host| {
+                    leaving_service(host).is_some_and(|service| {
+                        find_service(known_lines, host).is_none()
+                            || !namespaces.contains(service.namespace.as_str())
+                    })
+                });
+                if let Some(host) = unreachable_host {
+                    return Some(two_edits_problem(&orderer.key, host));
                 }
             }
         }
@@ -129,8 +127,23 @@ impl Planner<'_> {
     }
 }
 
-fn has_host(lines: &[String], host: &str) -> bool {
+/// The Service to which the first line for a host leads.
+fn find_service(lines: &[String], host: &str) -> Option<NamespacedName> {
     lines
         .iter()
-        .any(|line| line.split(' ').next() == Some(host))
+        .find_map(|line| line.strip_prefix(host)?.strip_prefix(' '))
+        .map(workload_at)
+}
+
+fn two_edits_problem(new_consenter: &NamespacedName, leaving_host: &str) -> Problem {
+    let message = format!(
+        "the new consenter `{new_consenter}` and the leaving one `{leaving_host}` could not resolve \
+         each other, because they are in different namespaces"
+    );
+    let help = advice!(
+        "make two edits, and run {} after each: first add the new orderers beside the old ones, and \
+         then remove the old ones",
+        command::apply()
+    );
+    Problem::new(Code::ConsenterNeedsTwoEdits, message).help(help)
 }

@@ -3,7 +3,7 @@
 use super::*;
 use fabkube_channel::ConsenterEntry;
 
-const OLD: &str = "old.example.com old.";
+const OLD: &str = "old.example.com old.fabric.svc.";
 const NEW: &str = "new.example.com new.";
 
 impl Case {
@@ -61,7 +61,7 @@ fn only_a_complete_run_removes_hosts() {
 }
 
 #[test]
-fn a_new_consenter_must_know_the_host_of_a_leaving_one() {
+fn a_new_consenter_and_a_leaving_one_must_know_each_others_hosts() {
     let mut case = Case::new(|world| world.files.orderers = 4).with_new_host();
     let key = SettingKey::new(&["Orderer"], SettingPart::Consenter("o2".into()));
     case.comparison().running.get_mut(&key).unwrap().content =
@@ -70,6 +70,11 @@ fn a_new_consenter_must_know_the_host_of_a_leaving_one() {
             ..ConsenterEntry::default()
         });
     assert_eq!(case.refusals(), []);
+
+    // The namespace of the leaving one is no longer in the files, so it gets no new host.
+    let line = "old.example.com old.gone.svc.".to_owned();
+    case.observed.inventory.recorded_hosts = [("fabric".into(), vec![line])].into();
+    assert_eq!(case.refusals(), [Code::ConsenterNeedsTwoEdits]);
 
     // Now only another namespace has ever had that host.
     case.input
