@@ -241,6 +241,16 @@ impl<'a> Planner<'a> {
         let mut keys: BTreeSet<_> = comparison.running.keys().collect();
         keys.extend(comparison.wanted.keys());
 
+        // The running policy decides on a new consenter. While orgs still have to be added, which
+        // comes first, the files foresee that policy better.
+        let adds_orgs = comparison
+            .wanted
+            .keys()
+            .any(|key| key.part == SettingPart::Group && !comparison.running.contains_key(key));
+        let running_consenter = comparison.running.iter().find_map(|(key, setting)| {
+            (matches!(key.part, SettingPart::Consenter(_)) && !adds_orgs).then_some(setting)
+        });
+
         let mut differences = Vec::new();
         for key in keys {
             let is_lost_consenter = lost_orderers
@@ -295,7 +305,8 @@ impl<'a> Planner<'a> {
             let is_consenter = matches!(key.part, SettingPart::Consenter(_));
             let guarding_setting = match (running_setting, wanted_setting) {
                 (Some(running), Some(_)) => running,
-                (Some(setting), None) | (None, Some(setting)) if is_consenter => setting,
+                (Some(running), None) if is_consenter => running,
+                (None, Some(wanted)) if is_consenter => running_consenter.unwrap_or(wanted),
                 _ => running_parent,
             };
             differences.push(Difference {
