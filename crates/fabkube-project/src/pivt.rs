@@ -314,7 +314,9 @@ pub(crate) fn remove_unsupported_keys(
 
     // Whatever remains in `flow` is taken for fabkube's Job settings, which have moved to `jobs`.
     remove_at_path(tree, "flow", &mut |key, flow_section| {
-        if !flow_section.entries().is_empty() {
+        let is_empty_map =
+            matches!(&flow_section.content, YamlContent::Mapping(entries) if entries.is_empty());
+        if !is_empty_map && !flow_section.is_null() {
             let message = "unknown key `flow`";
             let help = "move these settings to `jobs`, whose `image` is `hyperledger/fabric-tools`";
             problems.report_at(Code::UnknownKey, &key.place, message, help);
