@@ -63,8 +63,10 @@ fn nodes_that_are_too_old_for_the_genesis_block_always_get_the_note() {
 
 #[test]
 fn undoing_an_addition_gets_the_risk_unless_it_is_a_peer() {
+    type Addition = fn(&mut Files);
+
     let original = rendered(&Files::default());
-    let additions: [(fn(&mut Files), bool); 3] = [
+    let additions: [(Addition, bool); 3] = [
         (|files| files.orderers.push(1), true),
         (|files| files.orgs.extend([(3, 1)]), true),
         (|files| files.orgs.extend([(2, 2)]), false),

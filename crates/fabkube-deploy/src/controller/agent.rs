@@ -353,7 +353,7 @@ impl AgentLoop {
         let mut state = RunState::default();
         let mut forbidden_since: Option<Instant> = None;
         while !run.time_left(&state).is_zero() {
-            let result = run.converge(&mut state).await;
+            let result = Box::pin(run.converge(&mut state)).await;
             if matches!(result, Err(fabkube_kubernetes::Error::Forbidden(_))) {
                 forbidden_since.get_or_insert_with(Instant::now);
             } else {
