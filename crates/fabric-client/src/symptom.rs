@@ -207,7 +207,7 @@ pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, String)>
             Some(later_line) => format!("{line}: {later_line}"),
             None => line.clone(),
         };
-        // The "chain" is loaded after the ledger, so its other failures are no damage.
+        // The "chain" is loaded after the ledger, so its other failures do not mean damage.
         (what == "ledger" || is_machine_failure(&text)).then_some((channel, text))
     })
 }

@@ -35,7 +35,7 @@ impl NetworkClient {
         Ok(())
     }
 
-    /// Those of `objects` that are known not to exist. `kind` is a core kind, such as `Service`. A
+    /// Returns the `objects` that are known not to exist. `kind` is a core kind, such as `Service`. A
     /// namespace in which this run may not list it is skipped.
     pub(super) async fn missing_objects(
         &self,

@@ -7,6 +7,22 @@ fn status_of(case: &Case) -> Status {
     Status::new(case.input.scope(), &case.input.project, &case.observed, NOW)
 }
 
+/// The status after the peer `a` has logged these lines, which are read at `time`.
+fn status_with_log(case: &Case, lines: Vec<String>, time: time::OffsetDateTime) -> Status {
+    let logs = PeerLogs {
+        lines: [(key("a"), lines)].into(),
+        time,
+    };
+    let mut status = status_of(case);
+    status.check_connections(
+        &case.input.desired,
+        &case.input.project,
+        &case.observed,
+        &logs,
+    );
+    status
+}
+
 #[test]
 fn only_repeated_failures_while_the_target_was_ready_are_a_warning() {
     let mut case = healthy();
@@ -57,17 +73,7 @@ fn only_repeated_failures_while_the_target_was_ready_are_a_warning() {
             .iter()
             .map(|(minute, text)| format!("1970-01-01T00:{minute:02}:00.5Z {text}"))
             .collect();
-        let logs = PeerLogs {
-            lines: [(key("a"), log)].into(),
-            time: NOW + time::Duration::minutes(50),
-        };
-        let mut status = status_of(&case);
-        status.check_connections(
-            &case.input.desired,
-            &case.input.project,
-            &case.observed,
-            &logs,
-        );
+        let status = status_with_log(&case, log, NOW + time::Duration::minutes(50));
         assert_eq!(status.problems.len(), warnings, "{lines:?}");
     }
 }
@@ -154,17 +160,7 @@ fn a_log_is_an_error_only_while_failures_for_all_orderers_keep_appearing() {
                 )
             })
             .collect();
-        let logs = PeerLogs {
-            lines: [(key("a"), log)].into(),
-            time: NOW + time::Duration::seconds(200),
-        };
-        let mut status = status_of(&case);
-        status.check_connections(
-            &case.input.desired,
-            &case.input.project,
-            &case.observed,
-            &logs,
-        );
+        let status = status_with_log(&case, log, NOW + time::Duration::seconds(200));
         assert_eq!(status.health, health, "{lines:?}");
         if health == Health::Unhealthy {
             let help = status.problems[0].help.text_without_options();
