@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3e6a30bd6bd4014c2cc1
+    checksum/manifest: sha256-c3647e78e2f193c87162
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-10550071fdb08ce3627b
+    checksum/manifest: sha256-419bdd0e5979be571bf3
 spec:
   replicas: 1
   strategy:
@@ -769,7 +769,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b56447644730c03a9995
+    checksum/manifest: sha256-8281088e03cf42703862
 spec:
   replicas: 1
   strategy:

@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-5094599618bcc6d2cb10
+    checksum/manifest: sha256-ff5c9c91b701002880cf
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow
