@@ -39,8 +39,7 @@ const UNSUPPORTED_KEYS: &[(&str, &str)] = &[
     ("restore", BACKUP_HELP),
     (
         "ingress",
-        "remove it: it configures fabric-ca and CouchDB; to expose nodes, use `peer.expose` and \
-         `orderer.expose`",
+        "remove it: to expose nodes, use `peer.expose` and `orderer.expose`",
     ),
     (
         "ca.userName",
