@@ -45,6 +45,10 @@ fn helm_tip(unknown_word: &str) -> Option<String> {
             "instead of Helm's `{unknown_word}`, use {equivalent}"
         ));
     }
+    // Users of kubectl guess this command, for which clap would suggest `destroy`.
+    if unknown_word == "restart" {
+        return Some("`fabkube explain restart a node` has the steps".to_owned());
+    }
     if unknown_word.starts_with('-') {
         return None;
     }

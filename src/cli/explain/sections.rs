@@ -35,7 +35,8 @@ pub(super) fn search<'a>(sections: &'a [Section], query: &str) -> Vec<&'a Sectio
     let has_query = |text: &str| {
         query
             .split([' ', '-'])
-            .filter(|word| !word.is_empty())
+            // `has_word` skips this article in the text, so the query must not demand it.
+            .filter(|word| !word.is_empty() && *word != "a")
             .all(|word| has_word(text, word))
     };
     let mut matches = Vec::new();

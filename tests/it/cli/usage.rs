@@ -493,6 +493,7 @@ fn the_commands_of_helm_lead_to_ours() {
         ("-n x diff upgrade", "`fabkube plan`"),
         ("uninstall x", "`fabkube destroy`"),
         ("status --kube-context x", "`--context`"),
+        ("restart org1-peer0", "`fabkube explain restart a node`"),
     ] {
         assert_contains!(project.fabkube(line).stderr, ours);
     }

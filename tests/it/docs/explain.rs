@@ -37,6 +37,7 @@ fn one_match_is_printed_with_nothing_of_its_neighbors() {
             "kubectl drain",
             "CLI pod",
         ),
+        ("restart a peer", "rollout restart", "After an outage"),
         ("clusterdomain", "# The DNS domain", "TLS"),
         ("kafka.tolerations", "# tolerations: []", "nodeSelector"),
         ("kafka.resources.requests.cpu", "cpu: 100m", "storage"),
