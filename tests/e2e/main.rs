@@ -121,6 +121,7 @@ fn main() -> ExitCode {
         trial(partner::joins_and_signs),
         trial(refused::long_apply_finishes_edits_of_orderers),
         trial(refused::long_apply_finishes_reverted_renames),
+        trial(refused::long_apply_replaces_the_org_of_the_orderers),
         trial(refused::long_edits_with_domains_and_policies),
         trial(refused::long_edits_with_services),
         trial(refused::long_reverted_organization),

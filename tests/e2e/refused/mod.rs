@@ -144,6 +144,29 @@ pub fn long_apply_finishes_reverted_renames() {
     }
 }
 
+pub fn long_apply_replaces_the_org_of_the_orderers() {
+    let files = Files {
+        orgs: [(1, 1)].into(),
+        ..Files::default()
+    };
+    let mut network = Network::piped("new-orderer-org", files);
+    network.transact("car");
+
+    network.files.replacements = vec![
+        ("Name: Orderer\n", "Name: Second\n"),
+        ("OrdererMSP", "SecondMSP"),
+        ("Domain: example.com", "Domain: second.example.com"),
+        (
+            "Organizations/example.com",
+            "Organizations/second.example.com",
+        ),
+        ("orderer0.example.com", "orderer0.second.example.com"),
+    ];
+    network.apply("--allow-destructive").unwrap();
+    network.has_asset("car");
+    network.transact("bus");
+}
+
 pub fn long_apply_finishes_edits_of_orderers() {
     let mut network = Network::new(
         "renamed",

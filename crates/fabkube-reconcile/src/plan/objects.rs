@@ -327,6 +327,14 @@ impl<'a> Planner<'a> {
             match component {
                 // Delete an old operator immediately, or it would undo the changes of this run.
                 names::OPERATOR => plan.add(step),
+                // An expelled orderer gets no more blocks, but keeps its connections open. Its peers
+                // would wait there for the next block, and the earlier steps for these peers.
+                _ if component == Role::Orderer.as_str()
+                    && earlier_plan.obstacles.is_empty()
+                    && self.is_expelled_node(object, views) =>
+                {
+                    plan.add(step);
+                }
                 _ => deferrable_steps.push(step),
             }
         }
@@ -335,6 +343,17 @@ impl<'a> Planner<'a> {
             plan.add(step.deferred_if(must_defer));
         }
         plan
+    }
+
+    /// Whether an object is the StatefulSet of a node whose org is known to be in no channel.
+    fn is_expelled_node(&self, object: &ObjectKey, views: &[ChannelView<'a>]) -> bool {
+        let msp_id = self
+            .observed
+            .workloads
+            .get(&object.key)
+            .and_then(|workload| workload.msp_id.as_deref());
+        object.kind == "StatefulSet"
+            && msp_id.is_some_and(|msp_id| views.iter().all(|view| view.runs_without_msp(msp_id)))
     }
 
     /// What deleting a StatefulSet destroys.

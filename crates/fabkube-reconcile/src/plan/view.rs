@@ -65,6 +65,15 @@ impl<'a> ChannelView<'a> {
         self.comparison.map(|comparison| &comparison.membership)
     }
 
+    /// Whether the channel runs, and its configuration is known to lack this MSP.
+    pub(super) fn runs_without_msp(&self, msp_id: &str) -> bool {
+        !self.is_new
+            && self.comparison.is_some_and(|comparison| {
+                let mut msps = comparison.running.values().filter_map(Setting::msp);
+                msps.all(|msp| msp.id != msp_id)
+            })
+    }
+
     /// Whether a node lacks blocks that it will fetch.
     pub(super) fn lags(&self, node: &DesiredNode, ledger: &ObservedLedger) -> bool {
         let tolerated_lag = self

@@ -380,6 +380,24 @@ fn a_removed_orderer_is_named_after_its_stateful_set() {
 }
 
 #[test]
+fn an_orderer_is_deleted_without_waiting_once_no_channel_has_its_org() {
+    let mut case = Case::new(|world| world.files.orderers = 2);
+    for (msp_id, is_ready) in [("a", false), ("expelled", true)] {
+        case.observed.workloads.get_mut(&key("o2")).unwrap().msp_id = Some(msp_id.into());
+        let ready = case.ready();
+        let deletions: Vec<_> = ready
+            .iter()
+            .filter(|label| label.starts_with("delete"))
+            .collect();
+        assert_eq!(
+            deletions == ["delete StatefulSet: o2"],
+            is_ready,
+            "{ready:?}"
+        );
+    }
+}
+
+#[test]
 fn a_consenter_stays_until_peers_know_another_orderer() {
     let mut case = emptied(5, &[], |world| world.files.orderers = 4);
     // While a consenter joins, the update of the addresses waits.
