@@ -1,4 +1,4 @@
-# The configuration of the channel.
+# The configuration of the channels.
 Organizations:
   - &OrdererOrg
     Name: OrdererOrg
@@ -35,6 +35,19 @@ Organizations:
       Endorsement: {Type: Signature, Rule: "OR('Org2MSP.peer')"}
     AnchorPeers:
       - Host: peer0.org2.example.com
+        Port: 7051
+
+  - &Org3
+    Name: Org3MSP
+    ID: Org3MSP
+    MSPDir: crypto-config/peerOrganizations/org3.example.com/msp
+    Policies:
+      Readers: {Type: Signature, Rule: "OR('Org3MSP.admin', 'Org3MSP.peer', 'Org3MSP.client')"}
+      Writers: {Type: Signature, Rule: "OR('Org3MSP.admin', 'Org3MSP.client')"}
+      Admins: {Type: Signature, Rule: "OR('Org3MSP.admin')"}
+      Endorsement: {Type: Signature, Rule: "OR('Org3MSP.peer')"}
+    AnchorPeers:
+      - Host: peer0.org3.example.com
         Port: 7051
 
 Application: &ApplicationDefaults
@@ -79,7 +92,7 @@ Channel: &ChannelDefaults
     V2_0: true
 
 Profiles:
-  mychannel:
+  trade:
     <<: *ChannelDefaults
     Orderer:
       <<: *OrdererDefaults
@@ -90,3 +103,15 @@ Profiles:
       Organizations:
         - *Org1
         - *Org2
+
+  ports:
+    <<: *ChannelDefaults
+    Orderer:
+      <<: *OrdererDefaults
+      Organizations:
+        - *OrdererOrg
+    Application:
+      <<: *ApplicationDefaults
+      Organizations:
+        - *Org2
+        - *Org3

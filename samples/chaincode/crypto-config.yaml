@@ -1,4 +1,4 @@
-# One orderer, and two organizations with peers.
+# One orderer, and three organizations with peers.
 OrdererOrgs:
   - Name: Orderer
     Domain: example.com
@@ -13,6 +13,11 @@ PeerOrgs:
     Users: {Count: 1}
   - Name: Org2
     Domain: org2.example.com
+    EnableNodeOUs: true
+    Template: {Count: 1}
+    Users: {Count: 1}
+  - Name: Org3
+    Domain: org3.example.com
     EnableNodeOUs: true
     Template: {Count: 1}
     Users: {Count: 1}

@@ -94,7 +94,7 @@ compare_definition() {
 # Prints the input of `Init` for an upgrade. Stops if the files have no `upgradeArguments`.
 upgrade_arguments() {
   has chaincode.upgrade || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
-\`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
+$(fact chaincode.setting_for_upgrade), or arguments with which \`Init\` keeps the data"
   fact chaincode.upgrade
 }
 
@@ -222,9 +222,11 @@ check_approvals() {
   fi
 }
 
-# Stops unless a package ID is empty, that of the files, or among its caller's `recorded` digests.
+# Stops unless a package ID is empty, among its caller's `recorded` digests, or in the files, which may
+# have it for another channel.
 check_package() {
   [[ -z $1 || $1 == "$(fact "chaincode.packages.$org")" || $recorded == *"$(digest "$1")"* ]] ||
+    holds 'any(org.packages[]; .id == $id)' --arg id "$1" ||
     refuse "$org has approved the package $1, which fabkube has no record of, and other peers may still run it"
 }
 

@@ -28,6 +28,7 @@ mod project;
 mod watch;
 
 mod aging;
+mod channels;
 mod chaos;
 mod consortium;
 mod drafts;
@@ -62,6 +63,9 @@ fn main() -> ExitCode {
     let trials = vec![
         trial(aging::long_a_peer_gets_calls_once_it_has_caught_up),
         trial(aging::long_peers_join_at_any_age),
+        trial(channels::long_a_partner_approves_only_the_upgraded_channel),
+        trial(channels::long_upgrade_and_switch_off_by_apply),
+        trial(channels::long_upgrade_and_switch_off_by_the_pipe),
         trial(chaos::long_operator_and_scheduled_backup),
         trial(consortium::long_found_admit_and_expel),
         trial(drafts::long_a_running_draft_is_taken_back),

@@ -4,7 +4,7 @@ use crate::files::Files;
 use crate::network::Network;
 use serde_json::json;
 
-fn company(name: &str, number: u32) -> Network {
+pub fn company(name: &str, number: u32) -> Network {
     let files = Files {
         company: Some(number),
         orgs: (1..=number).map(|org| (org, 1)).collect(),
@@ -13,7 +13,7 @@ fn company(name: &str, number: u32) -> Network {
     Network::new(name, files)
 }
 
-fn send_export(from: &Network, to: &Network) {
+pub fn send_export(from: &Network, to: &Network) {
     let export = from.sh("fabkube export --same-cluster");
     assert!(!export.contains("PRIVATE KEY"));
     std::fs::write(to.dir().join("export.yaml"), export).unwrap();

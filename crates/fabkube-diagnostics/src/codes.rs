@@ -308,6 +308,8 @@ codes! {
     FK0831 Warning NoMemberOnlyRead
     FK0832 Warning InvalidIndex
     FK0833 Warning NoChaincodeServer
+    FK0834 Error UnclearChaincodeCode
+    FK0835 Warning VersionsShareSources
 
     // Several companies, and running networks.
     FK0903 Warning RenamedVolumes

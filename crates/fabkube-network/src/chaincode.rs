@@ -1,33 +1,27 @@
 //! A chaincode: its definition in channels, and the package that each org installs.
 
 use crate::workload::embeds;
-use crate::{Channel, EnvVar, OrgId, Policy, Workload};
+use crate::{Channel, ChannelItem, EnvVar, OrgId, Policy, Workload};
 use fabkube_diagnostics::Place;
 use fabkube_project::choices::Language;
 use fabkube_project::sources::{BuildSources, Dockerfile, SourceFolder};
 use fabkube_yaml::{Spanned, Value};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// A chaincode in one version.
+/// One version of a chaincode: its packages, and the channels that run it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Chaincode {
     pub name: String,
     pub version: String,
-    /// The sequence number of the definition; `None` for the next one in each channel.
-    pub sequence: Option<u64>,
     pub lifecycle: Lifecycle,
-    /// Whether its `Init` must be called first; Fabric 1.4 always calls it.
-    pub init_required: bool,
-    /// The arguments of `Init` for the first deployment, while the chaincode has no data.
-    pub init_arguments: Vec<String>,
-    /// The arguments of `Init` for each later version. `None` if the user has only said how to
-    /// start without data, so that no upgrade may call `Init`.
-    pub upgrade_arguments: Option<Vec<String>>,
+    /// The channels that have this version, each with its own definition.
     pub channels: Vec<ChaincodeChannel>,
-    pub collections: Vec<Collection>,
-    pub plugins: ChaincodePlugins,
+    /// The names of the chaincode's collections in all channels, also in those of other versions.
+    /// Versions can share a folder with the indexes of these collections.
+    #[serde(skip)]
+    pub collection_names: BTreeSet<String>,
     /// The package of each org that installs the chaincode, in the user's order.
     pub installs: Vec<Install>,
     /// Where the user wrote it.
@@ -46,6 +40,18 @@ impl Chaincode {
                 .filter(|channel| self.channels.iter().any(|entry| entry.name == channel.name))
                 .any(Channel::supports_v2_lifecycle)
     }
+
+    /// The definitions that the project's orgs approve. Without a package, they approve only where
+    /// the files switch their peers off.
+    pub fn definitions(&self) -> impl Iterator<Item = ChaincodeInChannel<'_>> {
+        self.channels
+            .iter()
+            .filter(|channel| !self.installs.is_empty() || channel.is_switched_off)
+            .map(|channel_settings| ChaincodeInChannel {
+                chaincode: self,
+                channel_settings,
+            })
+    }
 }
 
 /// How a chaincode gets into a channel.
@@ -58,14 +64,29 @@ pub enum Lifecycle {
     Instantiation,
 }
 
-/// A channel that a chaincode is defined in, with the chaincode's orgs and policy there.
+/// A channel that a chaincode is defined in, with all that Fabric keeps by channel.
 #[derive(Clone, Debug, Serialize)]
 pub struct ChaincodeChannel {
     pub name: String,
     /// The local orgs whose peers run the chaincode in this channel.
     pub orgs: Vec<OrgId>,
+    /// Whether the files have `orgs: []`, so that the project's orgs approve without a package.
+    pub is_switched_off: bool,
+    /// The sequence number of the definition; `None` for the next one.
+    pub sequence: Option<u64>,
     /// The chaincode's endorsement policy in this channel; `None` for the channel's default policy.
     pub endorsement: Option<Endorsement>,
+    pub collections: Vec<Collection>,
+    /// Whether its `Init` must be called first; Fabric 1.4 always calls it.
+    pub init_required: bool,
+    /// The arguments of `Init` for the first deployment, while the chaincode has no data.
+    pub init_arguments: Vec<String>,
+    /// The arguments of `Init` for each later version. `None` if the user has only said how to
+    /// start without data, so that no upgrade may call `Init`.
+    pub upgrade_arguments: Option<Vec<String>>,
+    pub plugins: ChaincodePlugins,
+    #[serde(skip)]
+    pub item: ChannelItem,
 }
 
 /// The endorsement policy of a chaincode or a collection.
@@ -274,38 +295,6 @@ pub struct ChaincodeTls {
 #[derive(Clone, Copy, Debug)]
 pub struct ChaincodeInChannel<'n> {
     pub chaincode: &'n Chaincode,
-    /// The channel, with the chaincode's orgs and endorsement policy there.
+    /// The channel, with the chaincode's orgs and definition there.
     pub channel_settings: &'n ChaincodeChannel,
-}
-
-/// Each pair of one of `chaincodes` and one of its channels, or `only_channel` if that is given.
-/// Chaincodes that no local org installs are left out, and each channel gets only the last version
-/// in the list.
-pub fn chaincodes_in_channels<'n>(
-    chaincodes: &[&'n Chaincode],
-    only_channel: Option<&str>,
-) -> Vec<ChaincodeInChannel<'n>> {
-    let mut definitions: Vec<ChaincodeInChannel<'n>> = Vec::new();
-    for &chaincode in chaincodes {
-        if chaincode.installs.is_empty() {
-            continue;
-        }
-        for channel in &chaincode.channels {
-            let is_selected = only_channel.is_none_or(|name| channel.name == name);
-            if !is_selected {
-                continue;
-            }
-
-            // A later version replaces an earlier one.
-            definitions.retain(|earlier| {
-                earlier.chaincode.name != chaincode.name
-                    || earlier.channel_settings.name != channel.name
-            });
-            definitions.push(ChaincodeInChannel {
-                chaincode,
-                channel_settings: channel,
-            });
-        }
-    }
-    definitions
 }

@@ -11,6 +11,7 @@ mod chaincode;
 mod chaincode_runtime;
 mod channel;
 mod channel_address;
+mod channel_item;
 mod cli;
 mod consensus;
 mod container;
@@ -52,7 +53,7 @@ pub(crate) use allotted_port::PortAllocation;
 pub(crate) use chaincode::ChaincodePlugins;
 pub use chaincode::{
     Chaincode, ChaincodeChannel, ChaincodeInChannel, ChaincodeServer, ChaincodeTls, Collection,
-    Endorsement, ImageBuild, Install, Lifecycle, PackageContent, ServerTls, chaincodes_in_channels,
+    Endorsement, ImageBuild, Install, Lifecycle, PackageContent, ServerTls,
 };
 pub(crate) use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
@@ -62,6 +63,7 @@ pub use channel::{
 };
 pub(crate) use channel::{AnchorPeer, BatchSize};
 pub use channel_address::Address;
+pub use channel_item::ChannelItem;
 pub(crate) use cli::CliPaths;
 pub use cli::CliPod;
 pub(crate) use consensus::LeaderRotation;
@@ -254,6 +256,15 @@ impl Network {
             .filter(|chaincode| chaincode.needs_install(&self.channels))
     }
 
+    /// The chaincodes that the project's orgs define in a channel, in the order of network.yaml.
+    pub fn chaincodes_in(&self, channel: &Channel) -> Vec<ChaincodeInChannel<'_>> {
+        self.chaincodes
+            .iter()
+            .flat_map(Chaincode::definitions)
+            .filter(|definition| definition.channel_settings.name == channel.name)
+            .collect()
+    }
+
     /// The orgs whose chaincode packages contain the certificate of their TLS CA.
     pub fn orgs_with_tls_packages(&self) -> BTreeSet<OrgId> {
         self.chaincodes
@@ -314,16 +325,13 @@ impl Network {
             }
         }
 
-        for chaincode in &self.chaincodes {
-            let channel_endorsements = chaincode
-                .channels
-                .iter()
-                .map(|channel| &channel.endorsement);
-            let collection_endorsements = chaincode
+        for channel in self.chaincodes.iter().flat_map(|entry| &entry.channels) {
+            let collection_endorsements = channel
                 .collections
                 .iter()
                 .map(|collection| &collection.endorsement);
-            for endorsement in channel_endorsements.chain(collection_endorsements) {
+            for endorsement in std::iter::once(&channel.endorsement).chain(collection_endorsements)
+            {
                 if let Some(Endorsement::Signature(Policy::Signature(rule))) = endorsement {
                     rules.push(rule);
                 }

@@ -1,9 +1,9 @@
 //! An organization: its names, its CA, its users and its nodes.
 
 use crate::{
-    ChaincodeRuntime, ChaincodeServer, CliPod, DockerServer, Exposure, FabricCa, K8sBuilder,
-    KeyAlgorithm, Labels, Node, NodeId, NodeOus, OrgId, OrgMonitoring, OrgRoot, ServicePort,
-    SessionAffinity, Workload,
+    Chaincode, ChaincodeRuntime, ChaincodeServer, CliPod, DockerServer, Exposure, FabricCa,
+    K8sBuilder, KeyAlgorithm, Labels, Node, NodeId, NodeOus, OrgId, OrgMonitoring, OrgRoot,
+    ServicePort, SessionAffinity, Workload,
 };
 use fabkube_diagnostics::Place;
 use fabkube_project::choices::UserRole;
@@ -81,6 +81,16 @@ pub struct Org {
 }
 
 impl Org {
+    /// The org's servers for one version of a chaincode.
+    pub fn servers_of<'a>(
+        &'a self,
+        chaincode: &'a Chaincode,
+    ) -> impl Iterator<Item = &'a ChaincodeServer> {
+        self.chaincode_servers.iter().filter(|server| {
+            server.chaincode == chaincode.name && server.version == chaincode.version
+        })
+    }
+
     /// The names of the administrator's Secrets that only Jobs and flows mount.
     pub fn secrets_for_jobs(&self) -> Vec<&str> {
         let is_scraped_by_tls = self

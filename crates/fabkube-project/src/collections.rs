@@ -9,14 +9,15 @@ use fabkube_fs::{Dir, UserPath};
 use fabkube_yaml::{Dialect, YamlContent, YamlNode};
 use std::path::Path;
 
-/// If the `collections` of a chaincode is a path, relative to `project_path`, replaces it with the
-/// list in that file. If the file is missing or invalid, reports that and uses an empty list.
+/// If the `collections` of a chaincode or of one of its channels is a path, relative to
+/// `project_path`, replaces it with the list in that file. If the file is missing or invalid,
+/// reports that and uses an empty list.
 pub(crate) fn inline_file(
-    chaincode: &mut YamlNode,
+    owner: &mut YamlNode,
     project_path: &UserPath,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    if let Some(collections) = chaincode.get_mut("collections")
+    if let Some(collections) = owner.get_mut("collections")
         && !collections.is_null()
         && let Some(path) = collections.text()
     {

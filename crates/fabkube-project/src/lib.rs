@@ -16,6 +16,7 @@ pub mod network_file;
 mod network_overrides;
 mod org_names;
 mod pivt;
+mod repeated_chaincodes;
 pub mod schema;
 pub mod sources;
 mod unread;
@@ -120,6 +121,7 @@ impl NetworkInput {
         };
         input.sources = input
             .folders_to_build()
+            .into_iter()
             .map(|(path, folder)| (path, BuildSources::read(&folder).map(Arc::new)))
             .collect();
         input
@@ -141,20 +143,22 @@ impl NetworkInput {
         }
     }
 
-    /// The folders of chaincodes that have no `image`, with their `path`.
-    fn folders_to_build(&self) -> impl Iterator<Item = (String, SourceFolder)> {
+    /// The folders of chaincodes that have no `image`, by their `path`.
+    fn folders_to_build(&self) -> BTreeMap<String, SourceFolder> {
         self.content
             .network
             .chaincodes
             .iter()
-            .filter(|entry| non_empty_text(&entry.image).is_none())
+            .flat_map(|entry| entry.in_each_channel())
+            .filter(|entry| entry.image.is_none())
             .filter_map(|entry| {
                 let path = non_empty_text(&entry.path)?;
                 Some((
                     path.value.clone(),
-                    self.source_folder(entry, path.value.as_ref()),
+                    self.source_folder(&entry, path.value.as_ref()),
                 ))
             })
+            .collect()
     }
 }
 

@@ -1,11 +1,15 @@
 //! Applies values files and `--set` to the tree of network.yaml. Both select channels, chaincodes
 //! and collections by name, because an index selects another entry as soon as someone adds one.
 
-use crate::{collections, pivt};
+use crate::values::merge::merge_by_name as merge_variables;
+use crate::{collections, pivt, repeated_chaincodes};
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
 use fabkube_fs::UserPath;
 use fabkube_yaml::{Assignment, PathStep, YamlContent, YamlNode};
+
+/// The key of a chaincode's environment variables, which add up instead of being replaced.
+const VARIABLES_KEY: &str = "extraEnv";
 
 /// The keys of network.yaml that were given as values.
 #[derive(Default)]
@@ -42,6 +46,8 @@ impl NetworkOverrides {
             .iter()
             .map(|file| file.tree.place.source_name().to_owned())
             .collect();
+        // The help for a repeated name must show neither an override nor the content of a file.
+        repeated_chaincodes::check(tree, problems)?;
         // Overrides select entries by name, which a shorthand lacks until it is expanded. So expand
         // now, and again after each override, which may add more shorthands.
         expand_shorthands(tree, base_dir, problems)?;
@@ -64,14 +70,14 @@ impl NetworkOverrides {
             expand_shorthands(tree, base_dir, problems)?;
         }
 
-        for Assignment { mut path, value } in self.assignments {
-            match replace_names_with_indexes(tree, &mut path) {
-                Ok(()) => tree.set(&path, value),
-                Err(problem) => problems.push(problem.at(&value.place)),
+        for assignment in self.assignments {
+            let place = assignment.value.place.clone();
+            if let Err(problem) = assign(tree, assignment) {
+                problems.push(problem.at(&place));
             }
             expand_shorthands(tree, base_dir, problems)?;
         }
-        Ok(())
+        repeated_chaincodes::check(tree, problems)
     }
 }
 
@@ -108,7 +114,9 @@ impl Merger<'_> {
 
             let key_text = key.text().unwrap_or_default();
             let entry_path = child_path(path, key_text);
-            if !is_named_list(key_text) {
+            if key_text == VARIABLES_KEY {
+                *old_value = with_inherited_variables(old_value, new_value.clone());
+            } else if !is_named_list(key_text) {
                 self.merge(old_value, new_value, &entry_path);
             } else if matches!(new_value.content, YamlContent::Mapping(_)) {
                 self.merge_by_name(old_value, new_value, &entry_path);
@@ -170,14 +178,18 @@ impl Merger<'_> {
     }
 }
 
-/// Turns `network.chaincodes.assets` into `network.chaincodes[0]`, for each named list in a path.
-/// Fails for an unknown name, and for a list of channels whose policies would be lost.
-fn replace_names_with_indexes(tree: &YamlNode, path: &mut [PathStep]) -> Result<(), Problem> {
-    let mut node = Some(tree);
+/// Carries out a `--set` option, in which `network.chaincodes.assets` stands for
+/// `network.chaincodes[0]`. Fails for an unknown name, and if a channel would lose its own keys.
+fn assign(tree: &mut YamlNode, assignment: Assignment) -> Result<(), Problem> {
+    let Assignment {
+        mut path,
+        mut value,
+    } = assignment;
+    let mut node = Some(&*tree);
     let mut node_path = String::new();
     let mut is_at_named_list = false;
 
-    for step in &mut *path {
+    for step in &mut path {
         let items = node.map(YamlNode::items).unwrap_or_default();
         match step.clone() {
             PathStep::Key(name) if is_at_named_list => {
@@ -198,25 +210,56 @@ fn replace_names_with_indexes(tree: &YamlNode, path: &mut [PathStep]) -> Result<
         is_at_named_list = matches!(&*step, PathStep::Key(key) if is_named_list(key));
     }
 
-    let replaces_channel_list = path.last() == Some(&PathStep::Key("channels".to_owned()));
-    if replaces_channel_list && let Some(channel_list) = node {
-        check_no_policy_is_dropped(channel_list, &node_path)?;
+    // The first steps are `network`, a list and its entry. Only a chaincode has these keys.
+    if let Some(replaced_node) = node {
+        match path.get(3..).unwrap_or_default() {
+            [PathStep::Key(key)] if key == VARIABLES_KEY => {
+                value = with_inherited_variables(replaced_node, value);
+            }
+            [PathStep::Key(key)] if key == "channels" => {
+                let example = format!("{node_path}.NAME");
+                check_no_key_is_dropped(replaced_node.items(), &node_path, &example)?;
+            }
+            [PathStep::Key(key), PathStep::Index(_)] if key == "channels" => {
+                let item = std::slice::from_ref(replaced_node);
+                check_no_key_is_dropped(item, &node_path, &node_path)?;
+            }
+            _ => {}
+        }
+    }
+    tree.set(&path, value);
+    Ok(())
+}
+
+/// Fails if one of the items of a chaincode's `channels`, which are replaced at `path`, has more
+/// than a name. `item_path` is how the user can select one.
+fn check_no_key_is_dropped(items: &[YamlNode], path: &str, item_path: &str) -> Result<(), Problem> {
+    for item in items {
+        let own_key = item
+            .entries()
+            .iter()
+            .filter(|(_, value)| !value.is_null())
+            .filter_map(|(key, _)| key.text())
+            .find(|key| *key != "name");
+        if let Some(key) = own_key {
+            let channel = entry_name(item);
+            let message = format!("replacing `{path}` would drop `{key}` of `{channel}`");
+            let help = format!(
+                "set one key of a channel, as `{item_path}.KEY=VALUE`; to add or remove a \
+                 channel, edit network.yaml"
+            );
+            return Err(Problem::new(Code::InvalidSet, message).help(help));
+        }
     }
     Ok(())
 }
 
-fn check_no_policy_is_dropped(replaced_channels: &YamlNode, path: &str) -> Result<(), Problem> {
-    let has_policy = |channel: &YamlNode| channel.get("policy").is_some();
-    if !replaced_channels.items().iter().any(has_policy) {
-        return Ok(());
+/// Merges a list of variables into the `inherited` one by name. Another value replaces it.
+fn with_inherited_variables(inherited: &YamlNode, mut overrides: YamlNode) -> YamlNode {
+    if let YamlContent::Sequence(variables) = &mut overrides.content {
+        *variables = merge_variables(inherited.items(), std::mem::take(variables));
     }
-
-    let message = format!("replacing `{path}` would drop the `policy` of a channel");
-    let help = format!(
-        "select a channel by name, as `{path}.NAME.KEY=VALUE`; to add or remove one, edit \
-         network.yaml"
-    );
-    Err(Problem::new(Code::InvalidSet, message).help(help))
+    overrides
 }
 
 fn get_or_insert_null<'a>(
@@ -237,11 +280,9 @@ fn get_or_insert_null<'a>(
 /// The index of the entry with this name, or a problem without a place.
 fn index_of_name(entries: &[YamlNode], name: &str, list_path: &str) -> Result<usize, Problem> {
     let names: Vec<&str> = entries.iter().map(entry_name).collect();
-
-    // The last version of a chaincode is the one that its channels get.
     names
         .iter()
-        .rposition(|known| *known == name)
+        .position(|known| *known == name)
         .ok_or_else(|| {
             let message = format!("`{list_path}` has no entry `{name}`");
             let help = list_names_or_fallback("choose from", &names, "add it to network.yaml");
@@ -249,7 +290,8 @@ fn index_of_name(entries: &[YamlNode], name: &str, list_path: &str) -> Result<us
         })
 }
 
-fn entry_name(entry: &YamlNode) -> &str {
+/// The name of an entry of a named list, also in the shorthand that is only a name.
+pub(crate) fn entry_name(entry: &YamlNode) -> &str {
     entry
         .get("name")
         .unwrap_or(entry)
@@ -276,6 +318,9 @@ fn expand_shorthands(
         for chaincode in list_items_mut(network, "chaincodes") {
             expand_channel_shorthand(chaincode);
             collections::inline_file(chaincode, base_dir, problems)?;
+            for channel in list_items_mut(chaincode, "channels") {
+                collections::inline_file(channel, base_dir, problems)?;
+            }
         }
     }
     Ok(())

@@ -57,16 +57,15 @@ impl InputWatcher {
                 .network
                 .chaincodes
                 .iter()
-                .flat_map(|chaincode| &chaincode.collections);
+                .flat_map(|chaincode| chaincode.in_each_channel())
+                .filter_map(|chaincode| chaincode.collections)
+                .flat_map(|collections| collections.value);
             // A collection can be defined in a file of its own.
             let collection_files =
                 collections.map(|collection| PathBuf::from(collection.place.source_name()));
             watched_files.extend(collection_files);
 
-            self.source_folders = network_input
-                .folders_to_build()
-                .map(|(_, folder)| folder)
-                .collect();
+            self.source_folders = network_input.folders_to_build().into_values().collect();
         }
 
         self.stamps = self.read_stamps();

@@ -238,6 +238,7 @@ impl Files {
             language: None,
             init_arguments: Vec::new(),
             upgrade_arguments: Some(Vec::new()),
+            item: fabkube_network::ChannelItem::default(),
             orgs: orgs.clone().map(str::to_owned).collect(),
             servers: orgs.map(|org| key(&self.server(org))).collect(),
             place: Place::default(),

@@ -37,7 +37,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d97c434af6690c2a6434
+    checksum/manifest: sha256-9e8638a4b313808749cd
 rules:
   - apiGroups:
       - ""
@@ -91,6 +91,7 @@ rules:
       - orderer-msp
       - org1-msp
       - org2-msp
+      - org3-msp
       - orderer-orderer0-msp
       - orderer-orderer0-tls
       - org1-peer0-msp
@@ -99,6 +100,8 @@ rules:
       - org1-peer1-tls
       - org2-peer0-msp
       - org2-peer0-tls
+      - org3-peer0-msp
+      - org3-peer0-tls
     verbs:
       - get
   - apiGroups:
@@ -106,9 +109,12 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - contracts-record-6c1a493db1
-      - contracts-record-6c1a493db1-signatures
-      - contracts-record-6c1a493db1-digests
+      - contracts-record-276446ba01
+      - contracts-record-87afb3f7f3
+      - contracts-record-276446ba01-signatures
+      - contracts-record-87afb3f7f3-signatures
+      - contracts-record-276446ba01-digests
+      - contracts-record-87afb3f7f3-digests
       - contracts-history
     verbs:
       - create
@@ -122,6 +128,7 @@ rules:
       - org1-peer0
       - org1-peer1
       - org2-peer0
+      - org3-peer0
     verbs:
       - patch
   - apiGroups:
@@ -133,6 +140,7 @@ rules:
       - org1-peer0-0
       - org1-peer1-0
       - org2-peer0-0
+      - org3-peer0-0
     verbs:
       - delete
   - apiGroups:
@@ -144,6 +152,7 @@ rules:
       - data-org1-peer0-0
       - data-org1-peer1-0
       - data-org2-peer0-0
+      - data-org3-peer0-0
     verbs:
       - patch
   - apiGroups:
@@ -299,6 +308,10 @@ spec:
               mountPath: /etc/fabkube/org2-msp/msp
             - name: tls-3
               mountPath: /etc/fabkube/org2-msp/tls
+            - name: msp-4
+              mountPath: /etc/fabkube/org3-msp/msp
+            - name: tls-4
+              mountPath: /etc/fabkube/org3-msp/tls
       volumes:
         - name: msp-1
           secret:
@@ -356,4 +369,23 @@ spec:
         - name: tls-3
           secret:
             secretName: org2-admin-tls
+            defaultMode: 288
+        - name: msp-4
+          secret:
+            secretName: org3-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.org3.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.org3.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@org3.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-4
+          secret:
+            secretName: org3-admin-tls
             defaultMode: 288

@@ -38,7 +38,7 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
     assert_snapshot!(changed(&with(BASIC, "")));
     let values_option = ["-f", "own.yaml"];
     let before = render(&with(BASIC, ""), &values_option);
-    let after = render(&with(&[BASIC, NEXT].concat(), ""), &values_option);
+    let after = render(&with(NEXT, ""), &values_option);
     assert_snapshot!(changes(&before, &after));
 }
 

@@ -109,7 +109,13 @@ fn project(version: &str, security: Security) -> Project {
     } else {
         project.write(
             "network.yaml",
-            "network:\n  channels: [{name: mychannel}]\n",
+            "network:\n  channels: [{name: mychannel, profile: trade}]\n",
+        );
+        // Org3 is only in the sample's other channel.
+        let orgs = project.read("crypto-config.yaml");
+        project.write(
+            "crypto-config.yaml",
+            orgs.split("  - Name: Org3").next().unwrap(),
         );
         project.replace(
             "crypto-config.yaml",

@@ -33,7 +33,7 @@ fn name(object: &Value) -> &str {
 }
 
 /// A text file of the scripts.
-fn file<'a>(cluster: &'a Cluster, name: &str) -> Option<&'a str> {
+pub fn file<'a>(cluster: &'a Cluster, name: &str) -> Option<&'a str> {
     cluster
         .of_kind("ConfigMap")
         .find_map(|map| map["data"][name].as_str())
@@ -51,9 +51,14 @@ fn document(cluster: &Cluster) -> Vec<u8> {
     BASE64_STANDARD.decode(encoded.unwrap()).unwrap()
 }
 
+/// The entries of the channels in network.json.
+pub fn channels(cluster: &Cluster) -> Value {
+    serde_json::from_slice::<Value>(&document(cluster)).unwrap()["channels"].take()
+}
+
 /// Its entry in network.json.
 pub fn first_channel(cluster: &Cluster) -> Value {
-    serde_json::from_slice::<Value>(&document(cluster)).unwrap()["channels"][0].take()
+    channels(cluster)[0].take()
 }
 
 /// The numbers of Jobs and of administrators' Secrets.

@@ -99,7 +99,7 @@ fn text_that_cannot_be_escaped_is_refused() {
     project.replace(
         "network.yaml",
         "  chaincodes:\n",
-        "  chaincodes:\n    - {name: a, image: 'a:1', validationPlugin: 'a|b'}\n",
+        "  chaincodes:\n    - {name: a, image: 'a:1', channels: [trade], validationPlugin: 'a|b'}\n",
     );
     let ran = project.fabkube("render").wrong();
     assert_contains!(ran.stderr, "invalid plugin name");

@@ -37,9 +37,9 @@ pub(crate) fn check_index_locations(
     problems: &mut Problems,
 ) {
     let collection_names: Vec<&str> = chaincode
-        .collections
+        .collection_names
         .iter()
-        .map(|collection| &*collection.name)
+        .map(String::as_str)
         .collect();
     for (file_path, _) in files {
         let Some(statedb_path) = file_path.strip_prefix("META-INF/statedb/") else {

@@ -20,24 +20,26 @@ pub fn chaincode_definition(
 ) -> Definition {
     const UNSET_SEQUENCE: i64 = 0;
 
-    let plugins = &chaincode.plugins;
+    let plugins = &channel_settings.plugins;
     Definition {
-        sequence: chaincode.sequence.map_or(UNSET_SEQUENCE, |sequence| {
-            i64::try_from(sequence).unwrap_or(i64::MAX)
-        }),
+        sequence: channel_settings
+            .sequence
+            .map_or(UNSET_SEQUENCE, |sequence| {
+                i64::try_from(sequence).unwrap_or(i64::MAX)
+            }),
         name: chaincode.name.clone(),
         version: chaincode.version.clone(),
         endorsement_plugin: plugins.endorsement_or_default().to_owned(),
         validation_plugin: plugins.validation_or_default().to_owned(),
         validation_parameter: encode_endorsement(channel_settings.endorsement.as_ref()),
         collections: Some(CollectionConfigPackage {
-            config: chaincode
+            config: channel_settings
                 .collections
                 .iter()
                 .map(collection_config)
                 .collect(),
         }),
-        init_required: chaincode.init_required,
+        init_required: channel_settings.init_required,
         source: None,
     }
 }

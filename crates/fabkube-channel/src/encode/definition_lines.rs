@@ -1,31 +1,29 @@
-//! A chaincode's definition as the lines of network.yaml that lead to it.
+//! A chaincode's definition as the keys of network.yaml that lead to it.
 
-use crate::config::policy::{decode_policy, encode_endorsement};
+use crate::config::policy::decode_policy;
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::policies::{POLICY_SIGNATURE, Policy, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
 use prost::Message;
 use serde_json::{Value, json};
 
-/// The YAML lines for a chaincode's entry in network.yaml that lead to this definition in a
-/// channel. Other companies have chosen the values, so they are written as JSON.
-pub fn definition_yaml(definition: &Definition, channel: &str) -> String {
-    let mut lines = vec![format!("version: {}", quoted(&definition.version))];
-    // A chaincode that Fabric 1.4 has instantiated has no sequence.
-    if definition.sequence > 0 {
-        lines.push(format!("sequence: {}", definition.sequence));
-    }
-    lines.push(format!("initRequired: {}", definition.init_required));
-    for (key, plugin, default_plugin) in [
-        ("endorsementPlugin", &definition.endorsement_plugin, "escc"),
-        ("validationPlugin", &definition.validation_plugin, "vscc"),
-    ] {
-        if plugin != default_plugin {
-            lines.push(format!("{key}: {}", quoted(plugin)));
-        }
-    }
-    lines.push(format!("channels: [{}]", channel_yaml(definition, channel)));
+/// The YAML that gives a key of network.yaml the value that it has in a definition, such as
+/// `version: "1.1"`; several lines for `collections`. Other companies have chosen the values, so
+/// they are written as JSON.
+pub fn definition_yaml(definition: &Definition, key: &str) -> String {
+    let value = match key {
+        "version" => quoted(&definition.version),
+        "sequence" => definition.sequence.into(),
+        "policy" => quoted_policy(definition),
+        "initRequired" => definition.init_required.into(),
+        "endorsementPlugin" => quoted(&definition.endorsement_plugin),
+        "validationPlugin" => quoted(&definition.validation_plugin),
+        _ => return collections_yaml(definition),
+    };
+    format!("{key}: {value}")
+}
 
+fn collections_yaml(definition: &Definition) -> String {
     let collections: Vec<String> = definition
         .collections
         .iter()
@@ -34,26 +32,19 @@ pub fn definition_yaml(definition: &Definition, channel: &str) -> String {
         .map(collection_yaml)
         .collect();
     if collections.is_empty() {
-        lines.push("collections: []".to_owned());
+        "collections: []".to_owned()
     } else {
-        lines.push(format!("collections:\n{}", collections.join("\n")));
+        format!("collections:\n{}", collections.join("\n"))
     }
-    lines.join("\n")
 }
 
-fn channel_yaml(definition: &Definition, channel: &str) -> String {
-    let default_policy = encode_endorsement(None);
-    if definition.validation_parameter == default_policy {
-        return format!("{{name: {channel}}}");
-    }
-
+fn quoted_policy(definition: &Definition) -> Value {
     let policy =
         ApplicationPolicy::decode(definition.validation_parameter.as_slice()).unwrap_or_default();
-    let quoted_policy = match &policy.channel_config_policy_reference {
+    match &policy.channel_config_policy_reference {
         Some(path) => quoted(path),
         None => quoted_rule(policy.signature_policy.as_ref()),
-    };
-    format!("{{name: {channel}, policy: {quoted_policy}}}")
+    }
 }
 
 /// Quotes a text as in JSON, which is also valid YAML.

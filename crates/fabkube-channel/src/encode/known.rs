@@ -4,9 +4,7 @@ use super::input::EncodingInput;
 use crate::config::policy::encode_endorsement;
 use crate::config::validation::{Identity, IdentityKind, ValidationInputs};
 use fabkube_crypto::Certificate;
-use fabkube_network::{
-    ChaincodeInChannel, Channel, Lifecycle, Org, OrgKind, Role, chaincodes_in_channels,
-};
+use fabkube_network::{ChaincodeInChannel, Channel, Lifecycle, Org, OrgKind, Role};
 use std::collections::BTreeMap;
 
 /// The most clients of one organization with which a configuration is tried. Policies seldom tell
@@ -73,14 +71,16 @@ fn endorsement_policies_by_chaincode(
     encoding: EncodingInput<'_>,
     channel: &Channel,
 ) -> BTreeMap<String, Vec<u8>> {
-    let installed_chaincodes: Vec<_> = encoding.network.installed_chaincodes().collect();
     let mut policies = BTreeMap::new();
     for ChaincodeInChannel {
         chaincode,
         channel_settings,
-    } in chaincodes_in_channels(&installed_chaincodes, Some(&channel.name))
+    } in encoding.network.chaincodes_in(channel)
     {
-        if chaincode.lifecycle == Lifecycle::Definition && channel.supports_v2_lifecycle() {
+        if chaincode.lifecycle == Lifecycle::Definition
+            && channel.supports_v2_lifecycle()
+            && !channel_settings.is_switched_off
+        {
             let policy = encode_endorsement(channel_settings.endorsement.as_ref());
             policies.insert(chaincode.name.clone(), policy);
         }

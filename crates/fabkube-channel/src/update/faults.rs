@@ -36,6 +36,7 @@ impl Faults {
         let Objections {
             fatal_reason,
             doubts,
+            ..
         } = &self.objections;
         let setting_affects_permissions = match &key.part {
             SettingPart::Value(_) => key.is_value_named("ACLs"),

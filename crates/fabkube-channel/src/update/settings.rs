@@ -199,6 +199,9 @@ impl RunningConfig {
 
         let objections = self.objections_to(&target.root_group, &target.validation_inputs);
         if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
+            if objections.unendorsed_chaincode.is_some() {
+                return Err(vec![refusal]);
+            }
             let help = refused_changes_help(&self.root_group, &target.root_group);
             return Err(vec![refusal.help(help)]);
         }

@@ -349,13 +349,16 @@ fn genesis_artifacts(
     Ok(artifacts)
 }
 
-/// Adds the IDs of the packages that peers install, and that definitions name.
+/// Adds the IDs of the packages that peers install, and that orgs approve. An org that does not
+/// run a chaincode in a channel approves it without a package, so that its peers do not endorse.
 fn add_package_facts(
     network: &Network,
     desired: &Desired,
     packages: &[OrgPackage],
     facts: &mut PlanFacts,
 ) {
+    // Before Fabric 2.2, nobody could see that an org still has to withdraw its package.
+    let can_switch_off = network.fabric_version.features().can_query_approved;
     for OrgPackage {
         chaincode: chaincode_name,
         version,
@@ -372,7 +375,9 @@ fn add_package_facts(
         let msp_id = &network.org(*org_id).msp_id;
         for channel in &desired.channels {
             let uses_package = channel.chaincodes.iter().any(|chaincode| {
-                chaincode.name == *chaincode_name && chaincode.definition.version == *version
+                chaincode.name == *chaincode_name
+                    && chaincode.definition.version == *version
+                    && (chaincode.orgs.contains(msp_id) || !can_switch_off)
             });
             if uses_package {
                 let channel_packages = facts.packages.entry(channel.name.clone()).or_default();

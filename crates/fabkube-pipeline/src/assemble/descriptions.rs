@@ -5,9 +5,7 @@ use super::bundle::{BundleContent, OrgPackage};
 use crate::{Generated, desired};
 use fabkube_channel::{ChannelBlock, read_genesis_block};
 use fabkube_diagnostics::Stop;
-use fabkube_network::{
-    ChaincodeInChannel, Endorsement, Network, Role, chaincodes_in_channels, names,
-};
+use fabkube_network::{Chaincode, ChaincodeInChannel, Endorsement, Network, Role, names};
 use fabkube_project::choices::JoinBy;
 use fabkube_render::Descriptions;
 use fabkube_yaml::{Mapping, Value};
@@ -131,12 +129,14 @@ impl BundleContent {
     }
 
     fn describe_chaincode(&self, network: &Network, name: &str) -> Mapping {
-        let versions: Vec<_> = network
+        let mut definitions: Vec<_> = network
             .installed_chaincodes()
             .filter(|chaincode| chaincode.name == name)
+            .flat_map(Chaincode::definitions)
             .collect();
-        let any_channel = None;
-        let definitions: Mapping = chaincodes_in_channels(&versions, any_channel)
+        // A channel keeps its place in the text when it gets another version.
+        definitions.sort_by_key(|definition| &definition.channel_settings.name);
+        let definitions: Mapping = definitions
             .into_iter()
             .map(|chaincode_in_channel| {
                 let channel_name = chaincode_in_channel.channel_settings.name.as_str();
@@ -216,19 +216,19 @@ fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChann
         Some(Endorsement::Signature(policy)) => policy.to_string(),
         Some(Endorsement::Channel(path)) => path.clone(),
     };
-    let sequence = chaincode
+    let sequence = channel_settings
         .sequence
         .map_or("counted by fabkube".into(), Value::from);
     let hosting_msp_ids = channel_settings
         .orgs
         .iter()
         .map(|org_id| network.org(*org_id).msp_id.as_str());
-    let upgrade_arguments = chaincode
+    let upgrade_arguments = channel_settings
         .upgrade_arguments
         .clone()
         .map_or(Value::Null, Value::from);
-    let plugins = &chaincode.plugins;
-    let collections = chaincode
+    let plugins = &channel_settings.plugins;
+    let collections = channel_settings
         .collections
         .iter()
         .map(|collection| collection.definition.clone());
@@ -238,8 +238,11 @@ fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChann
         ("sequence", sequence),
         ("endorsementPolicy", policy.into()),
         ("runBy", hosting_msp_ids.collect()),
-        ("initRequired", chaincode.init_required.into()),
-        ("initArguments", chaincode.init_arguments.clone().into()),
+        ("initRequired", channel_settings.init_required.into()),
+        (
+            "initArguments",
+            channel_settings.init_arguments.clone().into(),
+        ),
         ("upgradeArguments", upgrade_arguments),
         ("endorsementPlugin", plugins.endorsement_or_default().into()),
         ("validationPlugin", plugins.validation_or_default().into()),

@@ -52,7 +52,8 @@ pub(super) fn removal_note(network: &Network, stores: &Stores) -> Option<Problem
     let old_lock = &stores.old_lock;
     let is_first_render = old_lock.deployed.is_empty();
     let old_parts = rendered_part_descriptions(old_lock);
-    let new_parts = rendered_part_descriptions(&stores.new_lock);
+    let mut new_parts = rendered_part_descriptions(&stores.new_lock);
+    new_parts.extend(approved_chaincode_descriptions(network));
     let removed_parts: BTreeSet<_> = old_parts.difference(&new_parts).cloned().collect();
     if is_first_render || removed_parts.is_empty() {
         return None;
@@ -129,6 +130,23 @@ fn rendered_part_descriptions(lock: &Lock) -> BTreeSet<String> {
         .chain(chaincode_servers)
         .chain(serverless_chaincode_descriptions(lock))
         .collect()
+}
+
+/// The chaincodes that orgs approve in one of their channels. If an org no longer runs such a
+/// chaincode, the Job switches its peers off.
+fn approved_chaincode_descriptions(network: &Network) -> Vec<String> {
+    let mut descriptions = Vec::new();
+    if network.fabric_version.features().can_query_approved {
+        for channel in &network.channels {
+            for definition in network.chaincodes_in(channel) {
+                descriptions.extend(channel.members.iter().map(|&id| {
+                    let org_dir = folder_key(&network.org(id).dir());
+                    describe_chaincode(&org_dir, &definition.chaincode.name)
+                }));
+            }
+        }
+    }
+    descriptions
 }
 
 fn rendered_channels(lock: &Lock) -> impl Iterator<Item = &String> {

@@ -8,8 +8,7 @@ use super::{
 use fabkube_crypto::{Usage, Wallet};
 use fabkube_network::{
     ChaincodeInChannel, Channel, Consensus, CreatedBy, Listener, Network, Node, Org, OrgId,
-    OrgKind, PackageContent, Port, ServicePort, StateDatabase, Tls, Workload,
-    chaincodes_in_channels, names,
+    OrgKind, PackageContent, Port, ServicePort, StateDatabase, Tls, Workload, names,
 };
 use std::collections::BTreeSet;
 
@@ -170,12 +169,12 @@ fn desired_workload(workload: &Workload, org: &str) -> DesiredWorkload {
 }
 
 fn desired_channels(network: &Network) -> Vec<DesiredChannel> {
-    let installed_chaincodes: Vec<_> = network.installed_chaincodes().collect();
     network
         .channels
         .iter()
         .map(|channel| {
-            let chaincodes = chaincodes_in_channels(&installed_chaincodes, Some(&channel.name))
+            let chaincodes = network
+                .chaincodes_in(channel)
                 .into_iter()
                 .filter(|definition| channel.supports_lifecycle(definition.chaincode.lifecycle))
                 .map(|definition| desired_chaincode(network, definition))
@@ -342,10 +341,14 @@ fn desired_chaincode(
         channel_settings,
     } = chaincode_in_channel;
     let orgs = channel_settings.orgs.iter().map(|&id| network.org(id));
-    let servers = orgs
-        .clone()
-        .flat_map(|org| &org.chaincode_servers)
-        .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
+    let servers = orgs.clone().flat_map(|org| org.servers_of(chaincode));
+    // Peers that are switched off call no `Init`, so an upgrade must not wait for its arguments.
+    let upgrade_arguments = if channel_settings.is_switched_off {
+        Some(Vec::new())
+    } else {
+        channel_settings.upgrade_arguments.clone()
+    };
+
     DesiredChaincode {
         name: chaincode.name.clone(),
         definition: fabkube_channel::chaincode_definition(chaincode, channel_settings),
@@ -357,8 +360,9 @@ fn desired_chaincode(
                 PackageContent::Source { language, .. } => Some(language),
                 PackageContent::Service { .. } | PackageContent::Job { .. } => None,
             }),
-        init_arguments: chaincode.init_arguments.clone(),
-        upgrade_arguments: chaincode.upgrade_arguments.clone(),
+        init_arguments: channel_settings.init_arguments.clone(),
+        upgrade_arguments,
+        item: channel_settings.item.clone(),
         orgs: orgs.map(|org| org.msp_id.clone()).collect(),
         servers: servers
             .map(|server| NamespacedName::from(&server.workload))

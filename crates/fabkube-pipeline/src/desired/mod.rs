@@ -32,7 +32,8 @@ pub use namespaced_name::{NamespacedName, ObjectKey};
 
 use fabkube_diagnostics::Place;
 use fabkube_network::{
-    CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, ReadOnlyMembers, Role, names,
+    ChannelItem, CreatedBy, FabricVersion, JoinBy, Language, Lifecycle, Listener, ReadOnlyMembers,
+    Role, names,
 };
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::{Deserialize, Serialize};
@@ -305,6 +306,8 @@ pub struct DesiredChaincode {
     pub orgs: Vec<String>,
     /// The workloads of the chaincode servers that run this version; empty if it has no servers.
     pub servers: BTreeSet<NamespacedName>,
+    /// The item of this channel in network.yaml, for advice.
+    pub item: ChannelItem,
     /// Where the user's files define the chaincode, for messages; empty if read from a bundle.
     #[serde(skip)]
     pub place: Place,

@@ -29,6 +29,8 @@ pub struct ProjectFacts {
     pub backup_cron_job: Option<NamespacedName>,
     /// The references of the images that `chaincode build` provides.
     pub built_images: BTreeSet<String>,
+    /// The labels of the chaincode packages for which fabkube runs no server.
+    pub serverless_packages: BTreeSet<String>,
     /// The `host:port` by which channels know each exposed node, by the key of its StatefulSet.
     pub external_addresses: BTreeMap<NamespacedName, String>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
@@ -105,6 +107,7 @@ impl ProjectFacts {
                 .servers_with_builds()
                 .map(|server| server.image.reference.clone())
                 .collect(),
+            serverless_packages: serverless_packages(network),
             external_addresses: network
                 .nodes()
                 .filter_map(|node| {
@@ -191,6 +194,23 @@ pub(super) fn desired_volumes(network: &Network) -> Vec<DesiredVolume> {
         .filter_map(|org| org.fabric_ca.as_ref())
         .map(|ca| new_volume(&ca.workload, "data", &ca.storage));
     node_volumes.chain(ca_volumes).collect()
+}
+
+fn serverless_packages(network: &Network) -> BTreeSet<String> {
+    let mut labels = BTreeSet::new();
+    for chaincode in &network.chaincodes {
+        for install in &chaincode.installs {
+            if network
+                .org(install.org)
+                .servers_of(chaincode)
+                .next()
+                .is_none()
+            {
+                labels.insert(install.label.clone());
+            }
+        }
+    }
+    labels
 }
 
 /// The Secrets with the MSP and the TLS keys of each org's administrator; empty without Jobs.

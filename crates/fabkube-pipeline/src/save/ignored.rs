@@ -146,8 +146,8 @@ fn ignored_files(
 /// often personal.
 fn user_files(project: &Project, network: &Network, templates: &Templates) -> BTreeSet<PathBuf> {
     let mut files = input_files::paths(project, network, templates);
-    for chaincode in &network.chaincodes {
-        for collection in &chaincode.collections {
+    for channel in network.chaincodes.iter().flat_map(|entry| &entry.channels) {
+        for collection in &channel.collections {
             // The place of any field names the file that defines the collection.
             let collection_file = collection.required_peer_count.place.source_name();
             files.insert(collection_file.into());

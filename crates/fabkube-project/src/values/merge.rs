@@ -52,7 +52,7 @@ fn add_inherited_items(base: &YamlNode, overrides: &mut YamlNode) {
 
 /// Replaces each inherited variable in its place, because a later one can refer to it as `$(NAME)`,
 /// and appends the new ones.
-fn merge_by_name(inherited: &[YamlNode], mut own: Vec<YamlNode>) -> Vec<YamlNode> {
+pub(crate) fn merge_by_name(inherited: &[YamlNode], mut own: Vec<YamlNode>) -> Vec<YamlNode> {
     fn name(variable: &YamlNode) -> Option<&str> {
         variable.get("name")?.text()
     }

@@ -11,7 +11,7 @@ pub(crate) mod forms;
 mod gateway;
 mod levels;
 mod network_policies;
-mod merge;
+pub(crate) mod merge;
 mod nulls;
 mod operations;
 mod patches;

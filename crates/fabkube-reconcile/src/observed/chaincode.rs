@@ -111,40 +111,79 @@ impl ObservedDefinition {
         }
     }
 
+    /// The keys of network.yaml in which this definition differs from the files.
+    fn differing_keys(&self, desired: &desired::DesiredChaincode) -> Vec<&'static str> {
+        let expected = &desired.definition;
+        let actual = &self.content;
+        let differences = [
+            ("version", actual.version != expected.version),
+            (
+                "policy",
+                actual.validation_parameter != expected.validation_parameter,
+            ),
+            (
+                "collections",
+                collections_by_name(actual) != collections_by_name(expected),
+            ),
+            (
+                "initRequired",
+                actual.init_required != expected.init_required,
+            ),
+            (
+                "endorsementPlugin",
+                actual.endorsement_plugin != expected.endorsement_plugin,
+            ),
+            (
+                "validationPlugin",
+                actual.validation_plugin != expected.validation_plugin,
+            ),
+            // The sequence in the files is only a minimum.
+            ("sequence", actual.sequence < expected.sequence),
+        ];
+        differences
+            .into_iter()
+            .filter_map(|(key, differs)| differs.then_some(key))
+            .collect()
+    }
+
     /// The first key of network.yaml in which this definition differs from the files. `None` if
     /// they match.
     pub fn first_differing_field(
         &self,
         desired: &desired::DesiredChaincode,
     ) -> Option<&'static str> {
-        let expected = &desired.definition;
-        let actual = &self.content;
-        if actual.version != expected.version {
-            Some("version")
-        } else if actual.validation_parameter != expected.validation_parameter {
-            Some("policy")
-        } else if collections_by_name(actual) != collections_by_name(expected) {
-            Some("collections")
-        } else if actual.init_required != expected.init_required {
-            Some("initRequired")
-        } else if actual.endorsement_plugin != expected.endorsement_plugin {
-            Some("endorsementPlugin")
-        } else if actual.validation_plugin != expected.validation_plugin {
-            Some("validationPlugin")
-        } else if actual.sequence < expected.sequence {
-            // The sequence in the files is only a minimum.
-            Some("sequence")
-        } else {
-            None
-        }
+        self.differing_keys(desired).first().copied()
     }
 
-    /// The last part of a help message, with the lines of network.yaml that give this definition.
-    pub fn how_to_accept(&self, channel: &str) -> String {
-        format!(
-            "to accept the committed definition, write these keys in the chaincode's entry:\n{}",
-            definition_yaml(&self.content, channel)
-        )
+    /// The last part of a help message, with the lines of network.yaml that give this definition
+    /// to the channel of `desired`, and to no other.
+    pub fn how_to_accept(&self, desired: &desired::DesiredChaincode) -> String {
+        let mut keys = self.differing_keys(desired);
+        let has_outdated_sequence =
+            (1..self.content.sequence).contains(&desired.definition.sequence);
+        if has_outdated_sequence {
+            keys.push("sequence");
+        }
+        let lines: Vec<_> = keys
+            .iter()
+            .map(|key| definition_yaml(&self.content, key))
+            .collect();
+        let lines = lines.join("\n");
+
+        let item = &desired.item;
+        let (place, yaml) = if keys.iter().any(|key| item.is_place_for(key)) {
+            let indented_lines = lines.replace('\n', "\n  ");
+            let yaml = format!("- name: {}\n  {indented_lines}", item.channel);
+            ("this item of the chaincode's `channels`", yaml)
+        } else {
+            ("the chaincode's entry", lines)
+        };
+        let code = if keys.contains(&"version") {
+            ", with the `image` or `path` of that version"
+        } else {
+            ""
+        };
+        format!("to accept the committed definition, write these keys in {place}{code}:\n{yaml}")
     }
 
     /// Whether this definition matches the one in the files.

@@ -162,7 +162,12 @@ impl<'a> Planner<'a> {
             let is_from_job = digests.is_some_and(|digests| {
                 digests.has_package(&rollout.chaincode.name, msp_id, package)
             });
-            package != NO_PACKAGE && !recorded_approvals.has_package(package) && !is_from_job
+            // The files may have the package for another channel.
+            let packages_in_files = self.facts.packages_to_install(first_peer);
+            package != NO_PACKAGE
+                && !recorded_approvals.has_package(package)
+                && !is_from_job
+                && !packages_in_files.iter().any(|id| id == package)
         };
 
         let is_current_unrecorded = observed_approvals

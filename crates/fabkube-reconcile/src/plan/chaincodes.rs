@@ -485,8 +485,12 @@ fn lost_approval_problem(chaincode: &DesiredChaincode, next_sequence: i64) -> Pr
         "your peers have lost their approval of `{}` with their volumes",
         chaincode.name
     );
-    let help =
-        format!("write `sequence: {next_sequence}` in network.yaml, as the other companies must");
+    let help = format!(
+        "write {}, as the other companies must",
+        chaincode
+            .item
+            .setting("sequence", &next_sequence.to_string())
+    );
     Problem::new(Code::WrongSequence, message)
         .at(&chaincode.place)
         .help(help)

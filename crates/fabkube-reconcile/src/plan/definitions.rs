@@ -162,8 +162,11 @@ fn drift_problem(
          keeps that"
     );
     let help = format!(
-        "to replace that definition, write `sequence: {next_sequence}` in network.yaml; {}",
-        committed.how_to_accept(channel)
+        "to replace that definition, write {}; {}",
+        chaincode
+            .item
+            .setting("sequence", &next_sequence.to_string()),
+        committed.how_to_accept(chaincode)
     );
     Problem::new(Code::ChannelDrift, message)
         .at(&chaincode.place)
@@ -237,8 +240,11 @@ pub(super) fn missing_upgrade_arguments_problem(
         chaincode.name,
         view.name()
     );
-    let help = "write `upgradeArguments: []` in network.yaml, or arguments with which `Init` keeps \
-                the data; if it has no data yet, copy its `initArguments` there";
+    let help = format!(
+        "write {}, or arguments with which `Init` keeps the data; if it has no data yet, copy its \
+         `initArguments` there",
+        chaincode.item.setting("upgradeArguments", "[]")
+    );
     let problem = Problem::new(Code::ChangeNotPermitted, message).at(&chaincode.place);
     Some(problem.help(help))
 }
@@ -260,7 +266,7 @@ fn sequence_or_version_problem(
         let message = format!(
             "in Fabric 1.4, `{changed_field}` of {subject} changes only with a new version"
         );
-        let help = "raise its `version` in network.yaml";
+        let help = format!("write {}", chaincode.item.setting("version", "NEW"));
         return Some(Problem::new(Code::ChangeNotPermitted, message).help(help));
     };
 
@@ -278,10 +284,15 @@ fn sequence_or_version_problem(
         "{subject} has sequence {committed_sequence}, and another `{changed_field}` than your files"
     );
     let remedy = if is_shared {
-        let how_to_accept = committed.how_to_accept(view.name());
-        format!("write `sequence: {next_sequence}`, as the other companies must; {how_to_accept}")
+        format!(
+            "write {}, as the other companies must; {}",
+            chaincode
+                .item
+                .setting("sequence", &next_sequence.to_string()),
+            committed.how_to_accept(chaincode)
+        )
     } else {
-        "remove `sequence`: fabkube counts it".to_owned()
+        chaincode.item.sequence_remedy(&next_sequence.to_string())
     };
     let help = format!("if your files are the newer ones, {remedy}");
     Some(Problem::new(Code::WrongSequence, message).help(help))

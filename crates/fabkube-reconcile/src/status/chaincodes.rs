@@ -5,9 +5,10 @@ use crate::observed::{self, ObservedDefinition, ObservedWorkload, Runnable};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{advice, command};
+use fabkube_network::names;
 use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel};
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A chaincode of network.yaml in one channel.
 #[derive(Clone, Debug, Serialize)]
@@ -33,7 +34,7 @@ fn shared_channel_definition_help() -> Advice {
     )
 }
 
-impl Diagnosis<'_> {
+impl<'a> Diagnosis<'a> {
     /// Reports the problems of a chaincode in a channel, and returns its status.
     pub(super) fn check_chaincode(
         &mut self,
@@ -82,8 +83,8 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// Names the committed chaincodes that we have approved and that the files lack, unless a
-    /// person has applied their removal.
+    /// Names the committed chaincodes that we have approved and that the files lack. The note ends
+    /// when a person has applied their removal, unless a package of the files still serves them.
     pub(super) fn check_unlisted_chaincodes(&mut self, channel: &DesiredChannel) {
         let observed = self.observed;
         let Some(observed_channel) = observed.channels.get(&channel.name) else {
@@ -91,31 +92,97 @@ impl Diagnosis<'_> {
         };
         let record = observed.inventory.records.get(&channel.name);
 
-        for (chaincode_name, approvals) in &observed_channel.unlisted_chaincodes {
+        for (name, approvals) in &observed_channel.unlisted_chaincodes {
             let has_own_approval = self
                 .desired
                 .nodes_of(channel)
                 .any(|node| approvals.get(&node.msp_id) == Some(&true));
-            let is_removed =
-                record.is_some_and(|record| record.removed_chaincodes.contains(chaincode_name));
-            if !has_own_approval || is_removed {
+            if !has_own_approval {
                 continue;
             }
 
+            let serving_packages = self.packages_that_serve(channel, name);
+            let is_removed = record.is_some_and(|record| record.removed_chaincodes.contains(name));
+            let is_switched_off = serving_packages.is_empty() && self.was_deployed(channel, name);
+            let help = if serving_packages.iter().any(|id| self.is_in_files(id)) {
+                self.still_served_help(channel)
+            } else if is_removed || is_switched_off {
+                continue;
+            } else {
+                advice!(
+                    "to run this chaincode, add it to network.yaml, and run {}; if fabkube has \
+                     deployed it and you have removed it, the same command confirms the removal",
+                    command::apply()
+                )
+            };
             let message = format!(
                 "committed in `{}` with your approval, but not in your files",
                 channel.name
             );
-            let help = advice!(
-                "to run this chaincode, add it to network.yaml, and run {}; if fabkube has \
-                 deployed it and you have removed it, the same command confirms the removal",
-                command::apply()
-            );
-            self.report(
-                chaincode_name,
-                Cause::UnlistedChaincode.finding(message, help),
+            self.report(name, Cause::UnlistedChaincode.finding(message, help));
+        }
+    }
+
+    /// The IDs of the packages with which our peers run a chaincode in a channel.
+    fn packages_that_serve(&self, channel: &DesiredChannel, chaincode: &str) -> BTreeSet<&'a str> {
+        let observed = self.observed;
+        self.desired
+            .nodes_of(channel)
+            .filter_map(|node| {
+                observed
+                    .nodes
+                    .get(&node.key)?
+                    .packages
+                    .as_ref()?
+                    .as_ref()
+                    .ok()
+            })
+            .flatten()
+            .filter(|(_, uses)| {
+                uses.iter()
+                    .any(|usage| usage.channel == channel.name && usage.chaincode == chaincode)
+            })
+            .map(|(package_id, _)| package_id.as_str())
+            .collect()
+    }
+
+    /// Whether the files have a package, for example for another channel.
+    fn is_in_files(&self, package_id: &str) -> bool {
+        let label = package_id.split(':').next().unwrap_or_default();
+        self.project.serverless_packages.contains(label)
+            || self.desired.workloads.iter().any(|workload| {
+                let server = self.observed.workloads.get(&workload.key);
+                server.is_some_and(|server| server.package_id.as_deref() == Some(package_id))
+            })
+    }
+
+    /// Whether earlier files have had a chaincode in a channel.
+    fn was_deployed(&self, channel: &DesiredChannel, chaincode: &str) -> bool {
+        let config_map = names::digests_config_map(&self.desired.name, &channel.name);
+        self.observed
+            .inventory
+            .channel_digests
+            .iter()
+            .filter(|(key, _)| key.name == config_map)
+            .flat_map(|(_, digests)| digests.deployed_chaincodes())
+            .any(|name| name == chaincode)
+    }
+
+    /// The help for a chaincode that has left the files in one channel, and still runs there.
+    fn still_served_help(&self, channel: &DesiredChannel) -> Advice {
+        let name = &channel.name;
+        if !self.desired.version.features().can_query_approved {
+            return advice!(
+                "your peers still endorse it there, and cannot stop that before Fabric 2.2: add \
+                 `{name}` to the chaincode's `channels` in network.yaml again"
             );
         }
+        advice!(
+            "your peers still endorse it there; to stop that, put the channel back into the \
+             chaincode's `channels` in network.yaml as `{{name: {name}, orgs: []}}`, with the keys \
+             that it had, and run {}; afterwards, you can remove it",
+            command::apply()
+        )
     }
 
     fn check_definition(
@@ -216,6 +283,15 @@ impl Diagnosis<'_> {
         chaincode: &DesiredChaincode,
         committed: &ObservedDefinition,
     ) {
+        let awaits_partners = !channel.external_msp_ids.is_empty()
+            && chaincode.definition.version != committed.version
+            && chaincode.definition.sequence > committed.content.sequence;
+        let earlier_files_help = advice!(
+            "the upgrade waits for other companies, and your files lack this version: run {} with \
+             the earlier files first, and then with these again",
+            command::apply()
+        );
+
         for node in self.desired.nodes_of(channel) {
             let is_in_chaincode_org = chaincode.orgs.contains(&node.msp_id);
             let has_org_approved = committed.approvals.get(&node.msp_id) == Some(&true);
@@ -238,8 +314,12 @@ impl Diagnosis<'_> {
             );
             let Some((package_id, _)) = installed_package else {
                 let message = format!("the package of {chaincode_description} is not installed");
-                let finding = Cause::NoPackage.finding(message, self.apply_help());
-                self.report(&node.key, finding);
+                let help = if awaits_partners {
+                    earlier_files_help.clone()
+                } else {
+                    self.apply_help()
+                };
+                self.report(&node.key, Cause::NoPackage.finding(message, help));
                 continue;
             };
 
@@ -258,6 +338,8 @@ impl Diagnosis<'_> {
                          then, so do not use `kubectl apply --prune`",
                         command::apply()
                     )
+                } else if awaits_partners {
+                    earlier_files_help.clone()
                 } else {
                     shared_channel_definition_help()
                 };

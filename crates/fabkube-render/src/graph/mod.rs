@@ -139,7 +139,7 @@ fn channel_caption(channel: &Channel, network: &Network) -> String {
         let runs_in_channel = chaincode
             .channels
             .iter()
-            .any(|chaincode_channel| chaincode_channel.name == channel.name);
+            .any(|entry| entry.name == channel.name && !entry.is_switched_off);
         if runs_in_channel {
             parts.push(format!("{} {}", chaincode.name, chaincode.version));
         }

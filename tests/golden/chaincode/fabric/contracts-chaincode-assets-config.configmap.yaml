@@ -16,12 +16,27 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-809c905945925d8ad6d3
+    checksum/manifest: sha256-63c44526b8f2b43177c5
 data:
   assets.yaml: |
     channels:
-      mychannel:
+      ports:
         version: "1.1"
+        sequence: counted by fabkube
+        endorsementPolicy: the default of the channel
+        runBy:
+          - Org2MSP
+          - Org3MSP
+        initRequired: false
+        initArguments:
+          - init
+        upgradeArguments:
+          - init
+        endorsementPlugin: escc
+        validationPlugin: vscc
+        collections: []
+      trade:
+        version: "1.0"
         sequence: counted by fabkube
         endorsementPolicy: AND('Org1MSP.peer', 'Org2MSP.peer')
         runBy:
@@ -45,5 +60,5 @@ data:
     packages:
       - Org1MSP installs assets_1.0 (sha256:a417a37d06fc5d4153c6ab964cb5f06845e975d7c6f5f72d60a67a40287d8432)
       - Org2MSP installs assets_1.0 (sha256:2aa0ff747a0258903e8d56d8e09568a0ef36fabaf59cd0cff69579211c47ceac)
-      - Org1MSP installs assets_1.1 (sha256:1eaf3c578cd40dbc11048b43797010d7d945513db542a5fd8c90c8b58f9c2c80)
       - Org2MSP installs assets_1.1 (sha256:ab1ee8177f7f62f0a54f5a5d7a114eb963161f587ebbd4e5f3fac2a147d8dea1)
+      - Org3MSP installs assets_1.1 (sha256:309694e0461e50f1396295cabae22651dd10febd8ba0bc8b325ca57762bbeee6)

@@ -16,11 +16,11 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2a69f8dbdb77e5e7a78b
+    checksum/manifest: sha256-fe16f2a42cbdb19d6e7f
 data:
   audit.yaml: |
     channels:
-      mychannel:
+      trade:
         version: "1.0"
         sequence: counted by fabkube
         endorsementPolicy: OR('Org2MSP.peer')

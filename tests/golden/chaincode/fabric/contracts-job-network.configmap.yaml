@@ -13,18 +13,6 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
 data:
-  assets_1.1.collections.json: |
-    [
-      {
-        "name": "prices",
-        "policy": "OR('Org1MSP.member', 'Org2MSP.member')",
-        "requiredPeerCount": 0,
-        "maxPeerCount": 2,
-        "blockToLive": 0,
-        "memberOnlyRead": true,
-        "memberOnlyWrite": false
-      }
-    ]
   orderer.fabric.pem: |
     -----BEGIN CERTIFICATE-----
     MIICQjCCAemgAwIBAgIQbQkHyXCgoR+m823ZenDJPTAKBggqhkjOPQQDAjBsMQsw
@@ -72,4 +60,20 @@ data:
     q09kcfUp05UDAkEYlN0RKSo2JLIwDwYDVR0TAQH/BAUwAwEB/zAKBggqhkjOPQQD
     AgNIADBFAiEA+W1QA/Z/sKGWAwcHKyRHdvrplzcLtcJSb+nR4jSOM1wCIDu7c28F
     4HIfbtspK3eA9bhfKty4IumxM6mi/eXMTNAv
+    -----END CERTIFICATE-----
+  org3.fabric.pem: |
+    -----BEGIN CERTIFICATE-----
+    MIICVjCCAf2gAwIBAgIQeftQ+r2symPFBsh45D1oEzAKBggqhkjOPQQDAjB2MQsw
+    CQYDVQQGEwJVUzETMBEGA1UECBMKQ2FsaWZvcm5pYTEWMBQGA1UEBxMNU2FuIEZy
+    YW5jaXNjbzEZMBcGA1UEChMQb3JnMy5leGFtcGxlLmNvbTEfMB0GA1UEAxMWdGxz
+    Y2Eub3JnMy5leGFtcGxlLmNvbTAeFw0yNjEyMjkyMzU1MDBaFw0zNjEyMjYyMzU1
+    MDBaMHYxCzAJBgNVBAYTAlVTMRMwEQYDVQQIEwpDYWxpZm9ybmlhMRYwFAYDVQQH
+    Ew1TYW4gRnJhbmNpc2NvMRkwFwYDVQQKExBvcmczLmV4YW1wbGUuY29tMR8wHQYD
+    VQQDExZ0bHNjYS5vcmczLmV4YW1wbGUuY29tMFkwEwYHKoZIzj0CAQYIKoZIzj0D
+    AQcDQgAEHmfgn/RduyKKNHHJ1YnkWi3EJqGkYc7+Fs3NCMDYrBQ9jQJTZhrVFC0B
+    DaLU4c+xMJQh4radwffCj+sQONFntqNtMGswDgYDVR0PAQH/BAQDAgGmMB0GA1Ud
+    JQQWMBQGCCsGAQUFBwMCBggrBgEFBQcDATApBgNVHQ4EIgQgorIpslm21Uo9g9+3
+    9OiQP9VUwj8o7Sd1/BlE/4uDGpUwDwYDVR0TAQH/BAUwAwEB/zAKBggqhkjOPQQD
+    AgNHADBEAiAJPGOUvEwLwBLn3BRt3nk+4njvqUBJ10HTz4jpWJI72wIge2TKN2cs
+    twFb34or3sfwFCR7CsaI1k3pL6njE17b+YA=
     -----END CERTIFICATE-----

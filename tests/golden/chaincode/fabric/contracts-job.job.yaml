@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-5ab5582a87
+  name: contracts-job-645c2f1ba2
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "0bc33c40bb402004c70cb39a1f7ebf377e81f5a6173454613ba0b5c081d4a8ca"
+              value: "5bf23ff9b45cb138cda53261bf29dc31b05d2222b4cf90a7b251bce52f18f630"
           resources:
             requests:
               cpu: 50m
@@ -107,6 +107,10 @@ spec:
               mountPath: /etc/fabkube/org2-msp/msp
             - name: tls-3
               mountPath: /etc/fabkube/org2-msp/tls
+            - name: msp-4
+              mountPath: /etc/fabkube/org3-msp/msp
+            - name: tls-4
+              mountPath: /etc/fabkube/org3-msp/tls
             - name: scripts
               mountPath: /scripts
             - name: files
@@ -173,20 +177,40 @@ spec:
           secret:
             secretName: org2-admin-tls
             defaultMode: 288
+        - name: msp-4
+          secret:
+            secretName: org3-admin-msp
+            defaultMode: 288
+            items:
+              - key: cacert.pem
+                path: cacerts/ca.org3.example.com-cert.pem
+              - key: tlscacert.pem
+                path: tlscacerts/tlsca.org3.example.com-cert.pem
+              - key: cert.pem
+                path: signcerts/Admin@org3.example.com-cert.pem
+              - key: config.yaml
+                path: config.yaml
+              - key: key.pem
+                path: keystore/key.pem
+        - name: tls-4
+          secret:
+            secretName: org3-admin-tls
+            defaultMode: 288
         - name: scripts
           configMap:
             name: contracts-job-scripts
         - name: files
           projected:
             sources:
-              - {configMap: {name: contracts-job-channel-mychannel}}
+              - {configMap: {name: contracts-job-channel-ports}}
+              - {configMap: {name: contracts-job-channel-trade}}
               - {configMap: {name: contracts-job-document}}
               - {configMap: {name: contracts-job-network}}
               - {configMap: {name: org1-cc-assets-1-0-package}}
-              - {configMap: {name: org1-cc-assets-1-1-package}}
               - {configMap: {name: org2-cc-assets-1-0-package}}
               - {configMap: {name: org2-cc-assets-1-1-package}}
               - {configMap: {name: org2-cc-audit-1-0-package}}
+              - {configMap: {name: org3-cc-assets-1-1-package}}
         - name: certificates
           projected:
             sources:
@@ -198,3 +222,5 @@ spec:
               - {secret: {name: org1-peer1-tls, items: [{key: tls.crt, path: org1-peer1-tls}]}}
               - {secret: {name: org2-peer0-msp, items: [{key: cert.pem, path: org2-peer0-msp}]}}
               - {secret: {name: org2-peer0-tls, items: [{key: tls.crt, path: org2-peer0-tls}]}}
+              - {secret: {name: org3-peer0-msp, items: [{key: cert.pem, path: org3-peer0-msp}]}}
+              - {secret: {name: org3-peer0-tls, items: [{key: tls.crt, path: org3-peer0-tls}]}}

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3fd93b241ee0ff9d45e4
+    checksum/manifest: sha256-eb904c0e6e0a4bbf50f4
 rules:
   - apiGroups:
       - ""
@@ -67,7 +67,8 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - contracts-record-6c1a493db1
+      - contracts-record-276446ba01
+      - contracts-record-87afb3f7f3
     verbs:
       - get
       - patch
@@ -76,7 +77,8 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - contracts-record-6c1a493db1-digests
+      - contracts-record-276446ba01-digests
+      - contracts-record-87afb3f7f3-digests
     verbs:
       - get
       - create
@@ -90,6 +92,7 @@ rules:
       - org1-peer0-0
       - org1-peer1-0
       - org2-peer0-0
+      - org3-peer0-0
     verbs:
       - delete
   - apiGroups:
@@ -101,6 +104,7 @@ rules:
       - data-org1-peer0-0
       - data-org1-peer1-0
       - data-org2-peer0-0
+      - data-org3-peer0-0
     verbs:
       - patch
   - apiGroups:

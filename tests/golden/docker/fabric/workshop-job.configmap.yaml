@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: workshop
     fabkube/job: workshop
 data:
-  current: workshop-job-82d8dc28c7
+  current: workshop-job-568c822e44

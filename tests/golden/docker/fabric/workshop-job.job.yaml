@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-82d8dc28c7
+  name: workshop-job-568c822e44
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7159799c417f9b89939ceb50313dd373c1a31a6bae2699b7278f0c2f2cd180ef"
+              value: "c037d3389692ae1549da008a5bb29b258f3fbcd5f7d52811958ad9daee07fa91"
           resources:
             requests:
               cpu: 50m

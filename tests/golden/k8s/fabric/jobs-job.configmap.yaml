@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: jobs
     fabkube/job: jobs
 data:
-  current: jobs-job-0006ed5ab2
+  current: jobs-job-5791af9ae3

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-0006ed5ab2
+  name: jobs-job-5791af9ae3
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9655419d65aa6361c44942f0e2d22dcfdf06aa14ca8edb5f1012ac5d7fc4e777"
+              value: "299300f85027a12c5a45269f34db97d12b0d376168e5a864d9c88a2d33cac273"
           resources:
             requests:
               cpu: 50m

@@ -112,7 +112,7 @@ data:
     # Prints the input of `Init` for an upgrade. Stops if the files have no `upgradeArguments`.
     upgrade_arguments() {
       has chaincode.upgrade || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
-    \`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
+    $(fact chaincode.setting_for_upgrade), or arguments with which \`Init\` keeps the data"
       fact chaincode.upgrade
     }
 
@@ -240,9 +240,11 @@ data:
       fi
     }
 
-    # Stops unless a package ID is empty, that of the files, or among its caller's `recorded` digests.
+    # Stops unless a package ID is empty, among its caller's `recorded` digests, or in the files, which may
+    # have it for another channel.
     check_package() {
       [[ -z $1 || $1 == "$(fact "chaincode.packages.$org")" || $recorded == *"$(digest "$1")"* ]] ||
+        holds 'any(org.packages[]; .id == $id)' --arg id "$1" ||
         refuse "$org has approved the package $1, which fabkube has no record of, and other peers may still run it"
     }
 
@@ -940,7 +942,8 @@ data:
         "your files go back from version \($committed.version) to \(.definition.version), and Fabric would call "
         + "`Init`: give the old code a new `version`, or run `fabkube apply --allow-destructive`"
       elif .sequence > 0 and .sequence <= $committed.sequence then
-        "the channel already has sequence \($committed.sequence): remove `sequence` from network.yaml"
+        "the channel already has sequence \($committed.sequence): "
+        + (.sequence_remedy | sub("NEXT"; "\($committed.sequence + 1)"))
       else empty end;
 
     # Whether committing a chaincode makes Fabric call `Init` on the data of an earlier version. Fabric 1.4

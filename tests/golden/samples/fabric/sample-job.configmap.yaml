@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  current: sample-job-e1502c4427
+  current: sample-job-c3ca5251ce

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-e1502c4427
+  name: sample-job-c3ca5251ce
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "f847e47c6d44ff64e4b9a72411d51aac936e01a108805707f4022fb749e0fbbc"
+            - "9130a7f1083459cbb81633c6276b27536285977604229d95d005ebdb34918487"
           env:
             - name: NAMESPACE
               value: fabric

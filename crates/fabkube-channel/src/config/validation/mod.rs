@@ -37,6 +37,8 @@ pub(crate) struct Objections {
     /// The first reason why transactions, or the update that undoes the change, are certain to
     /// fail. `None` if there is no such reason.
     pub fatal_reason: Option<String>,
+    /// The chaincode whose own `policy` is the `fatal_reason`, if any.
+    pub unendorsed_chaincode: Option<String>,
     /// Messages about what may be fatal, or fails without being fatal, each by a key that stays the
     /// same in every release.
     pub doubts: BTreeMap<String, String>,
@@ -101,10 +103,12 @@ pub(crate) fn find_objections(
         let failure = requirement.failure;
         let Some(assumption) = requirement.needed_assumption else {
             // The requirement fails, whatever is assumed.
-            if requirement.importance == Importance::Vital {
-                objections.fatal_reason.get_or_insert(failure);
-            } else {
+            if requirement.importance != Importance::Vital {
                 objections.doubts.insert(requirement.key, failure);
+            } else if objections.fatal_reason.is_none() {
+                objections.fatal_reason = Some(failure);
+                let chaincode = inputs.chaincode_with_own_policy(&requirement.key);
+                objections.unendorsed_chaincode = chaincode.map(str::to_owned);
             }
             continue;
         };
@@ -184,7 +188,13 @@ impl Objections {
             "this configuration would break `{channel}`: {}",
             self.fatal_reason.as_ref()?
         );
-        let help = "correct the policy or the value in configtx.yaml";
+        let help = match &self.unendorsed_chaincode {
+            Some(chaincode) => format!(
+                "give `{chaincode}` a `policy` that the remaining members satisfy: write `{{name: \
+                 {channel}, policy: RULE}}` in the chaincode's `channels` in network.yaml"
+            ),
+            None => "correct the policy or the value in configtx.yaml".to_owned(),
+        };
         Some(
             places
                 .located_problem(Code::BreaksChannel, message)

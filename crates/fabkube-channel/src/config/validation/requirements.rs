@@ -26,6 +26,9 @@ pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
 /// The prefix of the keys of doubts about the endorsement of future chaincodes.
 pub(crate) const DEFAULT_ENDORSEMENT_KEY_PREFIX: &str = "endorsers";
 
+/// The prefix, before its name, of the key of the requirement that a chaincode can be endorsed.
+const CHAINCODE_KEY_PREFIX: &str = "chaincode ";
+
 /// The key of the doubt that peers may find no orderer at the channel's endpoints.
 pub(crate) const ENDPOINTS_DOUBT_KEY: &str = "endpoints";
 /// The key of the doubt that Raft's elections take too long.
@@ -110,6 +113,16 @@ pub(super) fn evaluate(
         requirements.require(Importance::Useful, &key, &message, never_met);
     }
     requirements.list
+}
+
+impl ValidationInputs {
+    /// The chaincode that the requirement with this key is about, if it has a signature policy.
+    /// Other chaincodes endorse by a policy in configtx.yaml.
+    pub(super) fn chaincode_with_own_policy<'k>(&self, key: &'k str) -> Option<&'k str> {
+        let chaincode = key.strip_prefix(CHAINCODE_KEY_PREFIX)?;
+        let policy = ApplicationPolicy::decode(self.chaincodes.get(chaincode)?.as_slice()).ok()?;
+        policy.signature_policy.is_some().then_some(chaincode)
+    }
 }
 
 /// Collects the requirements of one configuration.
@@ -533,7 +546,7 @@ impl Requirements<'_> {
             let policy_path = policy_path.as_deref();
             unused_default_paths.retain(|&path| Some(path) != policy_path);
 
-            let requirement_key = format!("chaincode {chaincode}");
+            let requirement_key = format!("{CHAINCODE_KEY_PREFIX}{chaincode}");
             let policy_label =
                 policy_path.map_or("its policy".to_owned(), |path| format!("`{path}`"));
             let failure = format!(

@@ -5,7 +5,7 @@ use crate::controller::NetworkClient;
 use fabkube_channel::{DesiredConfig, ForeignRight, Membership, RunningConfig};
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::{Lifecycle, Role};
-use fabkube_pipeline::desired::{self, PlanFacts};
+use fabkube_pipeline::desired;
 use fabkube_reconcile::observed::{
     ComparedConfig, ObservedChaincode, ObservedChannel, ObservedDefinition, OrgApprovals,
     QueryResult,
@@ -28,8 +28,8 @@ struct QueriedPeers<'a> {
     has_partners: bool,
     /// Whether the peers can still list the chaincodes that Fabric 1.4 has instantiated.
     can_list_instantiated: bool,
-    /// The facts that name the packages. `None` unless the observation is for a plan.
-    plan_facts: Option<&'a PlanFacts>,
+    /// Whether the observation is for a plan, which also compares the approved packages.
+    is_for_plan: bool,
 }
 
 /// Observes a channel's configuration and chaincodes at the nodes with the highest ledgers.
@@ -155,7 +155,7 @@ async fn observe_chaincodes(
         channel,
         highest_peer,
         peers_by_org: BTreeMap::new(),
-        plan_facts: live.plan_input.as_ref().map(|input| &input.facts),
+        is_for_plan: live.is_for_plans(),
         has_partners: has_external_members || live.scope().has_partners(),
         can_list_instantiated: live
             .desired
@@ -300,15 +300,12 @@ async fn observe_chaincode(
     let committed = observed.committed.as_ref();
     let is_desired_committed = committed.is_some_and(|committed| committed.matches(desired));
     let has_desired_content = committed.is_some_and(|committed| committed.has_content_of(desired));
-    let plan_has_packages = queried_peers
-        .plan_facts
-        .is_some_and(|facts| !facts.package_ids_of(channel, &desired.name).is_empty());
-    if is_desired_committed && !plan_has_packages {
+    let is_for_plan = queried_peers.is_for_plan;
+    if is_desired_committed && !is_for_plan {
         return Ok(observed);
     }
 
     // A plan needs the current approvals even of an outdated definition, which it would replace.
-    let is_for_plan = queried_peers.plan_facts.is_some();
     let needs_current_approvals = has_desired_content || (is_for_plan && committed.is_some());
     observed.approvals_by_org = if needs_current_approvals {
         fetch_current_approvals(queried_peers, &desired.name, committed_sequence).await?

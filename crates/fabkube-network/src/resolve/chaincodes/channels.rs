@@ -1,43 +1,35 @@
-//! How channels define a chaincode: which orgs run it there, and who has to endorse.
+//! A chaincode's definition in one channel, and the orgs that run it there.
 
-use super::{ChaincodeReader, endorsement};
-use crate::{ChaincodeChannel, Channel, Endorsement, Lifecycle, OrgId};
+use super::versions::Item;
+use super::{ChaincodeReader, collections, endorsement};
+use crate::{
+    ChaincodeChannel, ChaincodePlugins, Channel, ChannelItem, Collection, Endorsement, Lifecycle,
+    OrgId,
+};
 use fabkube_diagnostics::Code;
 use fabkube_diagnostics::words::list_names_or_fallback;
-use fabkube_project::network_file::ChaincodeChannelEntry;
+use fabkube_project::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
 use fabkube_project::non_empty_text;
 use fabkube_yaml::Spanned;
 
+/// The default argument of `Init`: libraries that look for a function call the one with this name.
+const DEFAULT_INIT_ARGUMENT: &str = "init";
+
 impl ChaincodeReader<'_> {
     /// Reads the chaincode's definition in one channel. `explicit_installing_orgs` is the
-    /// chaincode's own `orgs`, if it lists any. Returns `None` if the channel is listed twice,
-    /// unknown or invalid, which is reported.
+    /// chaincode's own `orgs`, if it lists any. Returns `None` if the channel is unknown or
+    /// invalid, which is reported.
     pub(super) fn read_channel(
         &self,
-        channel_entry: &Spanned<ChaincodeChannelEntry>,
+        item: &Item,
         explicit_installing_orgs: Option<&[OrgId]>,
     ) -> Option<ChaincodeChannel> {
-        let ChaincodeChannelEntry {
-            name,
-            orgs: explicit_org_names,
-            policy,
-        } = &channel_entry.value;
-        if let Some(earlier_entry) = self.earlier_entry_for_same_channel(channel_entry) {
-            let message = format!(
-                "the chaincode `{}` lists the channel `{}` twice",
-                self.entry.name.value, name.value
-            );
-            let help = "remove one of them: a channel has only one definition of a chaincode";
-            let places = [&name.place, &earlier_entry.name.place];
-            self.cx
-                .report_at_both(Code::DuplicateChaincode, places, message, help);
-            return None;
-        }
-
+        let Item { written, keys } = item;
+        let name = &written.name;
         let Some(channel) = self.find_channel(name) else {
             // A declared channel is only missing here if it is invalid, which is already reported.
             if !self.is_channel_declared(name) {
-                self.report_unknown_channel(channel_entry);
+                self.report_unknown_channel(written);
             }
             return None;
         };
@@ -45,7 +37,7 @@ impl ChaincodeReader<'_> {
         let installs_chaincode = |org_id: &OrgId| {
             explicit_installing_orgs.is_none_or(|org_ids| org_ids.contains(org_id))
         };
-        let defining_orgs = match explicit_org_names {
+        let defining_orgs = match &written.orgs {
             Some(org_names) => {
                 let defining_orgs = self.resolve_peer_orgs(org_names);
                 self.check_defining_orgs(
@@ -63,10 +55,24 @@ impl ChaincodeReader<'_> {
                 .filter(installs_chaincode)
                 .collect(),
         };
+        let lists_no_org = written
+            .orgs
+            .as_ref()
+            .or(keys.orgs.as_ref())
+            .is_some_and(Vec::is_empty);
 
-        let policy = policy.as_ref().or(self.entry.policy.as_ref());
-        let endorsement = policy.and_then(|policy| {
-            let endorsement = endorsement::read_policy(self.cx, policy, channel)?;
+        let channel_item = ChannelItem {
+            channel: name.value.clone(),
+            has_siblings: self.all_items.len() > 1,
+            own_keys: written
+                .channel_keys()
+                .into_keys()
+                .chain(written.orgs.is_some().then_some("orgs"))
+                .map(str::to_owned)
+                .collect(),
+        };
+        let endorsement = keys.policy.as_ref().and_then(|policy| {
+            let endorsement = endorsement::read_policy(self.cx, policy, channel, &channel_item)?;
             self.check_lifecycle_supports(&endorsement, policy);
             Some(endorsement)
         });
@@ -74,18 +80,41 @@ impl ChaincodeReader<'_> {
         Some(ChaincodeChannel {
             name: name.value.clone(),
             orgs: defining_orgs,
+            is_switched_off: lists_no_org && self.can_switch_off(),
+            sequence: self.read_sequence(keys),
             endorsement,
+            collections: self.read_collections(item),
+            init_required: keys.init_required.as_ref().is_some_and(|flag| flag.value),
+            init_arguments: arguments_or_default(keys.init_arguments.as_deref()),
+            upgrade_arguments: upgrade_arguments(keys),
+            plugins: ChaincodePlugins {
+                endorsement: non_empty_text(&keys.endorsement_plugin)
+                    .map(|plugin| self.read_plugin_name(plugin)),
+                validation: non_empty_text(&keys.validation_plugin)
+                    .map(|plugin| self.read_plugin_name(plugin)),
+            },
+            item: channel_item,
         })
     }
 
-    fn earlier_entry_for_same_channel(
-        &self,
-        entry: &Spanned<ChaincodeChannelEntry>,
-    ) -> Option<&Spanned<ChaincodeChannelEntry>> {
-        self.channel_entries
-            .iter()
-            .take_while(|earlier| earlier.place != entry.place)
-            .find(|earlier| earlier.name.value == entry.name.value)
+    fn read_sequence(&self, keys: &ChaincodeEntry) -> Option<u64> {
+        let sequence = keys.sequence.as_ref()?;
+        if sequence.value == 0 {
+            let message = "`sequence` of a chaincode must be at least 1, but it is 0";
+            let help = "remove `sequence`: the default is the next number in each channel";
+            self.cx
+                .report_at(Code::InvalidChaincodeName, &sequence.place, message, help);
+        }
+        Some(sequence.value)
+    }
+
+    fn read_collections(&self, item: &Item) -> Vec<Collection> {
+        let Some(entries) = &item.keys.collections else {
+            return Vec::new();
+        };
+        // An MSP ID is only misspelt if no channel has it. The trial of the definition reports a
+        // channel that lacks a member of the collection.
+        collections::read_collections(self.cx, entries, &self.member_msp_ids())
     }
 
     fn check_lifecycle_supports(&self, endorsement: &Endorsement, policy: &Spanned<String>) {
@@ -99,24 +128,6 @@ impl ChaincodeReader<'_> {
             let help = "write a signature rule: `OR('Org1MSP.peer', 'Org2MSP.peer')`";
             self.cx
                 .report_at(Code::UnsupportedLegacyPolicy, &policy.place, message, help);
-        }
-    }
-
-    /// Warns if each channel overrides the chaincode's own `policy`.
-    pub(super) fn check_default_policy_is_used(&self) {
-        let is_overridden_everywhere = !self.channel_entries.is_empty()
-            && self
-                .channel_entries
-                .iter()
-                .all(|channel| non_empty_text(&channel.policy).is_some());
-        if is_overridden_everywhere && let Some(policy) = non_empty_text(&self.entry.policy) {
-            let message = format!(
-                "`policy` of the chaincode `{}` has no effect: each of its channels has its own",
-                self.entry.name.value
-            );
-            let help = "remove this `policy`, or the one in the chaincode's `channels`";
-            self.cx
-                .report_at(Code::IgnoredKey, &policy.place, message, help);
         }
     }
 
@@ -209,10 +220,11 @@ impl ChaincodeReader<'_> {
     /// The MSP IDs that can hold private data: those of all channels of the chaincode, including
     /// external organizations. Empty if one of the channels is followed, because its members are
     /// not known here.
-    pub(super) fn member_msp_ids(&self, chaincode_channels: &[ChaincodeChannel]) -> Vec<&str> {
-        let resolved_channels = chaincode_channels
+    fn member_msp_ids(&self) -> Vec<&str> {
+        let resolved_channels = self
+            .all_items
             .iter()
-            .filter_map(|chaincode_channel| self.find_channel(&chaincode_channel.name));
+            .filter_map(|item| self.find_channel(&item.written.name));
         // A followed channel's config holds only this project's orgs, so the list would be partial.
         let has_unknown_members = resolved_channels
             .clone()
@@ -230,7 +242,24 @@ impl ChaincodeReader<'_> {
         msp_ids
     }
 
-    fn find_channel(&self, name: &str) -> Option<&Channel> {
+    pub(super) fn find_channel(&self, name: &str) -> Option<&Channel> {
         self.channels.iter().find(|channel| channel.name == name)
     }
+}
+
+/// The arguments of `Init` that the user has written, or else the default.
+fn arguments_or_default(written: Option<&Vec<String>>) -> Vec<String> {
+    written
+        .cloned()
+        .unwrap_or_else(|| vec![DEFAULT_INIT_ARGUMENT.to_owned()])
+}
+
+/// The arguments of `Init` after an upgrade. `None` if the keys only have those of the first
+/// `Init`, so that no upgrade may call it.
+fn upgrade_arguments(keys: &ChaincodeEntry) -> Option<Vec<String>> {
+    let has_only_init_arguments = keys.init_arguments.is_some() && keys.upgrade_arguments.is_none();
+    if has_only_init_arguments {
+        return None;
+    }
+    Some(arguments_or_default(keys.upgrade_arguments.as_deref()))
 }

@@ -1,8 +1,8 @@
 //! Endorsement policies: a signature rule, or a policy of the channel.
 
 use crate::resolve::context::Context;
-use crate::{Channel, Endorsement, Policy};
-use fabkube_diagnostics::Code;
+use crate::{Channel, ChannelItem, Endorsement, Policy};
+use fabkube_diagnostics::{Code, Problem};
 use fabkube_yaml::Spanned;
 
 /// Reads an endorsement policy; `None` if it is invalid, which is reported.
@@ -10,6 +10,7 @@ pub(super) fn read_policy(
     cx: &Context<'_>,
     text: &Spanned<String>,
     channel: &Channel,
+    item: &ChannelItem,
 ) -> Option<Endorsement> {
     // An empty policy may come from an unset variable in CI, so reject it rather than fall back
     // to a default that may be weaker.
@@ -42,7 +43,17 @@ pub(super) fn read_policy(
             .iter()
             .map(|org| org.msp_id.as_str())
             .collect();
-        check_msp_ids_are_members(cx, text, &policy, &member_msp_ids);
+        if let Some(mut problem) = non_member_problem(text, &policy, &member_msp_ids) {
+            if item.shares("policy") {
+                problem = problem.help(format!(
+                    "the MSP IDs of `{}` are `{}`; to give it its own policy, write {}",
+                    channel.name,
+                    member_msp_ids.join("`, `"),
+                    item.setting("policy", "RULE")
+                ));
+            }
+            cx.report(problem);
+        }
     }
     Some(Endorsement::Signature(policy))
 }
@@ -85,7 +96,9 @@ pub(super) fn read_signature_policy(
     member_msp_ids: &[&str],
 ) -> Option<Policy> {
     let policy = parse_signature_policy(cx, text)?;
-    check_msp_ids_are_members(cx, text, &policy, member_msp_ids);
+    if let Some(problem) = non_member_problem(text, &policy, member_msp_ids) {
+        cx.report(problem);
+    }
     Some(policy)
 }
 
@@ -102,33 +115,32 @@ fn parse_signature_policy(cx: &Context<'_>, text: &Spanned<String>) -> Option<Po
     }
 }
 
-fn check_msp_ids_are_members(
-    cx: &Context<'_>,
+/// The warning about the MSP IDs in a policy that are not in `member_msp_ids`. `None` if there are
+/// none, or if the members are not known.
+fn non_member_problem(
     text: &Spanned<String>,
     policy: &Policy,
     member_msp_ids: &[&str],
-) {
-    let are_members_known = !member_msp_ids.is_empty();
-    if !are_members_known {
-        return;
-    }
-
+) -> Option<Problem> {
     let non_member_ids: Vec<&str> = policy
         .msp_ids()
         .into_iter()
         .filter(|id| !member_msp_ids.contains(id))
         .collect();
-    if !non_member_ids.is_empty() {
-        let message = format!(
-            "unknown MSP ID in a policy: `{}`",
-            non_member_ids.join("`, `")
-        );
-        let help = format!(
-            "the MSP IDs of the channel are `{}`",
-            member_msp_ids.join("`, `")
-        );
-        cx.report_at(Code::EndorserOutsideChannel, &text.place, message, help);
+    if member_msp_ids.is_empty() || non_member_ids.is_empty() {
+        return None;
     }
+
+    let message = format!(
+        "unknown MSP ID in a policy: `{}`",
+        non_member_ids.join("`, `")
+    );
+    let help = format!(
+        "the MSP IDs of the channel are `{}`",
+        member_msp_ids.join("`, `")
+    );
+    let problem = Problem::new(Code::EndorserOutsideChannel, message).at(&text.place);
+    Some(problem.help(help))
 }
 
 /// Reports a path to a policy that the channel does not have. Skips channels whose organizations

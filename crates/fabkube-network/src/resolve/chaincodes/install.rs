@@ -164,11 +164,11 @@ impl ChaincodeReader<'_> {
         }
 
         let folder = self.configured_folder()?;
-        // If an override has added `image`, `path` was written for the sources rather than for
-        // indexes, so a folder without indexes is not a mistake.
-        let is_image_from_override =
-            image.is_some_and(|image| image.place.source_name() != path.place.source_name());
-        if is_image_from_override && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
+        // If an override or a channel has added `image`, `path` was written for the sources rather
+        // than for indexes, so a folder without indexes is not a mistake.
+        let is_image_added = self.version.item_with_foreign_path().is_some()
+            || image.is_some_and(|image| image.place.source_name() != path.place.source_name());
+        if is_image_added && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
             return None;
         }
         Some(folder)
@@ -229,7 +229,7 @@ impl ChaincodeReader<'_> {
                 image: image_name.to_owned(),
                 digest: digest.to_owned(),
                 // The image has the code, so the folder only supplies the CouchDB indexes.
-                indexes: self.configured_folder(),
+                indexes: self.couchdb_index_folder(),
             },
         ))
     }
@@ -249,6 +249,19 @@ impl ChaincodeReader<'_> {
     }
 
     fn source_package(&self, name: &Spanned<String>) -> Option<PackageContent> {
+        if let Some(item) = self.version.item_with_foreign_path()
+            && let Some(version) = &item.written.version
+        {
+            let message = format!(
+                "peers build `{name}` from source, but `{}` has only an `image` of version {version}",
+                item.written.name
+            );
+            let help = format!("write the `path` of version {version} beside it");
+            self.cx
+                .report_at(Code::UnclearChaincodeCode, &version.place, message, help);
+            return None;
+        }
+
         let path = self
             .configured_folder()
             .or_else(|| self.default_folder(name))?;

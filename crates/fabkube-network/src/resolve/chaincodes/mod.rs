@@ -1,6 +1,7 @@
-//! The chaincodes of network.yaml, and the orgs that install them. `channels` finds out how
-//! channels define a chaincode, `install` how an org runs it, `servers` builds its servers,
-//! `collections` reads private data, and `runtime` says where peers run chaincodes.
+//! The chaincodes of network.yaml, and the orgs that install them. `versions` groups a chaincode's
+//! channels by version, `channels` reads its definition in each, `install` says how an org runs a
+//! version, `servers` builds its servers, `collections` reads private data, and `runtime` says
+//! where peers run chaincodes.
 
 mod channels;
 mod collections;
@@ -11,39 +12,27 @@ pub(super) mod k8s_builder;
 mod names;
 pub(super) mod runtime;
 mod servers;
+mod unused_keys;
+mod versions;
 
 use crate::resolve::context::Context;
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{
-    Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, CreatedBy, Install,
-    Lifecycle, OrgId, OrgKind, PackageContent,
+    Chaincode, ChaincodeChannel, ChaincodeServer, Channel, Install, Lifecycle, OrgId, OrgKind,
+    PackageContent,
 };
 use fabkube_diagnostics::Code;
 use fabkube_diagnostics::words::list_names_or_fallback;
-use fabkube_project::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
-use fabkube_project::non_empty_text;
+use fabkube_project::network_file::ChaincodeEntry;
 use fabkube_yaml::Spanned;
 use runtime::Runtimes;
 use std::collections::BTreeMap;
-
-/// The version of a chaincode that sets none, as in PIVT's charts.
-const DEFAULT_VERSION: &str = "1.0";
-
-/// The default argument of `Init`: libraries that look for a function call the one with this name.
-const DEFAULT_INIT_ARGUMENT: &str = "init";
-
-/// The arguments of `Init` that the user has written, or else the default.
-fn arguments_or_default(written: Option<&[Spanned<String>]>) -> Vec<String> {
-    match written {
-        Some(arguments) => arguments.iter().map(ToString::to_string).collect(),
-        None => vec![DEFAULT_INIT_ARGUMENT.to_owned()],
-    }
-}
+use versions::{Item, Version};
 
 /// The chaincodes of a network, and their servers.
 #[derive(Debug, Default)]
 pub(super) struct Chaincodes {
-    /// The chaincodes, in the order of network.yaml.
+    /// Each version of each chaincode, in the order of network.yaml.
     pub list: Vec<Chaincode>,
     servers: BTreeMap<OrgId, Vec<ChaincodeServer>>,
 }
@@ -69,57 +58,38 @@ pub(super) fn build(
     };
 
     for entry in &network_file.content.network.chaincodes {
-        let reader = ChaincodeReader {
-            entry,
-            channel_entries: channel_entries(entry, channels),
-            orgs,
-            runtimes,
-            channels,
-            cx,
-        };
-        let Some(chaincode) = reader.read_chaincode(&chaincodes.list) else {
+        let Some(items) = versions::read_items(cx, entry, channels) else {
             continue;
         };
-        for (org_id, server) in reader.build_servers(&chaincode) {
-            chaincodes.servers.entry(org_id).or_default().push(server);
+        let Some(versions) = versions::group(cx, entry, &items) else {
+            continue;
+        };
+        unused_keys::check(cx, entry, &items);
+
+        let first_index = chaincodes.list.len();
+        let mut valid_versions = Vec::new();
+        for version in &versions {
+            let reader = ChaincodeReader {
+                entry: &version.entry,
+                version,
+                all_items: &items,
+                orgs,
+                runtimes,
+                channels,
+                cx,
+            };
+            let Some(chaincode) = reader.read_chaincode(&chaincodes.list) else {
+                continue;
+            };
+            for (org_id, server) in reader.build_servers(&chaincode) {
+                chaincodes.servers.entry(org_id).or_default().push(server);
+            }
+            chaincodes.list.push(chaincode);
+            valid_versions.push(version);
         }
-        chaincodes.list.push(chaincode);
+        versions::check_separate_sources(cx, &valid_versions, &chaincodes.list[first_index..]);
     }
     chaincodes
-}
-
-/// The channels that a chaincode lists; without a list, the network's only application channel.
-fn channel_entries(
-    entry: &Spanned<ChaincodeEntry>,
-    channels: &[Channel],
-) -> Vec<Spanned<ChaincodeChannelEntry>> {
-    if let Some(listed_channels) = &entry.channels {
-        return listed_channels.clone();
-    }
-
-    let application_channels: Vec<_> = channels
-        .iter()
-        .filter(|channel| channel.created_by != CreatedBy::SystemBlock)
-        .collect();
-    let [only_channel] = application_channels[..] else {
-        return Vec::new();
-    };
-    let implied_entry = ChaincodeChannelEntry {
-        name: Spanned::new(only_channel.name.clone(), entry.place.clone()),
-        ..ChaincodeChannelEntry::default()
-    };
-    vec![Spanned::new(implied_entry, entry.place.clone())]
-}
-
-/// The arguments of `Init` after an upgrade. `None` if the entry only sets those of the first
-/// `Init`, so that no upgrade may call it.
-fn upgrade_arguments(entry: &ChaincodeEntry) -> Option<Vec<String>> {
-    let has_only_init_arguments =
-        entry.init_arguments.is_some() && entry.upgrade_arguments.is_none();
-    if has_only_init_arguments {
-        return None;
-    }
-    Some(arguments_or_default(entry.upgrade_arguments.as_deref()))
 }
 
 /// The revision of an org's servers for one version of a chaincode, from the lock file; empty if
@@ -130,12 +100,13 @@ fn locked_revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &s
         .map_or("", |(_, server)| &server.revision)
 }
 
-/// One chaincode of network.yaml, and the data needed to read it.
+/// One version of a chaincode of network.yaml, and the data needed to read it.
 struct ChaincodeReader<'a> {
+    /// The chaincode with the `image` and the `path` of this version.
     entry: &'a Spanned<ChaincodeEntry>,
-    /// The channels that the chaincode lists; without a list, the network's only application
-    /// channel.
-    channel_entries: Vec<Spanned<ChaincodeChannelEntry>>,
+    version: &'a Version<'a>,
+    /// The chaincode's channels, also those with other versions.
+    all_items: &'a [Item],
     orgs: &'a [OrgDraft],
     runtimes: &'a Runtimes,
     channels: &'a [Channel],
@@ -144,10 +115,8 @@ struct ChaincodeReader<'a> {
 
 impl ChaincodeReader<'_> {
     fn read_chaincode(&self, earlier_chaincodes: &[Chaincode]) -> Option<Chaincode> {
-        let entry = self.entry;
-        let name = &entry.name;
-        let default_version = Spanned::new(DEFAULT_VERSION.to_owned(), entry.place.clone());
-        let version = non_empty_text(&entry.version).unwrap_or(&default_version);
+        let name = &self.entry.name;
+        let version = &self.version.number;
         let is_valid = self.check_name_and_version(name, version);
         if !is_valid {
             return None;
@@ -156,24 +125,23 @@ impl ChaincodeReader<'_> {
         if is_duplicate {
             return None;
         }
-        let sequence = self.read_sequence();
 
-        let explicit_installing_orgs = entry
+        let listed_orgs = self
+            .entry
             .orgs
             .as_ref()
             .map(|names| self.resolve_peer_orgs(names));
         let mut channels: Vec<ChaincodeChannel> = self
-            .channel_entries
+            .version
+            .items
             .iter()
-            .filter_map(|channel| self.read_channel(channel, explicit_installing_orgs.as_deref()))
+            .filter_map(|item| self.read_channel(item, listed_orgs.as_deref()))
             .collect();
-        self.check_default_policy_is_used();
+        let installing_orgs = self.installing_orgs(listed_orgs, &channels);
+        if installing_orgs.is_empty() {
+            self.report_unless_switched_off(&channels);
+        }
 
-        let installing_orgs =
-            explicit_installing_orgs.unwrap_or_else(|| self.orgs_in_channels(&channels));
-        self.check_some_org_installs(&installing_orgs);
-
-        let member_msp_ids: Vec<&str> = self.member_msp_ids(&channels);
         let installs: Vec<Install> = installing_orgs
             .into_iter()
             .filter_map(|org| self.install_for_org(org, name, version))
@@ -186,64 +154,75 @@ impl ChaincodeReader<'_> {
         }
         self.check_image_is_used(&installs);
 
+        let collection_names = self
+            .all_items
+            .iter()
+            .map(|item| &item.keys)
+            .chain([&self.entry.value])
+            .flat_map(|keys| keys.collections.iter().flat_map(|list| &list.value))
+            .map(|collection| collection.name.value.clone())
+            .collect();
         Some(Chaincode {
             name: name.value.clone(),
             version: version.value.clone(),
-            sequence,
             lifecycle: self.lifecycle(),
-            init_required: entry.init_required.as_ref().is_some_and(|flag| flag.value),
-            init_arguments: arguments_or_default(entry.init_arguments.as_deref()),
-            upgrade_arguments: upgrade_arguments(entry),
-            collections: collections::read_collections(
-                self.cx,
-                &entry.collections,
-                &member_msp_ids,
-            ),
             channels,
-            plugins: self.read_plugins(),
+            collection_names,
             installs,
             place: name.place.clone(),
         })
     }
 
-    fn check_some_org_installs(&self, installing_orgs: &[OrgId]) {
+    fn is_only_version(&self) -> bool {
+        self.version.items.len() == self.all_items.len()
+    }
+
+    /// The orgs that install this version: those that run it in one of its `channels`. If there is
+    /// no other version, the chaincode's own `orgs` also install it ahead of their first channel.
+    fn installing_orgs(
+        &self,
+        listed_orgs: Option<Vec<OrgId>>,
+        channels: &[ChaincodeChannel],
+    ) -> Vec<OrgId> {
+        let is_left_out_by = |org: &OrgId, channel: &ChaincodeChannel| {
+            self.can_switch_off()
+                && self
+                    .find_channel(&channel.name)
+                    .is_some_and(|channel| channel.members.contains(org))
+        };
+        let installs_ahead = listed_orgs.is_some() && self.is_only_version();
+
+        let mut orgs = listed_orgs.unwrap_or_else(|| self.orgs.iter().map(|org| org.id).collect());
+        orgs.retain(|org| {
+            channels.iter().any(|channel| channel.orgs.contains(org))
+                || (installs_ahead && !channels.iter().any(|channel| is_left_out_by(org, channel)))
+        });
+        orgs
+    }
+
+    /// Whether an org can stop endorsing in one channel, by approving without a package. Before
+    /// Fabric 2.2, peers cannot say which package their org has approved.
+    fn can_switch_off(&self) -> bool {
+        self.cx.version.features().can_query_approved
+    }
+
+    /// Warns that no org installs this version, unless its `channels` all say so.
+    fn report_unless_switched_off(&self, channels: &[ChaincodeChannel]) {
+        let is_intended =
+            !channels.is_empty() && channels.iter().all(|channel| channel.is_switched_off);
         // An earlier error may have removed the chaincode's channels or their members.
-        if installing_orgs.is_empty() && !self.cx.has_errors() {
-            let message = format!("no org installs the chaincode `{}`", self.entry.name);
-            let help = "add a channel or an org with peers to the chaincode: `channels: \
-                        [mychannel]` or `orgs: [Org1]`";
-            self.cx
-                .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
+        if is_intended || self.cx.has_errors() {
+            return;
         }
-    }
 
-    fn read_plugins(&self) -> ChaincodePlugins {
-        ChaincodePlugins {
-            endorsement: non_empty_text(&self.entry.endorsement_plugin)
-                .map(|plugin| self.read_plugin_name(plugin)),
-            validation: non_empty_text(&self.entry.validation_plugin)
-                .map(|plugin| self.read_plugin_name(plugin)),
+        let mut message = format!("no org installs the chaincode `{}`", self.entry.name);
+        if !self.is_only_version() {
+            message += &format!(" in version {}", self.version.number);
         }
-    }
-
-    fn read_sequence(&self) -> Option<u64> {
-        let sequence = self.entry.sequence.as_ref()?;
-        if sequence.value == 0 {
-            let message = "`sequence` of a chaincode must be at least 1, but it is 0";
-            let help = "remove `sequence`: the default is the next number in each channel";
-            self.cx
-                .report_at(Code::InvalidChaincodeName, &sequence.place, message, help);
-        }
-        Some(sequence.value)
-    }
-
-    /// The orgs that run the chaincode in any of these channels, in the order of all orgs.
-    fn orgs_in_channels(&self, channels: &[ChaincodeChannel]) -> Vec<OrgId> {
-        self.orgs
-            .iter()
-            .map(|org| org.id)
-            .filter(|id| channels.iter().any(|channel| channel.orgs.contains(id)))
-            .collect()
+        let help = "add a channel or an org with peers to the chaincode: `channels: [mychannel]` \
+                    or `orgs: [Org1]`";
+        self.cx
+            .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
     }
 
     fn check_image_is_used(&self, installs: &[Install]) {

@@ -54,8 +54,8 @@ impl ChaincodeReader<'_> {
         name.value.clone()
     }
 
-    /// Whether an earlier chaincode has the same name and version, or servers with the same name
-    /// in Kubernetes. Reports the duplicate.
+    /// Whether the servers of an earlier chaincode or version have the same name in Kubernetes.
+    /// Reports the duplicate.
     pub(super) fn report_if_duplicate(
         &self,
         name: &str,
@@ -72,22 +72,12 @@ impl ChaincodeReader<'_> {
             return false;
         };
 
-        let (message, help) = if duplicate.name == name && duplicate.version == version {
-            (
-                format!("duplicate chaincode `{name}` in version `{version}`"),
-                "remove one of them, or change its version",
-            )
-        } else {
-            (
-                format!(
-                    "the servers of the chaincodes `{}` {} and `{name}` {version} would have the \
-                     same name",
-                    duplicate.name, duplicate.version
-                ),
-                "change one name or version: names in Kubernetes are in lower case, with `-` \
-                 instead of `.`, `_` and `+`",
-            )
-        };
+        let message = format!(
+            "the servers of the chaincodes `{}` {} and `{name}` {version} would have the same name",
+            duplicate.name, duplicate.version
+        );
+        let help = "change one name or version: names in Kubernetes are in lower case, with `-` \
+                    instead of `.`, `_` and `+`";
         let places = [&self.entry.place, &duplicate.place];
         self.cx
             .report_at_both(Code::DuplicateChaincode, places, message, help);

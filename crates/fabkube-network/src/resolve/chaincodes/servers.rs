@@ -86,11 +86,16 @@ impl ChaincodeReader<'_> {
                  server `{server_name}`",
                 chaincode.name
             );
+            let mut owner = chaincode.name.clone();
+            if let Some(item) = self.version.items.first()
+                && item.written.version.is_some()
+            {
+                owner += &format!(".channels.{}", item.written.name.replace('.', "\\\\."));
+            }
             let help = format!(
                 "write `path: FOLDER` to build it from source, or `image: \
                  registry.example.com/basic:1.0`; if CI builds it, add `--set \
-                 network.chaincodes.{}.image=IMAGE`",
-                chaincode.name
+                 network.chaincodes.{owner}.image=IMAGE`"
             );
             self.cx
                 .report_at(Code::UnusedChaincode, &self.entry.place, message, help);

@@ -6,8 +6,8 @@ use fabkube_diagnostics::Code;
 
 /// Reports collections that the clients of all orgs can read.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
-    for chaincode in &network.chaincodes {
-        for collection in &chaincode.collections {
+    for channel in network.chaincodes.iter().flat_map(|entry| &entry.channels) {
+        for collection in &channel.collections {
             if collection.member_only_read.is_none() {
                 let message = format!(
                     "the collection `{}` does not set `memberOnlyRead`, so clients of all orgs in \

@@ -8,7 +8,8 @@ use crate::resolve::workloads::counterparts::{
     STATE_TRANSFER, TIMER_PAIRS, Timer, TimerPair,
 };
 use crate::{
-    Chaincode, Network, Node, Org, OrgKind, Overrides, PackageContent, Role, StateDatabase,
+    Chaincode, ChaincodeChannel, Network, Node, Org, OrgKind, Overrides, PackageContent, Role,
+    StateDatabase,
 };
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
@@ -339,7 +340,11 @@ fn check_topic_replication(cx: &Context<'_>, network: &Network, overrides: &Over
 /// CouchDB for its indexes.
 fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageContent, peer: &Node) {
     check_builder(cx, chaincode, content, &peer.overrides);
-    check_plugins(cx, chaincode, &peer.overrides);
+    for channel in &chaincode.channels {
+        if channel.orgs.contains(&peer.id.org()) {
+            check_plugins(cx, chaincode, channel, &peer.overrides);
+        }
+    }
     check_indexes(cx, chaincode, content, peer);
 }
 
@@ -372,10 +377,15 @@ fn check_builder(
     }
 }
 
-fn check_plugins(cx: &Context<'_>, chaincode: &Chaincode, overrides: &Overrides) {
+fn check_plugins(
+    cx: &Context<'_>,
+    chaincode: &Chaincode,
+    channel: &ChaincodeChannel,
+    overrides: &Overrides,
+) {
     let plugins = [
-        (&chaincode.plugins.endorsement, "endorsers", "escc"),
-        (&chaincode.plugins.validation, "validators", "vscc"),
+        (&channel.plugins.endorsement, "endorsers", "escc"),
+        (&channel.plugins.validation, "validators", "vscc"),
     ];
     for (plugin, section, default_plugin) in plugins {
         let Some(plugin) = plugin else {

@@ -128,25 +128,4 @@ fn check_network_file(cx: &Context<'_>) {
         let help = "remove it, or name the profile of the system channel in `genesisProfile`";
         cx.report_at(Code::IgnoredKey, &channel_id.place, message, help);
     }
-
-    // Fabric 1.4 always calls `Init`, so `initArguments` and `upgradeArguments` always apply.
-    if !cx.version.features().has_v2_lifecycle {
-        return;
-    }
-    for chaincode in &section.chaincodes {
-        let is_init_explicit = chaincode.init_required.is_some();
-        if is_init_explicit {
-            continue;
-        }
-        for (key, arguments) in [
-            ("initArguments", &chaincode.init_arguments),
-            ("upgradeArguments", &chaincode.upgrade_arguments),
-        ] {
-            if let Some(first_argument) = arguments.as_ref().and_then(|list| list.first()) {
-                let message = format!("`{key}` has no effect without `initRequired`");
-                let help = format!("add `initRequired: true`, or remove `{key}`");
-                cx.report_at(Code::IgnoredKey, &first_argument.place, message, help);
-            }
-        }
-    }
 }

@@ -1,12 +1,12 @@
 //! The chaincodes of network.json: their definitions, and who approves and commits them.
 
+use super::config_maps::Files;
 use super::endorsers::{JobEndpoint, endorser_groups, orgs_with_nodes};
 use crate::assemble::bundle::OrgPackage;
 use crate::desired::{self, version_subject};
 use fabkube_channel::definition_json;
 use fabkube_network::{
     Chaincode, ChaincodeInChannel, Channel, Endorsement, Lifecycle, Network, Org, addresses,
-    chaincodes_in_channels, names,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -44,6 +44,10 @@ pub(super) struct JobChaincode<'a> {
     /// call `Init`.
     #[serde(rename = "upgrade")]
     upgrade_args: Option<String>,
+    /// What to write so that an upgrade may call `Init` in this channel.
+    setting_for_upgrade: String,
+    /// What to do about a `sequence` that is too low. `NEXT` stands for the next one.
+    sequence_remedy: String,
     /// The names of this namespace's orgs that approve the chaincode, even if they do not run it.
     orgs: Vec<&'a str>,
     /// The ID of the package of each of this namespace's orgs, by org name.
@@ -82,8 +86,8 @@ pub(super) fn entries<'a>(
     namespace: &str,
 ) -> Vec<JobChaincode<'a>> {
     let wanted = WantedChannel { desired, facts };
-    let installed: Vec<_> = network.installed_chaincodes().collect();
-    chaincodes_in_channels(&installed, Some(&channel.name))
+    network
+        .chaincodes_in(channel)
         .into_iter()
         .filter_map(|definition| job_chaincode(network, channel, wanted, definition, namespace))
         .collect()
@@ -115,13 +119,18 @@ fn job_chaincode<'a>(
             orgs_with_nodes(network, &channel.members)
                 .filter(|org| desired_channel.must_approve(&org.msp_id, desired_chaincode))
                 .collect::<Vec<_>>(),
-            chaincode.sequence.unwrap_or(0),
+            channel_settings.sequence.unwrap_or(0),
         ),
         // The legacy lifecycle has neither approvals by all members nor sequences.
         Lifecycle::Instantiation => (running_orgs.clone(), 0),
     };
     let is_in_namespace = |org: &&Org| org.namespace == namespace;
     let local_approving_orgs: Vec<_> = approving_orgs
+        .iter()
+        .copied()
+        .filter(is_in_namespace)
+        .collect();
+    let local_running_orgs: Vec<_> = running_orgs
         .iter()
         .copied()
         .filter(is_in_namespace)
@@ -137,7 +146,7 @@ fn job_chaincode<'a>(
 
     // `Init` must be called only once, so only the Job in the first org's namespace calls it.
     let calls_init_here =
-        chaincode.init_required && running_orgs.first().is_some_and(is_in_namespace);
+        channel_settings.init_required && running_orgs.first().is_some_and(is_in_namespace);
     let init_endorsers = if knows_policies
         && calls_init_here
         && let Some(policy) = application.endorsement_policy(channel_settings.endorsement.as_ref())
@@ -160,23 +169,25 @@ fn job_chaincode<'a>(
         refusal_reason: is_shared.then_some(SHARED_CHANNEL_REASON),
         needs_new_version: !network.fabric_version.features().can_query_approved,
         options: peer_cli_options(chaincode_in_channel, desired_chaincode),
-        collections_file: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),
-        init_args: args_json(&chaincode.init_arguments),
-        upgrade_args: chaincode.upgrade_arguments.as_deref().map(args_json),
+        collections_file: (!channel_settings.collections.is_empty())
+            .then(|| collections_file(chaincode_in_channel)),
+        init_args: args_json(&desired_chaincode.init_arguments),
+        upgrade_args: desired_chaincode
+            .upgrade_arguments
+            .as_deref()
+            .map(args_json),
+        setting_for_upgrade: channel_settings.item.setting("upgradeArguments", "[]"),
+        sequence_remedy: channel_settings.item.sequence_remedy("NEXT"),
         orgs: local_approving_orgs.iter().map(|org| &*org.name).collect(),
         packages: local_approving_orgs
             .iter()
             .filter_map(|org| Some((&*org.name, package_ids_by_msp.get(&org.msp_id)?)))
             .collect(),
-        servers: server_addresses(network, chaincode, &local_approving_orgs),
+        servers: server_addresses(network, chaincode, &local_running_orgs),
         approvers: approving_orgs.iter().map(|org| &*org.msp_id).collect(),
         is_committed_here: approving_orgs.first().is_some_and(is_in_namespace),
         commit_endorsers,
-        local_running_org: running_orgs
-            .iter()
-            .copied()
-            .find(is_in_namespace)
-            .map(|org| &*org.name),
+        local_running_org: local_running_orgs.first().map(|org| &*org.name),
         init_endorsers,
     })
 }
@@ -210,7 +221,7 @@ fn peer_cli_options(
             }
         }
         Lifecycle::Definition => {
-            options.push(format!("--init-required={}", chaincode.init_required));
+            options.push(format!("--init-required={}", definition.init_required));
             match endorsement {
                 Some(Endorsement::Signature(policy)) => {
                     options.push(format!("--signature-policy={policy}"));
@@ -227,11 +238,8 @@ fn peer_cli_options(
 
 fn server_addresses(network: &Network, chaincode: &Chaincode, orgs: &[&Org]) -> Vec<String> {
     let mut endpoints = Vec::new();
-    for server in orgs.iter().flat_map(|org| &org.chaincode_servers) {
-        if server.chaincode == chaincode.name
-            && server.version == chaincode.version
-            && server.replicas > 0
-        {
+    for server in orgs.iter().flat_map(|org| org.servers_of(chaincode)) {
+        if server.replicas > 0 {
             let host =
                 addresses::service_fqdn(&server.name, &server.namespace, &network.cluster_domain);
             endpoints.push(format!("{host}:{}", server.port));
@@ -240,10 +248,28 @@ fn server_addresses(network: &Network, chaincode: &Chaincode, orgs: &[&Org]) -> 
     endpoints
 }
 
-/// The name of the file with a chaincode's collections, in Fabric's format.
-pub(super) fn collections_file(chaincode: &Chaincode) -> String {
-    let label = names::package_label(&chaincode.name, &chaincode.version);
-    file_name(&format!("{label}.collections.json"))
+/// The name of the file with a chaincode's collections in one channel.
+fn collections_file(definition: ChaincodeInChannel<'_>) -> String {
+    let channel = &definition.channel_settings.name;
+    format!("{channel}.{}.collections.json", definition.chaincode.name)
+}
+
+/// The private data collections of each chaincode that has any in a channel, in Fabric's format.
+pub(super) fn collection_files(network: &Network, channel: &Channel) -> Files {
+    let mut files = Files::new();
+    for definition in network.chaincodes_in(channel) {
+        let collections: Vec<_> = definition
+            .channel_settings
+            .collections
+            .iter()
+            .map(|collection| &collection.definition)
+            .collect();
+        if !collections.is_empty() {
+            let text = format!("{:#}\n", json!(collections));
+            files.insert(collections_file(definition), text.into());
+        }
+    }
+    files
 }
 
 /// The name of the file with an org's chaincode package.

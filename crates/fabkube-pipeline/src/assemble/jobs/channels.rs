@@ -118,8 +118,8 @@ struct PartEntry<'a> {
 /// The data and files of a channel that are the same for the Jobs of all namespaces.
 pub(in crate::assemble) struct PreparedChannel<'a> {
     pub channel: &'a Channel,
-    /// The channel's genesis block or creation transaction, the transactions for anchor peers, and
-    /// the TLS roots of imported orderers, by file name.
+    /// The channel's genesis block or creation transaction, the transactions for anchor peers, the
+    /// private data collections, and the TLS roots of imported orderers, by file name.
     pub files: Files,
     network: &'a Network,
     desired: &'a desired::DesiredChannel,
@@ -178,7 +178,7 @@ impl<'a> PreparedChannel<'a> {
         let name = &channel.name;
         let desired_configs = &bundle.payload.configs;
 
-        let mut files = Files::new();
+        let mut files = chaincodes::collection_files(network, channel);
         let mut genesis_header = None;
         let initial_state = if channel.created_by == CreatedBy::Transaction {
             let creation_tx = fabkube_channel::without_timestamp(

@@ -10,7 +10,7 @@ use fabkube_crypto::{KeyKind, MspFolder};
 use fabkube_diagnostics::{Place, Problem, Problems, Stop};
 use fabkube_fs::key_detection;
 use fabkube_network::agent::Agent;
-use fabkube_network::{Network, Org, OrgKind, OrgRoot, names};
+use fabkube_network::{Org, OrgKind, OrgRoot, names};
 use fabkube_render::{Object, Scripts, Templates};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ pub(super) struct ScriptFiles<'a> {
     generated: &'a Generated,
     content: &'a BundleContent,
     scripts: Files,
-    /// The files that every Job gets: TLS root certificates and private data collections.
+    /// The files that every Job gets: the TLS root certificates.
     common_files: Files,
     channels: &'a [PreparedChannel<'a>],
 }
@@ -39,9 +39,7 @@ impl<'a> ScriptFiles<'a> {
             channels,
             ..
         } = *job_renderer;
-        let network = &generated.network;
-        let mut common_files = tls_root_files(generated)?;
-        common_files.extend(collection_files(network));
+        let common_files = tls_root_files(generated)?;
 
         let configs: Files = content
             .public_bundle
@@ -210,23 +208,6 @@ fn checksum<'f>(files: impl IntoIterator<Item = (&'f String, &'f Vec<u8>)>) -> S
         .collect();
     lines.sort();
     hex::encode(Sha256::digest(lines.concat()))
-}
-
-/// The private data collections of each chaincode that has any, in Fabric's own format.
-fn collection_files(network: &Network) -> Files {
-    let mut files = Files::new();
-    for chaincode in &network.chaincodes {
-        let definitions: Vec<_> = chaincode
-            .collections
-            .iter()
-            .map(|collection| &collection.definition)
-            .collect();
-        if !definitions.is_empty() {
-            let text = format!("{:#}\n", serde_json::json!(definitions));
-            files.insert(chaincodes::collections_file(chaincode), text.into());
-        }
-    }
-    files
 }
 
 /// The TLS root certificates of all orgs, including those of other companies.

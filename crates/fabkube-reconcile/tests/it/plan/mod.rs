@@ -2,6 +2,7 @@
 
 mod agents;
 mod approvals;
+mod chaincodes;
 mod consenters;
 mod control;
 mod deleted_claims;

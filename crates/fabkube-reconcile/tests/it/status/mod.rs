@@ -2,6 +2,7 @@
 
 mod addresses;
 mod backups;
+mod chaincodes;
 mod connections;
 mod pods;
 mod waiting;
@@ -57,6 +58,7 @@ fn desired() -> Desired {
         definition: definition(),
         lifecycle: Lifecycle::Definition,
         language: None,
+        item: fabkube_network::ChannelItem::default(),
         init_arguments: Vec::new(),
         upgrade_arguments: Some(Vec::new()),
         orgs: PEERS.map(String::from).into(),
@@ -550,26 +552,4 @@ fn a_job_that_refuses_the_genesis_block_leads_to_a_new_network() {
     let status = case.expect("Unhealthy; JobFailed job");
     let help = status.problems[0].help.text_without_options();
     assert!(help.contains("render --new-network"), "{help}");
-}
-
-#[test]
-fn an_unlisted_chaincode_with_our_approval_is_named_until_its_removal_is_confirmed() {
-    let mut case = healthy();
-    for (name, is_ours) in [("ours", true), ("theirs", false)] {
-        let approvals = [("a".into(), is_ours), ("partner".into(), true)].into();
-        case.channel()
-            .unlisted_chaincodes
-            .insert(name.into(), approvals);
-    }
-    case.expect("Healthy; UnlistedChaincode ours");
-
-    let record = case
-        .observed
-        .inventory
-        .records
-        .entry("trade".into())
-        .or_default();
-    record.ca_fingerprints.insert("ours".into());
-    record.removed_chaincodes.insert("ours".into());
-    case.expect("Healthy");
 }

@@ -72,20 +72,13 @@ impl ChaincodeValidation<'_> {
             return obstacle;
         }
 
-        let orgs = format!("orgs: [{}]", names.join(", "));
-        // The auditor may be an endorser in the chaincode's other channels.
-        let setting = if self.definition.chaincode.channels.len() > 1 {
-            format!(
-                "`{{name: {}, {orgs}}}` in the `channels` of",
-                self.channel.name
-            )
-        } else {
-            format!("`{orgs}` for")
-        };
+        let item = &self.definition.channel_settings.item;
         obstacle.help = format!(
-            "write {setting} the chaincode in network.yaml, because a member that only reads cannot \
-             run it; or, if `{}` is meant to write, {}",
-            member.msp_id, obstacle.help
+            "write {}, because a member that only reads cannot run it; or, if `{}` is meant to \
+             write, {}",
+            item.setting("orgs", &format!("[{}]", names.join(", "))),
+            member.msp_id,
+            obstacle.help
         );
         obstacle
     }

@@ -16,7 +16,7 @@ use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::{
     ChaincodeInChannel, Channel, Collection, Endorsement, Lifecycle, Network, OrgId,
-    PackageContent, Policy, ReadOnlyMembers, chaincodes_in_channels,
+    PackageContent, Policy, ReadOnlyMembers,
 };
 use fabric_proto::configtx::ConfigGroup;
 
@@ -133,15 +133,14 @@ pub(super) fn defined_chaincodes<'a>(
     {
         return Vec::new();
     }
-    let chaincodes: Vec<_> = network.chaincodes.iter().collect();
-    chaincodes_in_channels(&chaincodes, Some(&channel.name))
+    network.chaincodes_in(channel)
 }
 
 /// The paths of the channel's policies by which a chaincode and its collections endorse.
 pub(super) fn referenced_policies(definition: &ChaincodeInChannel<'_>) -> Vec<String> {
     // Unlike a collection, a chaincode without a policy refers to the channel's default one.
     definition
-        .chaincode
+        .channel_settings
         .collections
         .iter()
         .filter_map(|collection| collection.endorsement.as_ref())
@@ -200,7 +199,7 @@ impl ChaincodeValidation<'_> {
             return self.check_any_satisfies(&admins, "administrator", CHANNEL_WRITERS);
         }
 
-        for collection in &chaincode.collections {
+        for collection in &channel_settings.collections {
             self.check_collection_members(collection)?;
         }
         let approvers = self.approvers();
@@ -212,7 +211,7 @@ impl ChaincodeValidation<'_> {
             }
         }
         self.check_commit(&approvers)?;
-        if chaincode.init_required {
+        if channel_settings.init_required && !channel_settings.is_switched_off {
             // The first org that runs the chaincode makes this call.
             let caller = channel_settings
                 .orgs
@@ -230,7 +229,7 @@ impl ChaincodeValidation<'_> {
                 ),
                 ..obstacle
             })?;
-            self.check_endorsement("`Init`", channel_settings.endorsement.as_ref())?;
+            self.check_chaincode_endorsement("`Init`")?;
         }
         Ok(())
     }
@@ -241,15 +240,23 @@ impl ChaincodeValidation<'_> {
         let Some(non_member) = self.first_non_member(&collection.policy) else {
             return Ok(());
         };
+
+        let item = &self.definition.channel_settings.item;
+        let help = if item.shares("collections") {
+            format!(
+                "give this channel its own collections, without that member: write {}, with the \
+                 path of a file, a list, or `[]` for none",
+                item.setting("collections", "…")
+            )
+        } else {
+            "remove it from the collection's `policy`".to_owned()
+        };
         Err(Obstacle {
             reason: format!(
                 "the collection `{}` names `{non_member}`, which is not in this channel",
                 collection.name
             ),
-            help:
-                "remove it from the collection's `policy`, or give this channel a chaincode with \
-                   another name and its own collections"
-                    .to_owned(),
+            help,
         })
     }
 
@@ -344,6 +351,29 @@ impl ChaincodeValidation<'_> {
         })
     }
 
+    /// Checks that the peers that run the chaincode satisfy its own policy in this channel.
+    fn check_chaincode_endorsement(&self, action: &str) -> Result<(), Obstacle> {
+        let endorsement = self.definition.channel_settings.endorsement.as_ref();
+        self.check_endorsement(action, endorsement)
+            .map_err(|obstacle| Obstacle {
+                help: obstacle.help + &self.hint_for_shared_key("policy", "RULE"),
+                ..obstacle
+            })
+    }
+
+    /// The end of a help that suggests to change `key`. Empty unless that could change the
+    /// chaincode's other channels.
+    fn hint_for_shared_key(&self, key: &str, placeholder: &str) -> String {
+        let item = &self.definition.channel_settings.item;
+        if !item.shares(key) {
+            return String::new();
+        }
+        format!(
+            "; to change only this channel, write {}",
+            item.setting(key, placeholder)
+        )
+    }
+
     fn mentions_org_outside_channel(&self, endorsement: Option<&Endorsement>) -> bool {
         match endorsement {
             Some(Endorsement::Signature(policy)) => self.first_non_member(policy).is_some(),
@@ -384,10 +414,14 @@ impl ChaincodeValidation<'_> {
 
     /// The problems that appear only after the deployment: with endorsements and with private data.
     fn warnings(&self) -> Vec<Problem> {
-        let chaincode = self.definition.chaincode;
-        let endorsement = self.definition.channel_settings.endorsement.as_ref();
+        let channel_settings = self.definition.channel_settings;
+        if channel_settings.is_switched_off {
+            return Vec::new();
+        }
+
+        let endorsement = channel_settings.endorsement.as_ref();
         let mut problems = Vec::new();
-        if let Err(obstacle) = self.check_endorsement("a transaction", endorsement) {
+        if let Err(obstacle) = self.check_chaincode_endorsement("a transaction") {
             let code = if self.mentions_org_outside_channel(endorsement) {
                 Code::EndorserOutsideChannel
             } else {
@@ -396,8 +430,13 @@ impl ChaincodeValidation<'_> {
             problems.push(self.obstacle_problem(code, "be endorsed", obstacle));
         }
 
-        for collection in &chaincode.collections {
-            problems.extend(self.collection_problems(collection));
+        for collection in &channel_settings.collections {
+            for mut problem in self.collection_problems(collection) {
+                if let Some(help) = &mut problem.help {
+                    *help += self.hint_for_shared_key("collections", "…");
+                }
+                problems.push(problem);
+            }
         }
         problems
     }

@@ -258,6 +258,7 @@ fn any_chaincode_has_path(cx: &Context<'_>) -> bool {
         .network
         .iter()
         .flat_map(|file| &file.content.network.chaincodes)
+        .flat_map(|chaincode| chaincode.in_each_channel())
         .any(|chaincode| non_empty_text(&chaincode.path).is_some())
 }
 

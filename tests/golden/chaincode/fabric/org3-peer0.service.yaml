@@ -1,0 +1,42 @@
+---
+# Source: peer/service.yaml.j2
+apiVersion: v1
+kind: Service
+metadata:
+  name: org3-peer0
+  namespace: fabric
+  labels:
+    app: org3-peer0
+    app.kubernetes.io/component: peer
+    app.kubernetes.io/instance: contracts
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-peer
+    app.kubernetes.io/part-of: contracts
+    org: org3
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-ec5e01bf75f3380204f5
+spec:
+  type: ClusterIP
+  publishNotReadyAddresses: true
+  selector:
+    app: org3-peer0
+  ports:
+    - name: grpc
+      port: 7051
+      protocol: TCP
+      appProtocol: tls
+      targetPort: grpc
+    - name: chaincode
+      port: 7052
+      protocol: TCP
+      appProtocol: tls
+      targetPort: chaincode
+    - name: operations
+      port: 9443
+      protocol: TCP
+      appProtocol: http
+      targetPort: operations
