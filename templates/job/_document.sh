@@ -95,7 +95,7 @@ get() {
   local entry=${channel:+$work/$channel.entry}
   jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
     --slurpfile entry "${entry:-/dev/null}" --arg org "$org" --arg chaincode "$chaincode" '
-    include "_nodes"; include "_record"; include "_compare"; include "_volumes";
+    include "_nodes"; include "_record"; include "_compare"; include "_volumes"; include "_servers";
     . as $network
     | def org: $network.orgs[$org];
       def channel: $entry[0];

@@ -13,6 +13,7 @@ source "$scripts/_hosts.sh"
 source "$scripts/_fabric.sh"
 source "$scripts/_channels.sh"
 source "$scripts/_chaincodes.sh"
+source "$scripts/_servers.sh"
 
 main() {
   # A proxy that the platform injects cannot reach the nodes.
@@ -38,10 +39,12 @@ main() {
   say "done"
 }
 
-# Records that the files have been carried out. `record_end` stops if others have deployed theirs.
+# Records that the files have been carried out, and removes what only earlier files needed. `record_end`
+# stops if others have deployed theirs.
 record_completion() {
   for_channels_in_parallel record_end
   if has hosts; then remove_other_hosts; fi
+  for_each_org orgs remove_unused_servers
 }
 
 # Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come

@@ -41,6 +41,7 @@ mod gitops;
 mod guides;
 mod k8s_builder;
 mod leak;
+mod leftovers;
 mod mutual;
 mod obedient;
 mod operations;
@@ -88,6 +89,9 @@ fn main() -> ExitCode {
         trial(guides::readme),
         trial(k8s_builder::long_peers_start_and_upgrade_a_chaincode),
         trial(leak::long_new_cas_with_bft),
+        trial(leftovers::long_five_upgrades_and_a_rollback),
+        trial(leftovers::long_with_a_namespace_per_org),
+        trial(leftovers::long_with_the_operator),
         trial(mutual::long_companies_follow_each_other),
         trial(obedient::long_advice_loses_no_data),
         trial(operations::apply_new_keys_and_restore),

@@ -252,6 +252,7 @@ fn prepare_from_build(
             .iter()
             .map(|admin| admin.identity().mspid)
             .collect(),
+        cleans_up_as: None,
         bundle_checksum: Manifests::bundle_checksum(&rendered_manifests),
         creation_problems: channel_creation_refusals(&build, desired, &options),
         chaincodes: None,

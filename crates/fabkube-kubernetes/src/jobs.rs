@@ -117,7 +117,7 @@ impl Cluster {
 
     /// The name of the Job in the manifests that were applied last; `None` if no ConfigMap in the
     /// namespace names one.
-    pub(crate) async fn current_job_name(
+    pub async fn current_job_name(
         &self,
         network: &str,
         namespace: &str,

@@ -164,6 +164,16 @@ impl Cluster {
             .await
     }
 
+    /// Deletes the Deployment with this UID, if it exists. Fails if another one has its name.
+    pub async fn delete_deployment(&self, key: &NamespacedName, uid: &str) -> Result<(), Error> {
+        let options = DeleteParams::background().preconditions(Preconditions {
+            uid: Some(uid.to_owned()),
+            resource_version: None,
+        });
+        let api = resource_api("apps/v1", "Deployment", &key.namespace);
+        self.delete_if_exists(&api, &key.name, options).await
+    }
+
     /// Gives the claims of a StatefulSet the label [`CLAIM_OWNER_LABEL`], because they outlive it.
     async fn label_claims_with_network(&self, stateful_set: &ObjectKey) -> Result<(), Error> {
         let NamespacedName { namespace, name } = &stateful_set.key;

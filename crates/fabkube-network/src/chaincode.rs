@@ -218,6 +218,8 @@ pub struct ChaincodeServer {
     /// The suffix of its name if the package has changed within this version, otherwise empty.
     #[serde(skip)]
     pub revision: String,
+    /// The name of the ServiceAccount, which all servers of the org share.
+    pub account: String,
     pub port: u16,
     pub tls: Option<ChaincodeTls>,
     /// The server's environment variables, except those with the package ID.

@@ -81,6 +81,13 @@ pub struct Org {
 }
 
 impl Org {
+    /// Whether the org's peers call chaincode servers, or would for a chaincode that it installs.
+    pub fn may_have_servers(&self) -> bool {
+        let is_ccaas =
+            |peer: &Node| matches!(peer.chaincode_runtime, Some(ChaincodeRuntime::Ccaas));
+        !self.chaincode_servers.is_empty() || self.nodes.iter().any(is_ccaas)
+    }
+
     /// The org's servers for one version of a chaincode.
     pub fn servers_of<'a>(
         &'a self,

@@ -8,7 +8,7 @@ use serde::Serialize;
 #[derive(Clone, Debug, Serialize)]
 pub struct Workload {
     /// The name of the StatefulSet or Deployment, and of its Service, ConfigMap and
-    /// ServiceAccount.
+    /// ServiceAccount. Only chaincode servers share an account.
     pub name: String,
     pub namespace: String,
     /// The labels that select the workload's pods.

@@ -1,6 +1,6 @@
 //! Everything that a plan needs to know about the files and the run.
 
-use crate::{RunLimits, RunMode, RunScope};
+use crate::{Deployer, RunLimits, RunMode, RunScope};
 use fabkube_pipeline::desired::{
     AgentBundle, Bundle, ChannelFacts, Desired, ManifestChecksums, NamespacedName, PlanFacts,
     ProjectFacts,
@@ -53,6 +53,8 @@ pub enum AgentTask {
     Converge {
         /// The chaincodes that may change, by name; `None` for all.
         only_chaincodes: Option<BTreeSet<String>>,
+        /// `None` for a flow.
+        deployer: Option<Deployer>,
     },
     /// The pod saves a backup of the whole network.
     Backup,
@@ -89,7 +91,10 @@ impl PlanInput {
         };
         let limits = match run.task {
             AgentTask::Backup => base_limits,
-            AgentTask::Converge { only_chaincodes } => {
+            AgentTask::Converge {
+                only_chaincodes,
+                deployer,
+            } => {
                 let orgs_in_agent_namespace = desired
                     .orgs
                     .iter()
@@ -102,6 +107,7 @@ impl PlanInput {
                     },
                     orgs: Some(orgs_in_agent_namespace),
                     chaincodes: only_chaincodes.clone(),
+                    cleans_up_as: deployer.clone(),
                     ..base_limits
                 }
             }

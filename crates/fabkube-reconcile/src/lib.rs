@@ -28,5 +28,5 @@ mod unrecorded;
 
 pub use input::{AgentRun, AgentTask, CliRun, PlanInput};
 pub use observed::Observed;
-pub use plan::{Plan, other_ledgers_problem, other_network_problem, plan};
-pub use scope::{RunLimits, RunMode, RunScope};
+pub use plan::{Plan, UnusedServer, other_ledgers_problem, other_network_problem, plan};
+pub use scope::{Deployer, RunLimits, RunMode, RunScope};

@@ -24,6 +24,15 @@ pub struct RunLimits {
     /// The problem that forbids creating a channel, by channel name. A plan reports it only if the
     /// channel does not exist yet.
     pub creation_problems: BTreeMap<String, Problem>,
+    /// The agent that this run is, if it deletes the chaincode servers that nothing uses.
+    pub cleans_up_as: Option<Deployer>,
+}
+
+/// An agent that is part of the manifests. Unlike a flow, it can tell whether newer ones exist.
+#[derive(Clone, Debug)]
+pub enum Deployer {
+    Operator,
+    Job { name: String },
 }
 
 /// Who runs fabkube, and who applies the manifests.

@@ -254,8 +254,39 @@ impl World {
                 "deletes {name}, which is in use"
             );
         }
+        if name.contains('-') && self.is_called(name) {
+            consent.require(&format!("deletes {name}, which a peer would call,"));
+        }
         self.workloads.remove(name);
         self.release_claim(name);
+    }
+
+    /// Whether a peer would call a server, in any channel that it has joined: now, or after a commit
+    /// by the other company.
+    fn is_called(&self, server: &str) -> bool {
+        let owner = org(server);
+        self.channels.iter().any(|(name, channel)| {
+            let next_sequence = channel
+                .committed
+                .as_ref()
+                .map_or(0, |definition| definition.sequence)
+                + 1;
+            let next_package = channel
+                .approvals
+                .get(&(owner.into(), next_sequence))
+                .and_then(|approval| approval.source.as_ref()?.local_package.as_ref());
+            let could_be_committed = channel.config.members.contains(PARTNER)
+                && next_package.is_some_and(|package| package.package_id == server);
+            let is_used = channel
+                .package(owner)
+                .is_some_and(|package| package == server);
+
+            let has_joined =
+                |peer: &String| org(peer) == owner && self.height(peer, name).is_some();
+            (is_used || could_be_committed)
+                && channel.config.members.contains(owner)
+                && self.workloads.keys().any(has_joined)
+        })
     }
 
     fn restart(&mut self, node: &str, unjoin: &[String], consent: Consent) {

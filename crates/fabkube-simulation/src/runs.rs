@@ -2,12 +2,12 @@
 
 use crate::actions::Consent;
 use crate::block_on;
-use crate::files::key;
+use crate::files::{key, object};
 use crate::world::World;
 use fabkube_deploy::controller::{Driver, ObjectStates, Run, RunEvent, StepError};
 use fabkube_reconcile::action::{Action, ActionKind, Effect, Step};
 use fabkube_reconcile::progress::{self, Ending, RunState};
-use fabkube_reconcile::{Observed, Plan, PlanInput, RunMode, plan};
+use fabkube_reconcile::{Deployer, Observed, Plan, PlanInput, RunMode, UnusedServer, plan};
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -112,6 +112,19 @@ impl Driver for Simulation<'_> {
         Err(StepError::Outdated("no answer".to_owned()))
     }
 
+    async fn delete_server(&self, server: &UnusedServer) -> Result<(), StepError> {
+        assert!(self.has_lease.get(), "{} without the Lease", server.key);
+        if self.trouble.borrow_mut().loses_message() {
+            return Err(StepError::Outdated("no answer".to_owned()));
+        }
+        // No list of allowed hazards covers this deletion.
+        let deletion = Action::Delete(object(&server.key.name));
+        self.world
+            .borrow_mut()
+            .execute(&deletion, Consent::Withheld);
+        Ok(())
+    }
+
     async fn with_leases<T>(
         &self,
         _: Duration,
@@ -139,6 +152,7 @@ impl World {
             input.limits.mode = RunMode::Agent {
                 bundle: key("operator"),
             };
+            input.limits.cleans_up_as = Some(Deployer::Operator);
             if consent == Consent::Given {
                 let hazards = plan(&input, &self.observe(&input)).hazard_ids();
                 input.desired.allowed_hazards =
@@ -270,4 +284,25 @@ fn an_approval_is_withdrawn_although_a_later_upgrade_has_failed() {
     world.build_time = Duration::ZERO;
     world.converge();
     assert_eq!(approved(&world).version, "1");
+}
+
+#[test]
+fn the_operator_deletes_an_old_server_unless_a_partner_could_commit_it() {
+    for has_partner in [false, true] {
+        let mut world = World::default();
+        world.converge();
+        if has_partner {
+            world.files.has_partner = true;
+            let channel = world.channels.get_mut("one").unwrap();
+            channel.config.members.insert(crate::files::PARTNER.into());
+        }
+
+        for version in [2, 1] {
+            world.files.version = version;
+            world.write_sequences();
+            world.run(Runner::Operator, Consent::Withheld, &mut ());
+        }
+        assert!(world.workloads.contains_key("a-1"));
+        assert_eq!(world.workloads.contains_key("a-2"), has_partner);
+    }
 }

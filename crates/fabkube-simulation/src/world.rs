@@ -398,6 +398,9 @@ impl World {
         };
         observed::ObservedWorkload {
             package_id: (!is_node).then(|| name.into()),
+            server_annotation: (!is_node).then(|| format!("fabric/{name}")),
+            msp_id: Some(org(name).into()),
+            is_node,
             replicas: 1,
             pods: vec![pod],
             ..Default::default()

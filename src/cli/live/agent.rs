@@ -15,7 +15,7 @@ use fabkube_network::backup::BackupLocation;
 use fabkube_network::names;
 use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::progress::Ending;
-use fabkube_reconcile::{AgentTask, history, older};
+use fabkube_reconcile::{AgentTask, Deployer, history, older};
 use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -107,8 +107,13 @@ impl Args {
 
     fn agent_task(&self) -> AgentTask {
         match &self.task {
-            Task::Job | Task::Operator => AgentTask::Converge {
+            Task::Job => AgentTask::Converge {
                 only_chaincodes: None,
+                deployer: Some(Deployer::Job { name: job_name() }),
+            },
+            Task::Operator => AgentTask::Converge {
+                only_chaincodes: None,
+                deployer: Some(Deployer::Operator),
             },
             Task::Flow {
                 chaincode: chaincode_names,
@@ -121,7 +126,10 @@ impl Args {
                 } else {
                     Some(chaincode_names.iter().cloned().collect())
                 };
-                AgentTask::Converge { only_chaincodes }
+                AgentTask::Converge {
+                    only_chaincodes,
+                    deployer: None,
+                }
             }
             Task::Backup { .. } => AgentTask::Backup,
         }

@@ -220,7 +220,7 @@ fn other_edits(network: &mut Network) {
         "the orderer has not restarted"
     );
 
-    remove(network, "org1-cc-assets-1-0");
+    assert_eq!(objects(network, "org1-cc-assets-1-0"), [""; 0]);
     network.transact("upgraded");
 }
 

@@ -2,8 +2,8 @@
 
 use super::recipe;
 use crate::files::Files;
-use crate::needs;
 use crate::network::Network;
+use crate::{leftovers, needs};
 
 pub fn long_typo_and_rollback() {
     needs::program("helm");
@@ -17,6 +17,13 @@ pub fn long_typo_and_rollback() {
     // Helm's namespace lacks the label by which the tests clean up.
     let labeled = network.try_sh("kubectl label namespace $NS $OWN");
     installed.and(labeled).unwrap();
+
+    let at_first = leftovers::count_objects(&network);
+    for version in ["2", "1.0"] {
+        network.files.chaincode["version"] = version.into();
+        upgrade(&network).unwrap();
+        leftovers::has_no_leftovers(&network, &at_first);
+    }
 
     typo(&mut network);
     rollback(&mut network);

@@ -37,7 +37,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9e8638a4b313808749cd
+    checksum/manifest: sha256-fb028801cb6726d351ef
 rules:
   - apiGroups:
       - ""
@@ -176,6 +176,19 @@ rules:
       - deployments
     resourceNames:
       - contracts-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete
 ---

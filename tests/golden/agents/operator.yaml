@@ -312,7 +312,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-537bf6e847be5fc2bc7e
+    checksum/manifest: sha256-0fd54039d055eaef844c
 rules:
   - apiGroups:
       - ""
@@ -430,6 +430,19 @@ rules:
       - apart-operator
     verbs:
       - get
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
+    verbs:
+      - delete
 ---
 # Source: agent/role.yaml.j2
 apiVersion: rbac.authorization.k8s.io/v1

@@ -208,7 +208,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-13ae768c74a7564f8e90
+    checksum/manifest: sha256-69dce4e8e5e12e09db40
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

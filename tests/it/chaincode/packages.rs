@@ -43,7 +43,7 @@ fn new_chaincode_or_version_adds_objects_without_changing_pods() {
 }
 
 #[test]
-fn removed_version_is_left_to_apply() {
+fn new_version_replaces_the_servers_in_the_manifests() {
     let project = with(BASIC, "");
     let render = || {
         let ran = project.ok("render --secrets omit");
@@ -321,4 +321,23 @@ fn a_package_that_no_peer_accepts_is_reported_and_left_out() {
     let render = project.ok("render -f own.yaml");
     assert_contains!(render.stderr, "it has 101 MiB");
     assert_contains!(render.stdout, r#""lacks_package":true"#);
+}
+
+#[test]
+fn only_servers_have_the_version_in_their_names() {
+    for runtime in ["dind", "ccaas"] {
+        let project = Project::other_sample_with_stores("docker");
+        let names = |version: &str| {
+            let options = format!(
+                "-s ConfigMap/* -s ServiceAccount/* --set chaincode.runtime={runtime} \
+                 --set network.chaincodes.store.path=chaincode/store,network.chaincodes.store.version={version}"
+            );
+            let objects = parsed(&project.stdout(&format!("render {options}")));
+            objects
+                .into_iter()
+                .map(|(name, _)| name)
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(names("a"), names("b"));
+    }
 }

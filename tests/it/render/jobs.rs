@@ -115,7 +115,10 @@ fn scripts_read_no_secrets_and_change_only_named_objects() {
         Vec::from_iter(unlimited),
         [
             "create leases",
+            "delete deployments",
             "delete jobs",
+            "delete services",
+            "list deployments",
             "list jobs",
             "list persistentvolumeclaims",
             "list pods",

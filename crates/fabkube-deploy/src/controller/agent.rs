@@ -55,6 +55,7 @@ enum EventReason {
     PodFailure,
     Failed,
     InSync,
+    ServerKept,
 }
 
 impl EventReason {
@@ -63,7 +64,9 @@ impl EventReason {
             Self::Done | Self::Signed | Self::Retrying | Self::Waiting | Self::InSync => {
                 EventKind::Normal
             }
-            Self::Blocked | Self::PodFailure | Self::Failed => EventKind::Warning,
+            Self::Blocked | Self::PodFailure | Self::Failed | Self::ServerKept => {
+                EventKind::Warning
+            }
         }
     }
 }
@@ -271,10 +274,10 @@ impl AgentLoop {
     }
 
     fn report_in_sync(&self) {
-        // Forget all other lines, so that a problem that returns is logged again.
+        // Forget the problems that have ended, so that one that returns is logged again.
         self.logged_lines
             .borrow_mut()
-            .retain(|line| line.reason == EventReason::InSync);
+            .retain(|line| matches!(line.reason, EventReason::InSync | EventReason::ServerKept));
         self.last_progress.set(Instant::now());
         self.log_once(
             EventReason::InSync,
@@ -420,6 +423,14 @@ impl AgentLoop {
                 let help = finding.help.text_without_options();
                 let message = format!("{subjects}: {}; {help}", finding.message);
                 self.log_once(EventReason::PodFailure, message);
+            }
+            RunEvent::ServerDeleted(server) => {
+                let message = format!("delete Deployment: {server} (no channel uses it)");
+                self.log_once(EventReason::Done, message);
+            }
+            RunEvent::ServerKept(reason) => {
+                let message = format!("an old chaincode server stays: {reason}");
+                self.log_once(EventReason::ServerKept, message);
             }
             RunEvent::WaitingForLease(_) | RunEvent::Waiting(_) => {}
         }

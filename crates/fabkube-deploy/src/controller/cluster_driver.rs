@@ -4,8 +4,9 @@ use super::driver::{Driver, ObjectStates};
 use super::execute::{self, Executor};
 use super::journal::Journal;
 use super::{ApplyInputs, NetworkClient};
+use fabkube_pipeline::desired::ObjectKey;
 use fabkube_reconcile::action::Step;
-use fabkube_reconcile::{Observed, PlanInput};
+use fabkube_reconcile::{Deployer, Observed, PlanInput, UnusedServer};
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
@@ -19,6 +20,30 @@ pub struct ClusterDriver<'a> {
     /// Whether `clusterDomain` must still be checked against the cluster, which happens at most
     /// once. `false` for agents, which check it in their own pod.
     pub needs_domain_check: Cell<bool>,
+}
+
+impl ClusterDriver<'_> {
+    /// Fails unless the cluster still has this agent's bundle, and names it as the current Job if
+    /// it is one. Tools apply these ConfigMaps before the Services and the Deployments.
+    async fn check_manifests_are_current(&self) -> Result<(), execute::Error> {
+        let cluster = &self.live.cluster;
+        let limits = &self.input.limits;
+        let outdated = || execute::Error::Outdated("other manifests were applied".to_owned());
+        let bundle = self.input.scope().agent_bundle_key().ok_or_else(outdated)?;
+
+        let checksum = cluster.bundle_checksum(bundle).await?;
+        if checksum.as_ref() != Some(&limits.bundle_checksum) {
+            return Err(outdated());
+        }
+        if let Some(Deployer::Job { name }) = &limits.cleans_up_as {
+            let network = &self.input.desired.name;
+            let current_job = cluster.current_job_name(network, &bundle.namespace).await?;
+            if current_job.as_ref() != Some(name) {
+                return Err(outdated());
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Driver for ClusterDriver<'_> {
@@ -70,6 +95,20 @@ impl Driver for ClusterDriver<'_> {
         }
         executor.run(step).await?;
         self.journal.add_step(step);
+        Ok(())
+    }
+
+    async fn delete_server(&self, server: &UnusedServer) -> Result<(), execute::Error> {
+        let cluster = &self.live.cluster;
+        let key = &server.key;
+        // The Service goes first, because a later run would not find it on its own.
+        self.check_manifests_are_current().await?;
+        let service = ObjectKey::new("Service", &key.namespace, &key.name);
+        cluster.delete(&service).await?;
+
+        self.check_manifests_are_current().await?;
+        cluster.delete_deployment(key, &server.uid).await?;
+        self.journal.add("delete Deployment", &key.name);
         Ok(())
     }
 

@@ -6,6 +6,7 @@
 
 use super::driver::{Driver, ObjectStates};
 use super::running::{EndedStep, RunningSteps};
+use fabkube_pipeline::desired::NamespacedName;
 use fabkube_project::clock;
 use fabkube_reconcile::action::{Action, Effect, Step};
 use fabkube_reconcile::observed::ObjectState;
@@ -37,6 +38,10 @@ pub enum RunEvent<'a> {
     Waiting(Vec<&'a str>),
     /// A pod cannot run. Each such finding is reported once.
     PodFault(&'a Finding),
+    /// The unused chaincode server with this key is deleted.
+    ServerDeleted(&'a NamespacedName),
+    /// An unused chaincode server could not be deleted, for this reason. The run still succeeds.
+    ServerKept(String),
 }
 
 /// One run of the loop that observes, plans and executes. An agent continues the same run after an
@@ -90,7 +95,12 @@ impl<D: Driver> Run<'_, D> {
         };
         loop {
             transition = match transition {
-                Transition::End(ending) => return Ok(*ending),
+                Transition::End(ending) => {
+                    if matches!(*ending, Ending::Done) && !state.plan.unused_servers.is_empty() {
+                        self.delete_unused_servers().await;
+                    }
+                    return Ok(*ending);
+                }
                 Transition::TakeLease => {
                     let wait_limit = if self.is_agent() {
                         AGENT_LEASE_TIMEOUT
@@ -107,6 +117,32 @@ impl<D: Driver> Run<'_, D> {
                         .await?
                 }
             };
+        }
+    }
+
+    /// Deletes the chaincode servers that nothing uses. A failure is only reported, and leaves the
+    /// server to the next run.
+    async fn delete_unused_servers(&self) {
+        let report = |reason: String| (self.on_event)(RunEvent::ServerKept(reason));
+        let work = Box::pin(async {
+            // Another run may have changed the network before this one got the Lease.
+            let observed = self.driver.observe(None).await?;
+            for server in plan(self.driver.input(), &observed).unused_servers {
+                match self.driver.delete_server(&server).await {
+                    Ok(()) => (self.on_event)(RunEvent::ServerDeleted(&server.key)),
+                    Err(error) => report(format!("{}: {error}", server.key)),
+                }
+            }
+            Ok(())
+        });
+
+        let on_wait = |holder: &str| (self.on_event)(RunEvent::WaitingForLease(holder));
+        if let Err(error) = self
+            .driver
+            .with_leases(AGENT_LEASE_TIMEOUT, on_wait, work)
+            .await
+        {
+            report(error.to_string());
         }
     }
 

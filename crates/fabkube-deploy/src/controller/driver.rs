@@ -4,7 +4,7 @@ use super::execute;
 use fabkube_pipeline::desired::ObjectKey;
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::observed::ObjectState;
-use fabkube_reconcile::{Observed, PlanInput};
+use fabkube_reconcile::{Observed, PlanInput, UnusedServer};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -26,6 +26,10 @@ pub trait Driver {
 
     /// Carries out a step that was planned from `observed`.
     async fn execute(&self, step: &Step, observed: &Observed) -> Result<(), execute::Error>;
+
+    /// Deletes the Deployment and the Service of a server. Fails with [`execute::Error::Outdated`]
+    /// if other manifests were applied than those of this run, because they may need the server.
+    async fn delete_server(&self, server: &UnusedServer) -> Result<(), execute::Error>;
 
     /// Runs `work` while this run holds the Leases. It waits for them for at most `limit`, and
     /// meanwhile passes the name of their holder to `on_wait`.

@@ -125,6 +125,14 @@ pub(super) fn agent_grants(network: &Network, agent: &Agent) -> Vec<Grant> {
     };
     rules.extend(common_agent_rules(network, namespace));
     rules.extend(kind_specific_rules(network, &agent.kind));
+    let is_flow = matches!(agent.kind, AgentKind::Workflow);
+    if !is_flow && network.orgs_in(namespace).any(Org::may_have_servers) {
+        // The names of earlier versions are unknown, and a Role cannot select by annotation.
+        rules.extend([
+            RoleRule::new("apps", "deployments", "list delete"),
+            RoleRule::core("services", "delete"),
+        ]);
+    }
 
     let subject_namespaces = [namespace];
     let mut grants = vec![Grant::new(account, namespace, rules, &subject_namespaces)];

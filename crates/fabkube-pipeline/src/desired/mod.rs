@@ -338,6 +338,15 @@ impl Desired {
         self.channels.iter().find(|channel| channel.name == name)
     }
 
+    /// Whether peers with this MSP ID are in a channel with another company.
+    pub fn shares_channel(&self, msp_id: &str) -> bool {
+        self.channels
+            .iter()
+            .filter(|channel| !channel.external_msp_ids.is_empty())
+            .flat_map(|channel| self.nodes_of(channel))
+            .any(|node| node.role == Role::Peer && node.msp_id == msp_id)
+    }
+
     /// The namespaces that have an operator.
     pub fn operator_namespaces(&self) -> BTreeSet<&str> {
         self.workloads

@@ -30,6 +30,8 @@ pub struct ObservedWorkload {
     /// The ID of the chaincode package that the workload serves. `None` if it is not a chaincode
     /// server.
     pub package_id: Option<String>,
+    /// The value of [`fabkube_network::names::SERVER_ANNOTATION`], if the workload has it.
+    pub server_annotation: Option<String>,
     pub replicas: u32,
     /// The workload's UID and generation, which identify the current version of its spec.
     pub revision: Revision,

@@ -1,5 +1,6 @@
 //! A plan, and its part for one channel while that is being planned.
 
+use super::UnusedServer;
 use crate::action::{Step, Wait};
 use crate::damage::Damage;
 use crate::hazard::HazardId;
@@ -30,6 +31,9 @@ pub struct Plan {
     pub has_silent_nodes: bool,
     /// The channels that seem to exist nowhere yet, and that this plan creates.
     pub new_channels: BTreeSet<String>,
+    /// The servers to delete after an empty plan. They are not steps, because a run does not wait
+    /// for their deletion, and does not fail with it.
+    pub unused_servers: Vec<UnusedServer>,
 }
 
 impl Plan {

@@ -38,9 +38,11 @@ mod secrets;
 mod signatures;
 mod unread;
 mod unrecorded;
+mod unused_servers;
 
 pub use draft::Plan;
 pub use guards::{other_ledgers_problem, other_network_problem};
+pub use unused_servers::UnusedServer;
 
 use crate::damage::Damage;
 use crate::{Observed, PlanInput, control, older};
@@ -130,6 +132,9 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     plan.has_silent_nodes = planner
         .managed_nodes()
         .any(|node| observed.ledgers(node).is_none());
+    if plan.is_empty() {
+        plan.unused_servers = planner.unused_servers();
+    }
     plan.steps.sort_by_key(|step| step.action.kind().rank());
     plan
 }

@@ -64,7 +64,8 @@ impl Printer {
     pub(crate) fn show(&self, event: RunEvent<'_>) {
         match event {
             RunEvent::WaitingForLease(holder) => self.print_line(&lease_wait_message(holder)),
-            RunEvent::Planned(..) => {}
+            // Only agents delete servers outside of a plan's steps.
+            RunEvent::Planned(..) | RunEvent::ServerDeleted(_) | RunEvent::ServerKept(_) => {}
             RunEvent::Done(steps) => self.show_done(steps),
             RunEvent::Failed(step, reason) => {
                 let dedup_key = step.label();

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-5cee132d24
+  name: compass-job-78ab5c595b
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f9ac3c214d6d9d2c55c1e353a752c60f7a61903c4448abea402396a6f77d58c8"
+              value: "42abcc85ef245db1b40d91a67a09a09001c1a09352eaf72de096f627e4040de4"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-48dab0ab2af0390c6b62
+    checksum/manifest: sha256-b85296ec2afe60143030
 rules:
   - apiGroups:
       - ""
@@ -130,5 +130,18 @@ rules:
       - deployments
     resourceNames:
       - compass-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
 data:
-  current: contracts-job-645c2f1ba2
+  current: contracts-job-b0ec0d575f

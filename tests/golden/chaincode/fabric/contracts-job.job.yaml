@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-645c2f1ba2
+  name: contracts-job-b0ec0d575f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5bf23ff9b45cb138cda53261bf29dc31b05d2222b4cf90a7b251bce52f18f630"
+              value: "0161d677eeaa8ef75fb5067f9e95366b30ce43042493c7a1b93adb54d691fad7"
           resources:
             requests:
               cpu: 50m
@@ -206,11 +206,10 @@ spec:
               - {configMap: {name: contracts-job-channel-trade}}
               - {configMap: {name: contracts-job-document}}
               - {configMap: {name: contracts-job-network}}
-              - {configMap: {name: org1-cc-assets-1-0-package}}
-              - {configMap: {name: org2-cc-assets-1-0-package}}
-              - {configMap: {name: org2-cc-assets-1-1-package}}
-              - {configMap: {name: org2-cc-audit-1-0-package}}
-              - {configMap: {name: org3-cc-assets-1-1-package}}
+              - {configMap: {name: org1-cc-assets-package}}
+              - {configMap: {name: org2-cc-assets-package}}
+              - {configMap: {name: org2-cc-audit-package}}
+              - {configMap: {name: org3-cc-assets-package}}
         - name: certificates
           projected:
             sources:

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-eb904c0e6e0a4bbf50f4
+    checksum/manifest: sha256-c5ca595b5887370c029b
 rules:
   - apiGroups:
       - ""
@@ -128,5 +128,18 @@ rules:
       - deployments
     resourceNames:
       - contracts-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

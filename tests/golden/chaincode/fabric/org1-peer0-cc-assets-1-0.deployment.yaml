@@ -14,11 +14,12 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
+    fabkube/server: contracts/org1-peer0-cc-assets-1-0
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-088713ad41d598677f24
+    checksum/manifest: sha256-622f10832f6668b36d54
 spec:
   replicas: 1
   strategy:
@@ -42,7 +43,7 @@ spec:
       annotations:
         checksum/material: "63ac85b454268075f6be4d4371af11198ed438eb559ee12f40ae4d8ac9e42996"
     spec:
-      serviceAccountName: org1-peer0-cc-assets-1-0
+      serviceAccountName: org1-chaincodes
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 4

@@ -14,11 +14,12 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org1
   annotations:
+    fabkube/server: contracts/org1-peer1-cc-assets-1-0
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d0af5cf291a9972ff77d
+    checksum/manifest: sha256-b437f75cc10a768d742c
 spec:
   replicas: 1
   strategy:
@@ -42,7 +43,7 @@ spec:
       annotations:
         checksum/material: "9f6755a44b4e80cb5ac388efa345f24c83421ac87591e941d51d98d1e638f60c"
     spec:
-      serviceAccountName: org1-peer1-cc-assets-1-0
+      serviceAccountName: org1-chaincodes
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 4

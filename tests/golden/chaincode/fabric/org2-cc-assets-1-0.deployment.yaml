@@ -14,11 +14,12 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
+    fabkube/server: contracts/org2-cc-assets-1-0
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7f8f08897379fdedae2b
+    checksum/manifest: sha256-40574ede2516d323da07
 spec:
   replicas: 1
   strategy:
@@ -42,7 +43,7 @@ spec:
       annotations:
         checksum/material: "aeaa5af7866e42b2290ed1fc2e68e30a75b0dbffb0472df32711feb26ac26b05"
     spec:
-      serviceAccountName: org2-cc-assets-1-0
+      serviceAccountName: org2-chaincodes
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 4

@@ -14,11 +14,12 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
+    fabkube/server: contracts/org2-cc-assets-1-1
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a92af0673a4eb07c3238
+    checksum/manifest: sha256-da080ebda702006afbb5
 spec:
   replicas: 1
   strategy:
@@ -42,7 +43,7 @@ spec:
       annotations:
         checksum/material: "477f0a5a37c851c8277b423f876a17456c24c86e957072453d6a1f95c4816033"
     spec:
-      serviceAccountName: org2-cc-assets-1-1
+      serviceAccountName: org2-chaincodes
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 4

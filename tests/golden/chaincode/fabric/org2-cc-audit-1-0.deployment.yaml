@@ -14,11 +14,12 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org2
   annotations:
+    fabkube/server: contracts/org2-cc-audit-1-0
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d0d9fc40f70cb4774faa
+    checksum/manifest: sha256-9b1f90668d9bdcc85ec0
 spec:
   replicas: 1
   strategy:
@@ -42,7 +43,7 @@ spec:
       annotations:
         checksum/material: "bef646e538dfaf79dbfcaef3006ed38f8ea00cc2c8813de434222e14b94bb9cb"
     spec:
-      serviceAccountName: org2-cc-audit-1-0
+      serviceAccountName: org2-chaincodes
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 4

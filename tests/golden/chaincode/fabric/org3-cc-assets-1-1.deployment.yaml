@@ -14,11 +14,12 @@ metadata:
     app.kubernetes.io/part-of: contracts
     org: org3
   annotations:
+    fabkube/server: contracts/org3-cc-assets-1-1
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6b7eff2963af7aa91f37
+    checksum/manifest: sha256-ad6414153c76e87d00d1
 spec:
   replicas: 1
   strategy:
@@ -42,7 +43,7 @@ spec:
       annotations:
         checksum/material: "0f4ac7714641e11edea2a6a6472ec2dacc1572138f750ab47bf329249710999b"
     spec:
-      serviceAccountName: org3-cc-assets-1-1
+      serviceAccountName: org3-chaincodes
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 4

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-568c822e44
+  name: workshop-job-91a029c79e
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c037d3389692ae1549da008a5bb29b258f3fbcd5f7d52811958ad9daee07fa91"
+              value: "5c0a5b68bcfbbf3118246ca9f9f3cd5766975c030921d51ed10c5cc8c5164664"
           resources:
             requests:
               cpu: 50m
@@ -202,9 +202,9 @@ spec:
         - name: files
           projected:
             sources:
-              - {configMap: {name: org1-cc-store-1-0-package}}
-              - {configMap: {name: org2-cc-store-1-0-package}}
-              - {configMap: {name: org3-cc-store-1-0-package}}
+              - {configMap: {name: org1-cc-store-package}}
+              - {configMap: {name: org2-cc-store-package}}
+              - {configMap: {name: org3-cc-store-package}}
               - {configMap: {name: workshop-job-channel-mychannel}}
               - {configMap: {name: workshop-job-document}}
               - {configMap: {name: workshop-job-network}}

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: jobs
     fabkube/job: jobs
 data:
-  current: jobs-job-5791af9ae3
+  current: jobs-job-096eaf8761

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-5791af9ae3
+  name: jobs-job-096eaf8761
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "299300f85027a12c5a45269f34db97d12b0d376168e5a864d9c88a2d33cac273"
+              value: "726468bd271964028173b4b246ef1276d9244e3f586eb184d0427dd863f08c06"
           resources:
             requests:
               cpu: 50m
@@ -159,7 +159,7 @@ spec:
               - {configMap: {name: jobs-job-channel-mychannel}}
               - {configMap: {name: jobs-job-document}}
               - {configMap: {name: jobs-job-network}}
-              - {configMap: {name: org1-cc-assets-1-0-package}}
+              - {configMap: {name: org1-cc-assets-package}}
         - name: certificates
           projected:
             sources:

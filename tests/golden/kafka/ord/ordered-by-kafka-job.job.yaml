@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-61e72b3c41
+  name: ordered-by-kafka-job-99e4f8f2c5
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: ord
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "34d7a19cdc5a7ba47624fe8651d8c18d43f2a6f19d492c621dda7c788ae01e85"
+              value: "d433398fe97e1929f28788b301f0096ca85c6c8c39731e399e9574fd6ad418c9"
           resources:
             requests:
               cpu: 50m

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: ordered-by-kafka
     fabkube/job: ordered-by-kafka
 data:
-  current: ordered-by-kafka-job-ee9163f38a
+  current: ordered-by-kafka-job-4543bee99f

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-ee9163f38a
+  name: ordered-by-kafka-job-4543bee99f
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: org1
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f18bdfb1e202cedfedbe2a8e2faa1d188ea79e9468e588cdf63e5daa8c954b58"
+              value: "4dd1ad4ebc1bf3e197757473df1efa4b51efe2ffa6f90bb1ae5f15bddaa5d9a6"
           resources:
             requests:
               cpu: 50m

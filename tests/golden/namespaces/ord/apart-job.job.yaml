@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-674331a9a0
+  name: apart-job-680dec3f98
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: ord
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "cb336c92f694f1cc85819ba4b910d372989962b01514c9ecb8329e632e287ce7"
+              value: "4c4f648bbdf749d198c86e81ba30287e4a169485023844a8688c44f1ac961de5"
           resources:
             requests:
               cpu: 50m

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: apart
     fabkube/job: apart
 data:
-  current: apart-job-c739f80dcc
+  current: apart-job-484d679f57

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-c739f80dcc
+  name: apart-job-484d679f57
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: org1
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "deb184e56b938cd5ea338ff51f808684a6da5feacc0d4a96a0af0a97108d1fe0"
+              value: "451349e527fa17d3165cc78d094787dbc260c85e49185c1a53deed7b0c259c7d"
           resources:
             requests:
               cpu: 50m

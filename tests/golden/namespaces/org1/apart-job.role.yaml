@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f1d8e538fd571f216d72
+    checksum/manifest: sha256-9bbeccc4841d903db842
 rules:
   - apiGroups:
       - ""
@@ -120,5 +120,18 @@ rules:
       - deployments
     resourceNames:
       - apart-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

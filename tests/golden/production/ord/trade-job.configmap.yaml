@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: trade
     fabkube/job: trade
 data:
-  current: trade-job-7b20977c80
+  current: trade-job-b6ab3eef16

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-7b20977c80
+  name: trade-job-b6ab3eef16
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -84,7 +84,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: ord
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f1316e4a8d8d61e7bc8a2b1aea9a9d212ca321fda0dea460baefea5937067979"
+              value: "c03ca6d8262ca1d267f82ed8d9e62b4598d9b3fd53393e274b7277a4d25013d1"
           resources:
             requests:
               cpu: 50m

@@ -39,6 +39,10 @@ data:
     masked job/_record.jq
   _record.sh: |
     masked job/_record.sh
+  _servers.jq: |
+    masked job/_servers.jq
+  _servers.sh: |
+    masked job/_servers.sh
   _volumes.jq: |
     masked job/_volumes.jq
   _volumes.sh: |

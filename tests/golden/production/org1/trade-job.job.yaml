@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-bfce967f97
+  name: trade-job-9e80ea0b50
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -84,7 +84,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: org1
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c393bad9ef3ea70322b88c3f0099c481805a67261193c10e0b7311925cbab48c"
+              value: "a66d423717d8ddf7959fefa19d027d82f52ae50b0dc27d76b63e1cb92c52e1e9"
           resources:
             requests:
               cpu: 50m

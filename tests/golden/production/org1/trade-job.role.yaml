@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9af48a40e1ecbdca49b0
+    checksum/manifest: sha256-88f38178f5ec9cd05b03
 rules:
   - apiGroups:
       - ""
@@ -120,5 +120,18 @@ rules:
       - deployments
     resourceNames:
       - trade-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

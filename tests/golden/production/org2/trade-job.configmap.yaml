@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: trade
     fabkube/job: trade
 data:
-  current: trade-job-f42797ff4a
+  current: trade-job-28ff878318

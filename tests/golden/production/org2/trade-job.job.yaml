@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-f42797ff4a
+  name: trade-job-28ff878318
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -84,7 +84,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: org2
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d754aa840fc01864be3c879bfc558c045d6e59d1050edcb7a4f93f00603688a1"
+              value: "aa861f969514bfb1b0427c944af839fe2483fe4e829149337890714f37f01521"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-aefbac212eff767e1454
+    checksum/manifest: sha256-31c4f71136a85e7df366
 rules:
   - apiGroups:
       - ""
@@ -120,5 +120,18 @@ rules:
       - deployments
     resourceNames:
       - trade-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

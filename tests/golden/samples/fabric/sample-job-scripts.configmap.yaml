@@ -1050,7 +1050,7 @@ data:
       local entry=${channel:+$work/$channel.entry}
       jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
         --slurpfile entry "${entry:-/dev/null}" --arg org "$org" --arg chaincode "$chaincode" '
-        include "_nodes"; include "_record"; include "_compare"; include "_volumes";
+        include "_nodes"; include "_record"; include "_compare"; include "_volumes"; include "_servers";
         . as $network
         | def org: $network.orgs[$org];
           def channel: $entry[0];
@@ -1406,6 +1406,7 @@ data:
     source "$scripts/_fabric.sh"
     source "$scripts/_channels.sh"
     source "$scripts/_chaincodes.sh"
+    source "$scripts/_servers.sh"
 
     main() {
       # A proxy that the platform injects cannot reach the nodes.
@@ -1431,10 +1432,12 @@ data:
       say "done"
     }
 
-    # Records that the files have been carried out. `record_end` stops if others have deployed theirs.
+    # Records that the files have been carried out, and removes what only earlier files needed. `record_end`
+    # stops if others have deployed theirs.
     record_completion() {
       for_channels_in_parallel record_end
       if has hosts; then remove_other_hosts; fi
+      for_each_org orgs remove_unused_servers
     }
 
     # Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come
@@ -2038,6 +2041,83 @@ data:
     # Records that the files have been carried out completely in `channel`.
     record_end() {
       write_unless_finished 'finished($record)'
+    }
+  _servers.jq: |
+    # Reads lists of Deployments and StatefulSets, to find the chaincode servers that the files lack.
+
+    # The values of a variable in the containers of a workload.
+    def variable($name): .spec.template.spec.containers[].env[]? | select(.name == $name).value;
+
+    # Prints `NAME UID PACKAGE` for each server of an org whose name and package are not in the files. Only
+    # the annotation shows that fabkube has rendered it for this network, because people copy labels.
+    def old_servers($org; $network):
+      .items[] | .metadata.name as $name
+      | select(.metadata.annotations["fabkube/server"] == "\($network)/\($name)")
+      | select([variable("CORE_PEER_LOCALMSPID")][0] == $org.msp_id and ($name | IN($org.servers[]) | not))
+      | ([variable("CHAINCODE_ID")][0] | strings) as $package
+      | select($package | test("^[!-~]+$") and (IN($org.packages[].id) | not))
+      | "\($name) \(.metadata.uid) \($package)";
+
+    # Whether a list of StatefulSets has a peer with this MSP ID that is not among $names.
+    def has_other_peer($msp_id; $names):
+      [.items[] | select(variable("CORE_PEER_LOCALMSPID") == $msp_id).metadata.name] - $names != [];
+  _servers.sh: |
+    # Deletes the servers of chaincode versions that nothing uses any more, which kubectl leaves behind.
+    deployments=/apis/apps/v1/namespaces/$NAMESPACE/deployments
+
+    # Deletes the unused servers of `org`. A failure leaves them to the next Job, or to `fabkube apply`.
+    remove_unused_servers() {
+      local errors=$work/errors.$BASHPID
+      has org.deletes_servers || return 0
+      # In a condition, bash would ignore `set -e` for the whole command.
+      delete_unused_servers 2>"$errors" &
+      wait $! || say "the old chaincode servers of $org stay: $(tail -n 1 "$errors")"
+    }
+
+    # The servers are listed first, because kubectl creates newer ones only after the ConfigMap has the
+    # name of a newer Job. The Service goes first, because the next Job would not find it on its own.
+    delete_unused_servers() {
+      local servers stateful_sets uses name uid package
+      servers=$(api GET "$deployments" | get '$list[0] | old_servers(org; env.NETWORK)' --slurpfile list /dev/stdin)
+      [[ -n $servers ]] || return 0
+
+      stateful_sets=$(api GET "/apis/apps/v1/namespaces/$NAMESPACE/statefulsets")
+      if holds '$list[0] | has_other_peer(org.msp_id; [own_nodes.name])' --slurpfile list <(echo "$stateful_sets"); then
+        fail "it runs a peer that your files lack"
+      fi
+
+      uses=$(used_packages)
+      while read -r name uid package; do
+        if has_line "$uses" "$package"; then continue; fi
+        check_current_job
+        delete "/api/v1/namespaces/$NAMESPACE/services/$name"
+        check_current_job
+        delete "$deployments/$name" "\"uid\": \"$uid\""
+        say "deleted $name, which no channel uses"
+      done <<<"$servers"
+    }
+
+    # Prints the IDs of the packages that any peer of `org` uses. Fails unless each peer answers. Peers get
+    # the block of a commit at different times, so this waits a little while they disagree.
+    used_packages() {
+      local address answers attempts=0
+      while true; do
+        answers=$(for address in $(fact org.peers); do
+          peer_at "$address" lifecycle chaincode queryinstalled --output json |
+            jq --compact-output --null-input 'input
+              | [.installed_chaincodes[]? | select(.references | length > 0).package_id] | sort'
+        done)
+        if [[ $(sort --unique <<<"$answers") != *$'\n'* ]] || ((++attempts >= 10)); then break; fi
+        sleep "$PAUSE"
+      done
+      jq --raw-output '.[]' <<<"$answers"
+    }
+
+    # Fails if other manifests were applied, which may need an old server again.
+    check_current_job() {
+      local current
+      current=$(current_job)
+      [[ $current == "$JOB" ]] || fail "other manifests were applied"
     }
   _volumes.jq: |
     # A node's volume claim has a mark that says whose ledgers it has: the genesis blocks of the network,

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: sample
     fabkube/job: sample
 data:
-  current: sample-job-c3ca5251ce
+  current: sample-job-24114e93df

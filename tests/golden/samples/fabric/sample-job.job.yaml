@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-c3ca5251ce
+  name: sample-job-24114e93df
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "9130a7f1083459cbb81633c6276b27536285977604229d95d005ebdb34918487"
+            - "c509c93d9e25a750004fae8e112c79263f3cdb9192351d458cd002ed084a81d8"
           env:
             - name: NAMESPACE
               value: fabric
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d7b63c9233162c361ab59f0df5ca7931f0bb292372992294beff5181200c648d"
+              value: "4f3ffe276e8b08ef5cb42d33f18a0797540a15729bf899a24641cdaef7068294"
           resources:
             requests:
               cpu: 50m

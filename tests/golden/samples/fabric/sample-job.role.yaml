@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5908a8659cd490e04099
+    checksum/manifest: sha256-01f26dc2610d78b6d7e7
 rules:
   - apiGroups:
       - ""
@@ -130,5 +130,18 @@ rules:
       - deployments
     resourceNames:
       - sample-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

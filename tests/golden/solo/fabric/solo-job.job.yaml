@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-9aa7172166
+  name: solo-job-66962d7caf
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e686ee81b0a600e393158e85d777f7a830a6b09d89ecfaffdb85b71c7b11cebc"
+              value: "e8f5ae11c20ecaaecff7a610b7567fc0a69046ab19d4192997b369d355b9f79c"
           resources:
             requests:
               cpu: 50m

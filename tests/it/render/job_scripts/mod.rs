@@ -7,6 +7,7 @@ mod hostile;
 mod hosts;
 mod moved;
 mod nodes;
+mod servers;
 mod untouched;
 
 use crate::support::cluster::{Cluster, entries, environment};

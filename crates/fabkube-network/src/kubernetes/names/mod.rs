@@ -152,6 +152,15 @@ pub fn chaincode_server(owner: &str, name: &str, version: &str) -> String {
     format!("{owner}{}", unhashed_server_suffix(name, version))
 }
 
+/// The annotation of a server's Deployment that has `NETWORK/NAME`. Unlike labels, a copy of it
+/// fits no other Deployment, and Helm and Argo CD leave it as it is.
+pub const SERVER_ANNOTATION: &str = "fabkube/server";
+
+/// The ConfigMap with an org's packages of a chaincode, in all its versions.
+pub fn packages_config_map(org: &str, chaincode: &str) -> String {
+    format!("{org}-cc-{}-package", slug(chaincode))
+}
+
 fn unhashed_server_suffix(name: &str, version: &str) -> String {
     // A version may end with a dash, but a name must not.
     format!("-cc-{}-{}", slug(name), slug(version))
@@ -196,8 +205,8 @@ pub fn k8s_builder_package_label(name: &str, version: &str) -> String {
         .to_owned()
 }
 
-/// The NetworkPolicy for the servers of an org's chaincodes.
-pub fn chaincode_network_policy(org: &str) -> String {
+/// The ServiceAccount and the NetworkPolicy of an org's chaincode servers.
+pub fn chaincode_servers(org: &str) -> String {
     format!("{org}-chaincodes")
 }
 

@@ -239,6 +239,7 @@ impl ServerBuilder<'_> {
             chaincode: self.chaincode.name.clone(),
             version: self.chaincode.version.clone(),
             revision: revision.to_owned(),
+            account: names::chaincode_servers(&org.name),
             port: port::CHAINCODE,
             tls,
             env,

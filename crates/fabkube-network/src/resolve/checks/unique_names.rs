@@ -168,9 +168,7 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
     }
 
     if !org.chaincode_servers.is_empty() {
-        object_names.push(in_workload_scope(&names::chaincode_network_policy(
-            &org.name,
-        )));
+        object_names.push(in_workload_scope(&names::chaincode_servers(&org.name)));
     }
     for server in &org.chaincode_servers {
         object_names.push(in_workload_scope(&server.name));

@@ -244,7 +244,7 @@ impl<'a> PolicyBuilder<'a> {
         };
 
         NetworkPolicy {
-            name: names::chaincode_network_policy(&org.name),
+            name: names::chaincode_servers(&org.name),
             labels: names::chaincode_labels(self.network_name, Some(&org.name)),
             selector,
             ingress: vec![ingress_from_pods(
@@ -278,7 +278,7 @@ impl<'a> PolicyBuilder<'a> {
     /// The policy for chaincode Jobs: they dial peers, and nobody dials them.
     fn chaincode_job_policy(&self) -> NetworkPolicy {
         NetworkPolicy {
-            name: names::chaincode_network_policy(self.network_name),
+            name: names::chaincode_servers(self.network_name),
             labels: names::chaincode_labels(self.network_name, None),
             selector: names::chaincode_jobs_selector(),
             ingress: Vec::new(),

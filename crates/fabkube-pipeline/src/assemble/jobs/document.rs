@@ -108,6 +108,11 @@ struct OrgEntry<'a> {
     /// The `host:port` of each of the org's peers.
     peers: Vec<&'a str>,
     packages: Vec<PackageEntry<'a>>,
+    /// The names of the org's chaincode servers.
+    servers: Vec<&'a str>,
+    /// Whether the Job deletes the org's servers that nothing uses. In a shared channel, another
+    /// company could still commit a definition that the org has approved and then reverted.
+    deletes_servers: bool,
 }
 
 #[derive(Serialize)]
@@ -313,6 +318,13 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
                 file: package_file(org, org_package),
             })
             .collect(),
+        servers: org
+            .chaincode_servers
+            .iter()
+            .map(|server| &*server.name)
+            .collect(),
+        deletes_servers: org.may_have_servers()
+            && !content.public_bundle.desired.shares_channel(&org.msp_id),
         folder,
     }
 }

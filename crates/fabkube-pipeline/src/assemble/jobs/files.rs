@@ -131,19 +131,21 @@ impl<'a> ScriptFiles<'a> {
         }
     }
 
-    /// One ConfigMap for each chaincode package that a Job installs.
+    /// The packages that a Job installs, in one ConfigMap for each org and chaincode. Its name has
+    /// no version, so that an upgrade leaves none behind.
     fn package_config_maps(&self, job: &Agent) -> BTreeMap<String, Files> {
-        let mut config_maps = BTreeMap::new();
+        let mut config_maps = BTreeMap::<String, Files>::new();
         for org_package in &self.content.packages {
             if !job.admin_orgs.contains(&org_package.org) {
                 continue;
             }
             let org = self.generated.network.org(org_package.org);
-            let server_name =
-                names::chaincode_server(&org.name, &org_package.chaincode, &org_package.version);
+            let name = names::packages_config_map(&org.name, &org_package.chaincode);
             let file_name = chaincodes::package_file(org, org_package);
-            let files = Files::from([(file_name, org_package.package.bytes.clone())]);
-            config_maps.insert(format!("{server_name}-package"), files);
+            config_maps
+                .entry(name)
+                .or_default()
+                .insert(file_name, org_package.package.bytes.clone());
         }
         config_maps
     }

@@ -17,6 +17,7 @@ mod progress;
 mod secrets;
 mod unrecorded;
 mod unread;
+mod unused_servers;
 
 use fabkube_channel::{
     ChannelSettings, Comparison, ConsensusState, Edit, MspContent, MspPart, OrdererType,

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-ede4baccac
+  current: harbor-job-a76ec48938

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-ede4baccac
+  name: harbor-job-a76ec48938
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "002eb2645f5b70ba5f71de8de7a6eb5436433b9d064b0f2891afdd8737bebfb4"
+              value: "c09398adbcbff2e3678cea75acf33a83bf895892fc11d5b0b92b3079dcb0a3ee"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-784a349a224b10c0f5cd
+    checksum/manifest: sha256-e904dcae97bfbb74b102
 rules:
   - apiGroups:
       - ""
@@ -122,5 +122,18 @@ rules:
       - deployments
     resourceNames:
       - harbor-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-c4d64a458a
+  current: mill-job-c47b055cf7

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-c4d64a458a
+  name: mill-job-c47b055cf7
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3112752d000cc26a8afbd84c9197d5c5847a40f3b8a8bc2ccb745acbf46cdd77"
+              value: "8573c4eadded590c93800c0c874720d2f92c8e873aa7ec705ab6936e42d6a16f"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a1f026fab71d2da79874
+    checksum/manifest: sha256-333cdc7baf25a1db9c38
 rules:
   - apiGroups:
       - ""
@@ -122,5 +122,18 @@ rules:
       - deployments
     resourceNames:
       - mill-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

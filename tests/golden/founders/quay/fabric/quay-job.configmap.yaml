@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: quay
     fabkube/job: quay
 data:
-  current: quay-job-0dd09f6cc4
+  current: quay-job-e7b9719711

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-0dd09f6cc4
+  name: quay-job-e7b9719711
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "893132a5d264f2d5462ad1f025bee028d04b3a39be25aaf9c5006f5d375f6fb1"
+              value: "5ee8802467884121e262b98e65b14c721ce88a788c4652739703eb659569fa84"
           resources:
             requests:
               cpu: 50m

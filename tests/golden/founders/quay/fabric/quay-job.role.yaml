@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-19dd2e0129adb1334a6c
+    checksum/manifest: sha256-ff02404f861ca8206535
 rules:
   - apiGroups:
       - ""
@@ -122,5 +122,18 @@ rules:
       - deployments
     resourceNames:
       - quay-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: harbor
     fabkube/job: harbor
 data:
-  current: harbor-job-947590b8b3
+  current: harbor-job-b1445ef159

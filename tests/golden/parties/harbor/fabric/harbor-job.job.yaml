@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-947590b8b3
+  name: harbor-job-b1445ef159
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "8dcbe3b8ab3a4c218c171a3d05b6a888a72e8442f04f83436068e6ce48d79355"
+              value: "687f60c1e1a4721fbc772c0b2d343577dd31a7c43c36fc7bc79c33d84590a1c9"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-79265d9b1a6add4510a8
+    checksum/manifest: sha256-e204c8ed6647da65f5af
 rules:
   - apiGroups:
       - ""
@@ -126,5 +126,18 @@ rules:
       - deployments
     resourceNames:
       - harbor-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

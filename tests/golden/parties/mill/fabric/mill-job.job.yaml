@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-fa15bbe98f
+  name: mill-job-1cda14188e
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -68,7 +68,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "1c9bf1be05ad7517fbc43c9a17efbb6bad8081fe6ae5a02b6e2912c9378efbf2"
+            - "c004c06ad9b5c042715a310a8fbb4a48b2aabd8f4b1bf3f0df5b7e2217fe96b1"
           env:
             - name: NAMESPACE
               value: fabric
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7bdd2f174920bac1e47868bac10300490e5903a7a338ccf1b712f9ba0395fd6b"
+              value: "da7dac5a162b446d9206aa1e0693c7bbc7134a7bb2681fd6277ab624ecb4edac"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9ad1ac05281dc6e11576
+    checksum/manifest: sha256-e8a2d2946139e1da3d87
 rules:
   - apiGroups:
       - ""
@@ -120,5 +120,18 @@ rules:
       - deployments
     resourceNames:
       - mill-operator
+    verbs:
+      - delete
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - list
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - services
     verbs:
       - delete

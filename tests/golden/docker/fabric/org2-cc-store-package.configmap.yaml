@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: org2-cc-store-1-0-package
+  name: org2-cc-store-package
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -1,12 +1,11 @@
 ---
-# Source: chaincode/serviceaccount.yaml.j2
+# Source: org/serviceaccount-servers.yaml.j2
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: org2-cc-assets-1-0
+  name: org2-chaincodes
   namespace: fabric
   labels:
-    app: org2-cc-assets-1-0
     app.kubernetes.io/component: chaincode
     app.kubernetes.io/instance: contracts
     app.kubernetes.io/managed-by: fabkube
@@ -18,5 +17,5 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-165f1bf27fa5e4b73339
+    checksum/manifest: sha256-f4fdc29f2ba0baef5d84
 automountServiceAccountToken: false

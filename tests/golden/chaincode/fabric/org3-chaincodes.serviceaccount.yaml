@@ -1,22 +1,21 @@
 ---
-# Source: chaincode/serviceaccount.yaml.j2
+# Source: org/serviceaccount-servers.yaml.j2
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: org2-cc-audit-1-0
+  name: org3-chaincodes
   namespace: fabric
   labels:
-    app: org2-cc-audit-1-0
     app.kubernetes.io/component: chaincode
     app.kubernetes.io/instance: contracts
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: contracts
-    org: org2
+    org: org3
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4a296f8f584aad676d96
+    checksum/manifest: sha256-8e5664b81742ba05fc7f
 automountServiceAccountToken: false

@@ -1,22 +1,21 @@
 ---
-# Source: chaincode/serviceaccount.yaml.j2
+# Source: org/serviceaccount-servers.yaml.j2
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: org2-cc-assets-1-1
+  name: org1-chaincodes
   namespace: fabric
   labels:
-    app: org2-cc-assets-1-1
     app.kubernetes.io/component: chaincode
     app.kubernetes.io/instance: contracts
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-chaincode
     app.kubernetes.io/part-of: contracts
-    org: org2
+    org: org1
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-187a09234255e5ac0d1b
+    checksum/manifest: sha256-dfc53ffec4dc9e3b0200
 automountServiceAccountToken: false

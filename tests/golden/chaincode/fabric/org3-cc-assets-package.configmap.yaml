@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: org3-cc-assets-1-1-package
+  name: org3-cc-assets-package
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: org2-cc-audit-1-0-package
+  name: org2-cc-audit-package
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow

@@ -1,0 +1,84 @@
+//! The deletion of chaincode servers that nothing uses.
+
+use super::Job;
+use crate::support::write_program;
+use serde_json::{Value, json};
+
+fn workload(name: &str, annotation: &str, package: &str) -> Value {
+    let env = json!([
+        {"name": "CORE_PEER_LOCALMSPID", "value": "Org1MSP"},
+        {"name": "CHAINCODE_ID", "value": package},
+    ]);
+    json!({
+        "metadata": {"name": name, "uid": "1", "annotations": {"fabkube/server": annotation}},
+        "spec": {"template": {"spec": {"containers": [{"env": env}]}}},
+    })
+}
+
+/// Only the server `old` is ours, unused and not in the files.
+fn job() -> Job {
+    let job = Job::new();
+    let own_package = job.prints("org=org1; fact org.packages.0.id");
+    let own_server = job.prints("org=org1; fact org.servers.0");
+    let servers = [
+        workload("old", "p/old", "old:1"),
+        workload("used", "p/used", "used:1"),
+        workload("copy", "p/old", "old:1"),
+        workload("foreign", "q/foreign", "old:1"),
+        workload("renamed", "p/renamed", &own_package),
+        workload(&own_server, &format!("p/{own_server}"), "old:1"),
+    ];
+    job.set_answer("deployments", &json!({"items": servers}));
+    job.set_answer("p-job", &json!({"data": {"current": "own"}}));
+    job.set_answer(
+        "statefulsets",
+        &json!({"items": [workload("org1-peer0", "", "")]}),
+    );
+    let packages = json!([
+        {"package_id": "old:1"},
+        {"package_id": "used:1", "references": {"other": {"chaincodes": [{"name": "used"}]}}},
+    ]);
+    job.set_answer("queryinstalled", &json!({"installed_chaincodes": packages}));
+    job
+}
+
+const REMOVE: &str = "channel=; for_each_org orgs remove_unused_servers";
+
+#[test]
+#[ignore = "needs jq"]
+fn only_our_unused_servers_are_deleted_with_jq() {
+    let log = job().prints(REMOVE);
+    let deletions: Vec<_> = log
+        .lines()
+        .filter(|line| line.starts_with("DELETE"))
+        .collect();
+    assert_eq!(deletions, ["DELETE old", "DELETE old"]);
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn a_doubt_keeps_all_servers_and_does_not_fail_the_job_with_jq() {
+    let doubts: [fn(&Job); 4] = [
+        |job| job.set_answer("p-job", &json!({"data": {"current": "newer"}})),
+        |job| {
+            job.set_answer(
+                "statefulsets",
+                &json!({"items": [workload("org1-peer9", "", "")]}),
+            );
+        },
+        |job| {
+            write_program(
+                &job.0.join("bin/peer"),
+                "#!/bin/sh\necho Error: down >&2; exit 1\n",
+            );
+        },
+        |job| write_program(&job.0.join("bin/peer"), "#!/bin/sh\n"),
+    ];
+    for doubt in doubts {
+        let job = job();
+        doubt(&job);
+        let log = job.prints(REMOVE);
+        assert_contains!(log, "the old chaincode servers of org1 stay");
+        assert_lacks!(log, "DELETE");
+    }
+}
