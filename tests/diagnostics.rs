@@ -28,7 +28,6 @@ use std::process::ExitCode;
 /// Codes that no case file can trigger, with the reason.
 const ELSEWHERE: &[(Code, &str)] = &[
     (Code::UnknownFollowedMember, "needs an imported block"),
-    (Code::DisputedOrderer, "needs the blocks of two channels"),
     (Code::SameOrdererAddress, "needs an imported block"),
     (Code::ForeignRights, "needs a running channel"),
     (Code::ConsenterNeedsTwoEdits, "needs a running channel"),

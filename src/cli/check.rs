@@ -4,6 +4,7 @@ use super::formats::{self, Format};
 use super::print;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
+use fabkube_diagnostics::command::ProjectSelection;
 use fabkube_diagnostics::{Problem, Problems, Stop};
 use fabkube_pipeline::{RenderedObjects, commands};
 use fabkube_project::Project;
@@ -95,7 +96,10 @@ impl Args {
 
 /// A problem, and the environments that have it.
 struct MergedProblem {
+    /// The problem as it reads for the first of these environments.
     problem: Problem,
+    /// The problem as it reads for several environments.
+    shared_problem: Problem,
     environments: Vec<String>,
 }
 
@@ -107,25 +111,39 @@ fn merge_problems(
     environment: &str,
     project_args: &ProjectArgs,
 ) {
-    let command_options = project_args.command_options(Some(environment));
-    for mut problem in problems.iter().cloned() {
-        // Render the help now, so that its commands select this environment.
-        problem.help = problem.help.map(|help| help.text(&command_options).into());
+    let selection = project_args.command_options(Some(environment));
+    let mut shared_selection = selection.clone();
+    shared_selection.environment_values_file =
+        Some("the values.yaml of each of these environments".to_owned());
+
+    for problem in problems.iter() {
+        let shared_problem = with_rendered_help(problem, &shared_selection);
         match merged_problems
             .iter_mut()
-            .find(|merged| merged.problem == problem)
+            .find(|merged| merged.shared_problem == shared_problem)
         {
             Some(merged) => merged.environments.push(environment.to_owned()),
             None => merged_problems.push(MergedProblem {
-                problem,
+                problem: with_rendered_help(problem, &selection),
+                shared_problem,
                 environments: vec![environment.to_owned()],
             }),
         }
     }
 }
 
+/// Renders the help now, so that its commands and files are those of `selection`.
+fn with_rendered_help(problem: &Problem, selection: &ProjectSelection) -> Problem {
+    let mut problem = problem.clone();
+    problem.help = problem.help.map(|help| help.text(selection).into());
+    problem
+}
+
 fn prefixed_with_environments(merged: MergedProblem) -> Problem {
-    let mut problem = merged.problem;
+    let mut problem = match merged.environments.len() {
+        1 => merged.problem,
+        _ => merged.shared_problem,
+    };
     problem.message = format!("{}: {}", merged.environments.join(", "), problem.message);
     problem
 }

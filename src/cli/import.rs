@@ -4,7 +4,7 @@ use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
 use fabkube_consortium::PartyFile;
-use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, ValuesFile, advice, command};
 use fabkube_pipeline::commands::{self, Imported};
 use std::path::{Path, PathBuf};
 
@@ -49,7 +49,8 @@ impl Args {
             if !has_exposed_nodes {
                 next_steps.push(advice!(
                     "if companies outside your cluster need your endorsements, expose your peers \
-                     in values.yaml (`fabkube explain exposure`)"
+                     in {} (`fabkube explain exposure`)",
+                    ValuesFile
                 ));
             }
             let channel_names: Vec<_> = import.unlisted_channels().map(String::as_str).collect();

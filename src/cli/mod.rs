@@ -313,6 +313,7 @@ fn set_up_and_run(
     override_clock_for_tests()?;
 
     if !matches!(command, Command::Init(_)) {
+        project_args.check_dir(|| has_channel_option(&Cli::command(), matches))?;
         project_args.find_project();
     }
     // Defer this error until the reporter is set up, which needs the selected environment.
@@ -385,6 +386,16 @@ fn kube_context_option(matches: &ArgMatches) -> Option<&str> {
     }
     let context = matches.try_get_one::<String>("context").ok()?;
     context.map(String::as_str)
+}
+
+/// Whether the subcommand that the user has chosen has the option `--channel`.
+fn has_channel_option(command: &clap::Command, matches: &ArgMatches) -> bool {
+    let mut options = command.get_arguments();
+    options.any(|option| option.get_long() == Some("channel"))
+        || matches.subcommand().is_some_and(|(name, matches)| {
+            let subcommand = command.find_subcommand(name);
+            subcommand.is_some_and(|subcommand| has_channel_option(subcommand, matches))
+        })
 }
 
 /// Sets the clock to `FABKUBE_TEST_TIME`, in Unix seconds, so that tests can choose the time even

@@ -148,6 +148,19 @@ impl ProjectArgs {
         self.reporter.set_kube_context(context);
     }
 
+    /// Fails if the folder of `-C` does not exist. In Fabric's `peer`, `-C` selects the channel.
+    pub(super) fn check_dir(&self, has_channel_option: impl Fn() -> bool) -> Result<(), Stop> {
+        let Some(dir) = self.dir.as_ref().filter(|dir| !dir.is_dir()) else {
+            return Ok(());
+        };
+        let message = format!("the folder `{}` was not found", dir.display());
+        let mut help = "`-C` takes the folder of a project".to_owned();
+        if has_channel_option() {
+            help += "; to select a channel, use `--channel`";
+        }
+        Err(Problem::new(Code::FileNotFound, message).help(help).into())
+    }
+
     /// Selects the project that contains the current folder, unless the options name one.
     pub(super) fn find_project(&mut self) {
         if self.dir.is_none() && self.crypto_config.is_empty() && self.configtx.is_none() {
@@ -201,10 +214,21 @@ impl ProjectArgs {
 
     /// The options with which another command works on the same project, in this environment.
     pub(super) fn command_options(&self, environment: Option<&str>) -> ProjectSelection {
-        let selection = project_selection_for_dir(self.dir())
+        let mut selection = project_selection_for_dir(self.dir())
             .with_option("-e", environment.as_slice())
             .with_option("-n", self.namespace.as_slice())
             .with_option("--fabric-version", self.fabric_version.as_slice());
+        selection.environment_values_file = environment.map(|name| {
+            let project = Project {
+                dir: self.dir().to_owned(),
+                environment: Some(name.to_owned()),
+                ..Project::default()
+            };
+            project
+                .environment_path("values.yaml")
+                .display()
+                .to_string()
+        });
         self.with_file_options(selection)
     }
 

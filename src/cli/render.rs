@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use fabkube_crypto::KeyRequirement;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, command};
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, ValuesFile, advice, command};
 use fabkube_fs::Dir;
 use fabkube_fs::key_detection::contains_private_key;
 use fabkube_network::{Network, Workload};
@@ -312,7 +312,7 @@ impl Args {
 
         let mut next_steps = Vec::new();
         if let Some(advice) = network.shared_namespace_advice(&stores.old_lock) {
-            next_steps.push(Advice::from(advice));
+            next_steps.push(advice);
         }
         let kept_blocks = stores.kept_blocks(&network)?;
         let is_first_render = stores.old_lock.deployed.is_empty();
@@ -333,7 +333,7 @@ impl Args {
         report_if_network_replaced(project, &saved, project_args);
         if saved.has_changed_lock {
             if is_first_render {
-                report_inferred_version(&network);
+                report_inferred_version(&network, project_args);
             }
             // A preview records no edits, and so leaves their notes to the next render.
             problems.extend(edit_notes.into_iter().filter(|note| {
@@ -482,12 +482,13 @@ fn needs_action(problem: &Problem) -> bool {
 }
 
 /// Says which version of Fabric the files imply, unless the user has set one.
-fn report_inferred_version(network: &Network) {
+fn report_inferred_version(network: &Network, project_args: &ProjectArgs) {
     if let Some(reason) = network.inferred_version_reason {
         let version = network.fabric_version;
-        report::line(format!(
+        project_args.reporter.print_line(advice!(
             "using Fabric {version}, because {reason}; to pin it, write `fabric: {{version: \
-             {version}}}` in values.yaml"
+             {version}}}` in {}",
+            ValuesFile
         ));
     }
 }

@@ -40,8 +40,9 @@ check_domain() {
   found=${BASH_REMATCH[1]%.}
   wanted=$(fact cluster_domain)
   if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
-    stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
-network has never run, delete all its ledgers with \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
+    stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in this network's \
+values.yaml. If the network has never run, delete all its ledgers with \
+\`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
   fi
 }
 

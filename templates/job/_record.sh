@@ -50,7 +50,8 @@ check_record() {
 of $newer since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
 
   if has obstacle; then stop "$(fact obstacle)"; fi
-  [[ $is_unfinished == false ]] || stop "an earlier change is unfinished: run \`fabkube apply\` with the newest files"
+  [[ $is_unfinished == false ]] ||
+    stop "\`fabkube apply\` has begun to change this channel, or has removed it: run \`fabkube apply\` with the newest files"
   [[ $has_other_format == false ]] || refuse "another version of fabkube has written the record"
   if ! is_recorded; then
     of_apply=$(with_note channel.record_of_apply true)

@@ -1,7 +1,7 @@
 //! Connection profiles, as printed by `profile` and as rendered into manifests.
 
 use crate::render::values::{changes, parsed, render, sample};
-use crate::support::Project;
+use crate::support::{Project, without_lines};
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 
@@ -187,4 +187,22 @@ fn profile_includes_the_ca_when_enabled() {
     );
     let without = profile(&project, &["--org", "Org1"]);
     assert!(!without.to_string().contains("certificateAuthorities"));
+}
+
+#[test]
+fn an_orderer_that_is_not_a_consenter_is_left_out() {
+    let project = Project::empty();
+    project.ok("init . --orderers 3");
+    let configtx = project.read("configtx.yaml");
+    let configtx = without_lines(&configtx, "orderer2.example.com/tls");
+    let configtx = configtx.replace(
+        "      - Host: orderer2.example.com\n        Port: 7050\n",
+        "",
+    );
+    project.write("configtx.yaml", &configtx);
+    project.ok("render");
+    assert_eq!(
+        profile(&project, &["--org", "Org1"])["channels"]["mychannel"]["orderers"],
+        json!(["orderer0.example.com", "orderer1.example.com"])
+    );
 }

@@ -4,7 +4,7 @@
 use crate::Tally;
 use fabkube_channel::Outline;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{advice, command};
+use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_network::parse_go_duration;
 use fabric_client::operations::NodeMetrics;
 use serde::Serialize;
@@ -133,9 +133,10 @@ impl Bottleneck {
                 ),
                 help: advice!(
                     "send fewer calls at once; or, if the peers have CPU to spare, set \
-                     `peer.config.peer.limits.concurrency.{}` to {} in values.yaml",
+                     `peer.config.peer.limits.concurrency.{}` to {} in {}",
                     concurrency_limit.config_key,
-                    suggested_limit
+                    suggested_limit,
+                    ValuesFile
                 ),
             });
         }
@@ -206,19 +207,22 @@ impl Bottleneck {
             BottleneckCause::StateDatabase if has_couchdb => {
                 advice!(
                     "give CouchDB more CPU (`couchdb.resources`) or a faster disk; for a new \
-                     network without rich queries, set `peer.stateDatabase` to `leveldb` in \
-                     values.yaml"
+                     network without rich queries, set `peer.stateDatabase` to `leveldb` in {}",
+                    ValuesFile
                 )
             }
             BottleneckCause::StateDatabase => {
                 advice!(
-                    "write less in each call, or choose faster disks with `peer.storage.className`"
+                    "write less in each call, or choose faster disks with `peer.storage.className` \
+                     in {}",
+                    ValuesFile
                 )
             }
             BottleneckCause::Chaincode => {
                 advice!(
                     "profile the function; if pods lack CPU, raise `chaincode.resources` and \
-                     `peer.resources` in values.yaml"
+                     `peer.resources` in {}",
+                    ValuesFile
                 )
             }
             BottleneckCause::Connection => {
@@ -229,8 +233,9 @@ impl Bottleneck {
             }
             BottleneckCause::Nodes | BottleneckCause::ConcurrencyLimit => {
                 advice!(
-                    "give them more CPU with `peer.resources` and `orderer.resources` in \
-                     values.yaml, or faster disks"
+                    "give them more CPU with `peer.resources` and `orderer.resources` in {}, or \
+                     faster disks",
+                    ValuesFile
                 )
             }
         }

@@ -27,7 +27,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_channel::ChannelBlock;
 use fabkube_crypto::{MspFolder, PublicMaterial};
-use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, ValuesFile, advice, command};
 use fabkube_fs::key_detection;
 use fabkube_network::{
     ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_cluster_internal,
@@ -324,10 +324,11 @@ fn not_exposed_problem(network: &Network, node: &Node) -> Problem {
     );
     Problem::new(Code::UnreachableForPartners, message)
         .at(&node.place)
-        .help(format!(
-            "expose it in values.yaml, for example with `{}: {{expose: {{type: nodePort, domain: \
+        .help(advice!(
+            "expose it in {}, for example with `{}: {{expose: {{type: nodePort, domain: \
              {}.example.org}}}}` (`fabkube explain exposure`); if it is exposed already, add \
              `--node-ip IP` or `--services FILE` to this command (`fabkube explain parties`)",
+            ValuesFile,
             node.role.as_str(),
             network.name
         ))

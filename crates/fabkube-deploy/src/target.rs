@@ -7,7 +7,7 @@ use fabkube_chaincode::image;
 use fabkube_channel::KeptBlock;
 use fabkube_crypto::EntryRole;
 use fabkube_diagnostics::words::format_minute;
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_kubernetes::{Cluster, IN_CLUSTER, parse_unpruned_kind};
 use fabkube_network::{ChaincodeServer, Network};
 use fabkube_pipeline::Stores;
@@ -227,11 +227,13 @@ impl DeployTarget {
             .await
             .is_ok_and(|runs| runs.is_empty());
         if is_first_run {
-            user.note(&format!(
-                "note: write `kubeContext: {:?}` in values.yaml, so that all commands use this \
+            let context = &cluster.context;
+            let note = advice!(
+                "note: write `kubeContext: {context:?}` in {}, so that all commands use this \
                  cluster",
-                cluster.context
-            ));
+                ValuesFile
+            );
+            user.show(Message::Advice(&note));
         }
     }
 

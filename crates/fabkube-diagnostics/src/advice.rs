@@ -1,5 +1,5 @@
-//! Text that suggests commands. They stay values until the text is printed, because only the
-//! command line knows the user's options.
+//! Text that suggests commands and edits. They stay values until the text is printed, because only
+//! the command line knows the user's options and environment.
 
 use crate::command::{ProjectSelection, SuggestedCommand};
 use serde::{Serialize, Serializer};
@@ -8,7 +8,7 @@ use std::fmt::{self, Write as _};
 use std::ops::AddAssign;
 
 /// Builds an [`Advice`] as `format!` builds a string. The arguments for `{}` can also be commands,
-/// which get backticks, and other advice.
+/// which get backticks, [`ValuesFile`], and other advice.
 ///
 /// ```text
 /// advice!("restore `{name}`, and run {}", command::apply())
@@ -32,16 +32,46 @@ pub struct Advice {
 enum Part {
     Text(String),
     Command(SuggestedCommand),
+    ValuesFile,
+    ByEnvironment { without: Advice, with: Advice },
+}
+
+/// In advice, the file for settings of one cluster or running network: the environment's
+/// values.yaml, or else the project's. In the shared file, they would change all environments.
+#[derive(Clone, Copy, Debug)]
+pub struct ValuesFile;
+
+impl ValuesFile {
+    /// What pods call the file. Manifests do not name their environment, so that a network can
+    /// become one without a change in the cluster.
+    pub const IN_PODS: &'static str = "this network's values.yaml";
 }
 
 impl Advice {
+    /// Advice that reads as `with` if an environment is selected, and otherwise as `without`.
+    pub fn by_environment(without: Advice, with: Advice) -> Self {
+        let parts = vec![Part::ByEnvironment { without, with }];
+        Self { parts }
+    }
+
     /// The advice as text, with each command in backticks and with the options of `selection`.
     pub fn text(&self, selection: &ProjectSelection) -> String {
+        let values_file = selection.environment_values_file.as_deref();
+        self.text_naming(values_file.unwrap_or("values.yaml"), selection)
+    }
+
+    fn text_naming(&self, values_file: &str, selection: &ProjectSelection) -> String {
         let mut text = String::new();
         for part in &self.parts {
             match part {
                 Part::Text(words) => text += words,
                 Part::Command(command) => text += &format!("`{}`", command.shell_line(selection)),
+                Part::ValuesFile => text += values_file,
+                Part::ByEnvironment { without, with } => {
+                    let has_environment = selection.environment_values_file.is_some();
+                    let advice = if has_environment { with } else { without };
+                    text += &advice.text_naming(values_file, selection);
+                }
             }
         }
         text
@@ -50,7 +80,7 @@ impl Advice {
     /// The advice as text, for a reader whose options are unknown, such as the reader of a pod's
     /// log.
     pub fn text_without_options(&self) -> String {
-        self.text(&ProjectSelection::default())
+        self.text_naming(ValuesFile::IN_PODS, &ProjectSelection::default())
     }
 }
 
@@ -108,6 +138,13 @@ impl<T: fmt::Display> AdviceArgument for T {
 impl AdviceArgument for SuggestedCommand {
     fn to_advice(&self) -> Advice {
         self.clone().into()
+    }
+}
+
+impl AdviceArgument for ValuesFile {
+    fn to_advice(&self) -> Advice {
+        let parts = vec![Part::ValuesFile];
+        Advice { parts }
     }
 }
 

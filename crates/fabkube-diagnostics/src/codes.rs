@@ -421,6 +421,7 @@ codes! {
     FK1132 Error ConsenterNeedsTwoEdits
     FK1133 Note LockLacksOrderer
     FK1134 Warning SignerLeftFiles
+    FK1135 Warning BackupsImpossible
 }
 
 impl fmt::Display for Code {

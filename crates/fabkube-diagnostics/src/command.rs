@@ -125,6 +125,8 @@ pub struct ProjectSelection {
     options: Vec<ProjectOption>,
     /// The context in the kubeconfig; `None` means the current one.
     pub context: Option<String>,
+    /// The path of the selected environment's values.yaml; `None` without an environment.
+    pub environment_values_file: Option<String>,
 }
 
 impl ProjectSelection {

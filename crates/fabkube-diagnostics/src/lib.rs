@@ -13,6 +13,7 @@ pub mod advice;
 pub mod command;
 pub mod words;
 
+pub use advice::ValuesFile;
 pub use alike::lookalike_msp_id_warnings;
 pub use codes::Code;
 pub use excerpt::SourceText;

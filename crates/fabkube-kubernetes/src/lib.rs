@@ -49,7 +49,7 @@ pub use write::WriteMode;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{advice, command};
+use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use futures_util::{StreamExt, stream};
@@ -157,7 +157,8 @@ impl Error {
             Self::NoConfig(_) => {
                 advice!(
                     "set `KUBECONFIG` to the file that kubectl uses, and `--context` or \
-                     `kubeContext` in values.yaml to a name in `kubectl config get-contexts`"
+                     `kubeContext` in {} to a name in `kubectl config get-contexts`",
+                    ValuesFile
                 )
             }
             Self::Login(_) => advice!("log in again, until {} works", command::kubectl("get pods")),
@@ -190,8 +191,9 @@ impl Error {
             }
             Self::WrongClusterDomain(_) => {
                 advice!(
-                    "set `clusterDomain` to this domain in values.yaml; if the network has never \
-                     run, delete all its ledgers with {}, and run {} and {}",
+                    "set `clusterDomain` to this domain in {}; if the network has never run, \
+                     delete all its ledgers with {}, and run {} and {}",
+                    ValuesFile,
                     command::on_cluster("destroy --delete-volumes"),
                     command::fabkube("crypto generate --new-network"),
                     command::apply()

@@ -1,7 +1,9 @@
 //! A channel with the checked configuration for its genesis block. `fabkube_channel`
 //! encodes it.
 
-use crate::{Address, Consensus, Consenter, HostPort, Lifecycle, Listener, Node, OrgId, Policy};
+use crate::{
+    Address, Consensus, Consenter, HostPort, Lifecycle, Listener, Node, NodeId, OrgId, Policy,
+};
 use fabkube_diagnostics::Place;
 use fabkube_project::lock::ImportedChannel;
 use serde::{Deserialize, Serialize};
@@ -150,6 +152,13 @@ impl ChannelConfig {
         self.consensus()
             .map(Consensus::consenters)
             .unwrap_or_default()
+    }
+
+    /// Whether a consenter has the certificate or the address of this node.
+    pub fn is_consenter(&self, node: NodeId) -> bool {
+        self.consenters().iter().any(|consenter| {
+            consenter.local_node_id() == Some(node) || consenter.address.node == Some(node)
+        })
     }
 
     /// The orgs of its Orderer section.

@@ -1,12 +1,16 @@
 //! Where network.yaml needs a key of a chaincode, so that only one of its channels changes.
 
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{ValuesFile, advice};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 /// What advice has to know about an item of a chaincode's `channels`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ChannelItem {
+    pub chaincode: String,
     pub channel: String,
     /// Whether the chaincode has further channels, which its own keys would also change.
     pub has_siblings: bool,
@@ -39,13 +43,30 @@ impl ChannelItem {
         }
     }
 
+    /// Like [`Self::setting`], for `sequence`. Each running network counts its own, so with an
+    /// environment, the number belongs in its values.yaml.
+    pub fn sequence_setting(&self, sequence: impl Display) -> Advice {
+        let (chaincode, channel) = (&self.chaincode, &self.channel);
+        let mut keys = format!("{{sequence: {sequence}}}");
+        if self.is_place_for("sequence") {
+            keys = format!("{{channels: {{{channel}: {keys}}}}}");
+        }
+        Advice::by_environment(
+            self.setting("sequence", &sequence.to_string()).into(),
+            advice!(
+                "`network: {{chaincodes: {{{chaincode}: {keys}}}}}` in {}",
+                ValuesFile
+            ),
+        )
+    }
+
     /// The remedy for a `sequence` that is too low, in a channel without other companies.
-    pub fn sequence_remedy(&self, next_sequence: &str) -> String {
+    pub fn sequence_remedy(&self, next_sequence: impl Display) -> Advice {
         if self.has_siblings {
             // Without its own key, the channel could inherit the chaincode's, which others need.
-            format!("write {}", self.setting("sequence", next_sequence))
+            advice!("write {}", self.sequence_setting(next_sequence))
         } else {
-            "remove `sequence` from network.yaml: fabkube counts it".to_owned()
+            advice!("remove `sequence` from network.yaml: fabkube counts it")
         }
     }
 }

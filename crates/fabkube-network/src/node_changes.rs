@@ -1,7 +1,10 @@
 //! Compares the network with the lock file: new nodes and renamed nodes.
 
 use crate::{Network, Node, Org, names};
-use fabkube_diagnostics::{Code, Problem, Problems, help_with_new_network_hint};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{
+    Code, Problem, Problems, ValuesFile, advice, help_with_new_network_hint,
+};
 use fabkube_project::lock::{self, DeployedOrg, Lock};
 use std::collections::BTreeMap;
 
@@ -51,7 +54,7 @@ impl Network {
     /// A warning before the first deployment to a namespace whose name suggests another purpose:
     /// other applications there would get the network's Pod Security level. `None` in all other
     /// cases. Only the cluster knows whether the namespace exists already.
-    pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<String> {
+    pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<Advice> {
         let namespace_name = self.common_namespace.as_ref()?;
         let namespace = self
             .namespaces
@@ -63,10 +66,10 @@ impl Network {
         let is_dedicated_to_fabric = *namespace_name == self.name || namespace_name == "fabric";
         let may_affect_other_applications = is_new && namespace.create && !is_dedicated_to_fabric;
         may_affect_other_applications.then(|| {
-            format!(
-                "if other applications run in `{namespace_name}`, write \
-                 `namespaces: {{create: false}}` in values.yaml, or their pods get the Pod \
-                 Security level `{}`, too",
+            advice!(
+                "if other applications run in `{namespace_name}`, write `namespaces: {{create: \
+                 false}}` in {}, or their pods get the Pod Security level `{}`, too",
+                ValuesFile,
                 namespace.pod_security.as_str()
             )
         })
@@ -187,19 +190,21 @@ fn renamed_nodes_problem(
     let is_namespace_changed = previous_node.namespace != org.namespace;
     let is_org_renamed = previous_node.org_name != org.name;
     let remedy = if is_namespace_changed {
-        format!(
-            "keep the namespace `{}`, in values.yaml or with the `-f` or `--set` of your last render \
+        advice!(
+            "keep the namespace `{}`, in {} or with the `-f` or `--set` of your last render \
              (`fabkube explain production`)",
-            previous_node.namespace
+            previous_node.namespace,
+            ValuesFile
         )
     } else if is_org_renamed {
-        format!(
-            "write the old name of the org in values.yaml: `orgs: {{{}: \
-             {{name: {}}}}}`",
-            org.domain, previous_node.org_name
+        advice!(
+            "write the old name of the org in {}: `orgs: {{{}: {{name: {}}}}}`",
+            ValuesFile,
+            org.domain,
+            previous_node.org_name
         )
     } else {
-        "restore the old Hostnames in crypto-config.yaml".to_owned()
+        advice!("restore the old Hostnames in crypto-config.yaml")
     };
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)
@@ -212,10 +217,11 @@ fn reused_names_problem(org: &Org, reused_names: &[&str]) -> Problem {
         org.short_name,
         reused_names.join("`, `")
     );
-    let help = format!(
-        "give the org another name in values.yaml (`orgs: {{{}: {{name: …}}}}`), or change the \
-         Hostnames of the nodes; to give up the ledgers of the old nodes instead, see `fabkube \
-         explain teardown`",
+    let help = advice!(
+        "give the org another name in {} (`orgs: {{{}: {{name: …}}}}`), or change the Hostnames of \
+         the nodes; to give up the ledgers of the old nodes instead, see `fabkube explain \
+         teardown`",
+        ValuesFile,
         org.domain
     );
     Problem::new(Code::RenamedVolumes, message)

@@ -3,7 +3,7 @@
 
 use crate::Manifest;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, ValuesFile, advice};
 use fabkube_network::{ExternalSecrets, names};
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -20,10 +20,11 @@ pub(crate) fn replace_secrets(
             Code::NoSecretStore,
             "`--secrets external` needs a secret store",
         );
-        problems.push(problem.help(
-            "write the name of your ClusterSecretStore or SecretStore in values.yaml: \
-             `externalSecrets: {store: NAME}`",
-        ));
+        problems.push(problem.help(advice!(
+            "write the name of your ClusterSecretStore or SecretStore in {}: `externalSecrets: \
+             {{store: NAME}}`",
+            ValuesFile
+        )));
         return Err(Stop::Reported);
     }
 

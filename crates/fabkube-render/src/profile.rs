@@ -9,7 +9,7 @@
 use fabkube_channel::ImportedOrderer;
 use fabkube_crypto::PublicMaterial;
 use fabkube_diagnostics::words::list_at_most;
-use fabkube_diagnostics::{Code, Problem, Problems, Stop};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, ValuesFile, advice};
 use fabkube_fs::to_slash_path;
 use fabkube_network::addresses::port;
 use fabkube_network::{
@@ -213,13 +213,21 @@ fn endpoint_entry(tls: Tls, address: &str, roots: &[u8]) -> Value {
     }
 }
 
-/// Whether a node is an orderer of a channel. A channel created by a transaction has the orderers
-/// of the system channel.
-fn is_channel_orderer(channel: &Channel, node: &Node) -> bool {
-    let config = &channel.config;
-    node.role == Role::Orderer
-        && channel.followed.is_none()
-        && (config.orderer_orgs().is_empty() || config.is_ordered_by(node.id.org()))
+/// Whether a node takes the transactions of a channel. A channel created by a transaction has the
+/// orderers of the system channel.
+fn is_channel_orderer(network: &Network, channel: &Channel, node: &Node) -> bool {
+    if node.role != Role::Orderer || channel.followed.is_some() {
+        return false;
+    }
+    let config = match network.system_channel() {
+        Some(system_channel) if channel.config.orderer_orgs().is_empty() => &system_channel.config,
+        _ => &channel.config,
+    };
+    if config.consenters().is_empty() {
+        config.orderer_orgs().is_empty() || config.is_ordered_by(node.id.org())
+    } else {
+        config.is_consenter(node.id)
+    }
 }
 
 /// Reports the nodes that applications outside cannot reach.
@@ -238,8 +246,11 @@ fn report_unreachable(nodes: &[&Node], reason: &str, problems: &mut Problems) {
             .map_or(&node.place, |exposure| &exposure.place)
             .clone()
     });
-    let help = "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a \
-                `host` or `domain` (`fabkube explain exposure`)";
+    let help = advice!(
+        "set `peer: {{expose: …}}` and `orderer: {{expose: …}}` in {}, each with a `host` or \
+         `domain` (`fabkube explain exposure`)",
+        ValuesFile
+    );
     problems.push(
         Problem::new(Code::ProfileNotExposed, message)
             .at_places(places)
@@ -278,9 +289,10 @@ fn discovery_ports_warning(view: &ClientView<'_>, forwards: &[PortForward]) -> O
 
     let message = "an SDK with `asLocalhost` would send proposals to the wrong peers, because they \
                    do not announce their local ports";
-    let help = format!(
-        "write `orgs: {{{}}}` in values.yaml, and deploy that",
-        settings.join(", ")
+    let help = advice!(
+        "write `orgs: {{{}}}` in {}, and deploy that",
+        settings.join(", "),
+        ValuesFile
     );
     Some(Problem::new(Code::WrongDiscoveryPort, message).help(help))
 }
@@ -290,7 +302,7 @@ fn channel_entries(view: &ClientView<'_>, orderers: &[&Node]) -> Map<String, Val
     for channel in view.channels() {
         let orderer_names: Vec<_> = orderers
             .iter()
-            .filter(|node| is_channel_orderer(channel, node))
+            .filter(|node| is_channel_orderer(view.network, channel, node))
             .map(|node| &node.common_name)
             .collect();
         let entry = json!({ "orderers": orderer_names, "peers": view.peers_with_roles() });
@@ -357,7 +369,7 @@ impl<'a> ClientView<'a> {
             .filter(|node| {
                 channels
                     .iter()
-                    .any(|channel| is_channel_orderer(channel, node))
+                    .any(|channel| is_channel_orderer(self.network, channel, node))
             })
             .collect()
     }

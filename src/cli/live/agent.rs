@@ -8,7 +8,7 @@ use crate::cli::terminal::one_line;
 use crate::cli::{Exit, duration, report};
 use fabkube_deploy::controller::{AgentLoop, LoadedAgent, load_agent};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Code, Problem, advice, command};
+use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Code, Problem, ValuesFile, advice, command};
 use fabkube_kubernetes::{Backoff, Cluster, EventKind, JobStanding};
 use fabkube_network::agent::OPERATOR_PORT;
 use fabkube_network::backup::BackupLocation;
@@ -76,9 +76,10 @@ impl Args {
             if let Some(actual_domain) = mismatched_cluster_domain(configured_domain) {
                 report::print_error_or_warning(format!(
                     "stopped: the cluster has another DNS domain: set `clusterDomain: \
-                     {actual_domain}` in values.yaml. If the network has never run, delete all its \
-                     ledgers with `fabkube destroy --delete-volumes`, and deploy \
-                     `fabkube render --new-network`"
+                     {actual_domain}` in {}. If the network has never run, delete all its ledgers \
+                     with `fabkube destroy --delete-volumes`, and deploy `fabkube render \
+                     --new-network`",
+                    ValuesFile::IN_PODS
                 ));
                 return Err(Exit::REFUSED.into());
             }

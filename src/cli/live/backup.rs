@@ -11,7 +11,7 @@ use fabkube_backup::plan::{BackupIndex, SCHEDULED_PREFIX, SeriesFinder, VolumeId
 use fabkube_backup::{BackupAccess, BackupSession, transfer};
 use fabkube_deploy::{AppliedBy, Message, UserInterface};
 use fabkube_diagnostics::words::timestamp;
-use fabkube_diagnostics::{Problem, advice, command};
+use fabkube_diagnostics::{Problem, ValuesFile, advice, command};
 use fabkube_reconcile::PlanInput;
 use std::time::Duration;
 
@@ -273,7 +273,10 @@ async fn list_backups(session: &mut BackupSession, terminal: &Terminal<'_>) -> a
         });
     }
     if rows.is_empty() {
-        report::line("the store has no backups; `backup` in values.yaml says where it is");
+        terminal.project_args.reporter.print_line(advice!(
+            "the store has no backups; `backup` in {} says where it is",
+            ValuesFile
+        ));
         return Ok(());
     }
 

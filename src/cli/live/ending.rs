@@ -10,7 +10,7 @@ use anyhow::anyhow;
 use fabkube_backup::transfer;
 use fabkube_deploy::{Error, WaitingProposal};
 use fabkube_diagnostics::words::{count, list_at_most};
-use fabkube_diagnostics::{Problem, Stop, advice, command};
+use fabkube_diagnostics::{Problem, Stop, ValuesFile, advice, command};
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::{Action, Step, Wait};
 use fabkube_reconcile::progress::Ending;
@@ -47,11 +47,13 @@ pub(super) fn explain_backup_error(
         transfer::Error::Cluster(error) => error.into(),
         transfer::Error::Deploy(error) => explain_deploy_error(error, project_args),
         transfer::Error::Refused(problem) => fail_with_problems(project_args, &[*problem]),
-        transfer::Error::Store(_) => anyhow!(
+        transfer::Error::Store(_) => ErrorWithAdvice(advice!(
             "{message}\n  \
-             help: check `backup` in values.yaml, the store's free space, and that its credentials \
-             may list, read, write and delete files (`fabkube explain backup`)"
-        ),
+             help: check `backup` in {}, the store's free space, and that its credentials \
+             may list, read, write and delete files (`fabkube explain backup`)",
+            ValuesFile
+        ))
+        .into(),
         transfer::Error::Interrupted => signals::report_interruption("interrupted"),
         transfer::Error::TimedOut(_) => ErrorWithAdvice(advice!(
             "{message}\n  \

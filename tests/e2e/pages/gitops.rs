@@ -49,7 +49,7 @@ fn environments(project: &mut Project) {
     project.add_namespace("staging");
     project.sh(r#"kubectl config rename-context "$(kubectl config current-context)" staging"#);
     project.follow(&page.section("Add an environment"));
-    project.follow(&page.section("Give an environment its own nodes, channels or chaincodes"));
+    project.follow(&page.section("Give an environment its own channels or chaincodes"));
     project.sh("fabkube check
         fabkube status -e staging --wait
         fabkube chaincode invoke -e staging store put key0 Bob

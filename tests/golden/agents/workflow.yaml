@@ -208,7 +208,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-69dce4e8e5e12e09db40
+    checksum/manifest: sha256-c196ae7c5a605a37334f
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

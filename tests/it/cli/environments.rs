@@ -222,3 +222,19 @@ fn private_keys_are_ignored_with_git() {
         );
     }
 }
+
+#[test]
+fn advice_about_a_cluster_names_the_file_of_the_environment() {
+    let project = stage_and_prod();
+    project.append("values.yaml", "backup: {schedule: 0 3 * * *}\n");
+    let report = |command: &str| project.fabkube(command).stdout;
+    assert_contains!(
+        report("check -e stage"),
+        "in environments/stage/values.yaml"
+    );
+    assert_count!(
+        report("check"),
+        "the values.yaml of each of these environments",
+        1
+    );
+}

@@ -41,8 +41,8 @@ pub(crate) type Heights = BTreeMap<String, u64>;
 /// if the orderers have different channels, or if none is a consenter of every channel. Succeeds if
 /// the run manages no orderer.
 pub(crate) fn check_orderers_interchangeable(scope: RunScope<'_>) -> Result<(), Problem> {
-    let orderers: Vec<_> = scope.desired.orderers().collect();
-    if !orderers.iter().any(|orderer| scope.manages(&orderer.org)) {
+    let mut orderers = scope.desired.orderers();
+    if !orderers.any(|orderer| scope.manages(&orderer.org)) {
         return Ok(());
     }
 
@@ -57,33 +57,16 @@ pub(crate) fn check_orderers_interchangeable(scope: RunScope<'_>) -> Result<(), 
             "orderers can only be saved and restored with the whole network",
         ));
     }
-    let first_orderer = orderers[0];
-    if let Some(differing_orderer) = orderers
-        .iter()
-        .find(|orderer| orderer.channels != first_orderer.channels)
-    {
-        return Err(refusal(&format!(
-            "all orderers would get the same data, but `{}` and `{}` have different channels",
-            first_orderer.key, differing_orderer.key
-        )));
+    match scope.desired.obstacle_to_backups() {
+        Some(obstacle) => Err(refusal(&obstacle)),
+        None => Ok(()),
     }
-    if consenters_of_all_channels(scope).next().is_none() {
-        return Err(refusal("no orderer is a consenter of every channel"));
-    }
-    Ok(())
 }
 
-/// The orderers that are consenters of all their channels.
+/// The orderers of this run that are consenters of all their channels.
 fn consenters_of_all_channels(scope: RunScope<'_>) -> impl Iterator<Item = &DesiredNode> {
-    let desired = scope.desired;
-    desired.orderers().filter(move |orderer| {
-        scope.manages(&orderer.org)
-            && desired
-                .channels
-                .iter()
-                .filter(|channel| orderer.channels.contains(&channel.name))
-                .all(|channel| desired.is_consenter(orderer, channel))
-    })
+    let consenters = scope.desired.consenters_of_all_channels();
+    consenters.filter(move |orderer| scope.manages(&orderer.org))
 }
 
 /// The height of the highest observed ledger of each channel.

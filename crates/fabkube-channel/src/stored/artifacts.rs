@@ -168,7 +168,7 @@ pub fn ensure_genesis_blocks(
         }
     }
 
-    problems.extend(orderer_history.warnings());
+    problems.extend(orderer_history.warnings(network));
     problems.stop_on_errors()?;
     Ok(Artifacts {
         blocks,

@@ -7,7 +7,7 @@
 
 use super::genesis::StoredGenesis;
 use crate::config::consensus::{OrdererType, orderer_type};
-use fabkube_diagnostics::{Code, Place, Problems, help_with_new_network_hint};
+use fabkube_diagnostics::{Code, Place, Problems, ValuesFile, advice, help_with_new_network_hint};
 use fabkube_network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
 use fabric_proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
@@ -37,10 +37,11 @@ pub(super) fn check(
         channel.name,
         missing_brokers.join("`, `")
     );
-    let help = help_with_new_network_hint(
+    let help = help_with_new_network_hint(advice!(
         "add these brokers to configtx.yaml again, because they store its messages; if others run \
-         them, set `kafka: {create: false}` in values.yaml",
-    );
+         them, set `kafka: {{create: false}}` in {}",
+        ValuesFile
+    ));
     let places = [&Place::file(&genesis.path), place_of_brokers(channel)];
     problems.report_at_both(Code::BlockNamesOldBrokers, places, message, help);
 }

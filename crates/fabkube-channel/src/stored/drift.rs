@@ -7,7 +7,9 @@ use super::ownership::SAME_MSP_ID_HELP;
 use crate::config::addresses::orderer_addresses;
 use crate::config::orgs::{OrgRoots, stored_msp};
 use crate::encode::input::EncodingInput;
-use fabkube_diagnostics::{Code, Place, Problems, Severity, help_with_new_network_hint};
+use fabkube_diagnostics::{
+    Code, Place, Problems, Severity, ValuesFile, advice, help_with_new_network_hint,
+};
 use fabkube_network::addresses::is_loopback;
 use fabkube_network::{Channel, MspSource, Network};
 use fabric_proto::configtx::ConfigGroup;
@@ -78,11 +80,17 @@ fn check_hosts(
         .iter()
         .all(|host| network.is_node_host_in_configtx(host) && !is_loopback(host));
     let remedy = if are_domain_names {
-        "make these hosts resolve: set `addressing: domain` in values.yaml"
+        advice!(
+            "make these hosts resolve: set `addressing: domain` in {}",
+            ValuesFile
+        )
     } else if are_node_hosts {
-        "make these hosts resolve: set `defaults.hostAliases` in values.yaml"
+        advice!(
+            "make these hosts resolve: set `defaults.hostAliases` in {}",
+            ValuesFile
+        )
     } else {
-        "restore the settings with which these hosts resolved"
+        advice!("restore the settings with which these hosts resolved")
     };
     let help = help_with_new_network_hint(remedy);
     let place = Place::file(&genesis.path);

@@ -9,7 +9,7 @@ use crate::config::consensus::is_bft;
 use crate::config::orgs::{all_orgs, msp_id_of, msp_of};
 use crate::config::validation::read_only_members;
 use fabkube_crypto::Certificate;
-use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, ValuesFile, advice, command};
 use fabkube_network::{Channel, Network};
 use fabkube_project::lock::{self, ImportedChannel};
 use fabkube_project::store::Store;
@@ -203,7 +203,10 @@ pub(super) fn read_newest_block(
             "peers of Fabric {} cannot join `{name}`, which has the capability `{capability}`",
             network.fabric_version
         );
-        let help = "set `fabric.version` in values.yaml to the release that the other members run";
+        let help = advice!(
+            "set `fabric.version` in {} to the release that the other members run",
+            ValuesFile
+        );
         problems.report_at(Code::UnsupportedCapability, &channel.place, message, help);
     }
     Ok(Some(newest_block))

@@ -3,8 +3,8 @@
 
 use crate::config::addresses::addresses_in_value;
 use crate::config::orgs::{msp_of, orgs_in};
-use fabkube_diagnostics::{Code, Problem};
-use fabkube_network::{HostPort, Network, addresses};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice};
+use fabkube_network::{Channel, HostPort, JoinBy, Network, OrgId, addresses};
 use fabkube_project::lock::{Lock, OrdererStates, REMOVED_STATE};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::pem;
@@ -281,9 +281,58 @@ impl OrdererHistory {
             .collect()
     }
 
+    /// Warns of the channels whose blocks a new peer would not get.
+    pub(super) fn warnings(&self, network: &Network) -> Vec<Problem> {
+        let own_warnings = network
+            .channels
+            .iter()
+            .filter_map(|channel| self.moved_channel_warning(network, channel));
+        own_warnings
+            .chain(self.followed_channel_warnings())
+            .collect()
+    }
+
+    /// Warns if no orderer address in the genesis block of a channel leads to one of its
+    /// consenters. That happens if other channels keep these addresses from being redirected.
+    fn moved_channel_warning(&self, network: &Network, channel: &Channel) -> Option<Problem> {
+        let genesis_endpoints = &self.own_channels.get(&channel.name)?.genesis_endpoints;
+        let overrides = self.own_overrides();
+        let leads_to_consenter = |address: &String| {
+            let redirect = overrides.iter().find(|entry| entry.from == address);
+            let dialed = redirect.map_or(address.as_str(), |entry| entry.to);
+            !is_orderer_of_other_channels(network, channel, dialed)
+        };
+        let joins_by_snapshot = |org: &OrgId| {
+            let peers = &network.org(*org).nodes;
+            peers.iter().any(|peer| peer.join_by == JoinBy::Snapshot)
+        };
+        if genesis_endpoints.is_empty()
+            || genesis_endpoints.keys().any(leads_to_consenter)
+            || channel.members.iter().all(joins_by_snapshot)
+        {
+            return None;
+        }
+
+        let message = format!(
+            "new peers will not get the blocks of `{}`: its genesis block names only orderers that \
+             are no longer its consenters",
+            channel.name
+        );
+        let help = advice!(
+            "write `peer: {{joinBy: snapshot}}` in {}, so that they start from another peer of \
+             their organization; for a new organization, keep one of these orderers as a consenter",
+            ValuesFile
+        );
+        Some(
+            Problem::new(Code::DisputedOrderer, message)
+                .at(&channel.place)
+                .help(help),
+        )
+    }
+
     /// Warns of each former orderer of a followed channel that gets no override because of another
     /// channel.
-    pub(super) fn warnings(&self) -> Vec<Problem> {
+    fn followed_channel_warnings(&self) -> Vec<Problem> {
         let redirected_addresses = self.redirected_addresses();
         let mut problems = Vec::new();
         for (channel, orderers) in &self.followed_channels {
@@ -410,6 +459,25 @@ impl OrdererHistory {
             .unwrap_or(0);
         candidates.retain(|(candidate, _)| served_channel_count(candidate) == most_channels_served);
         candidates
+    }
+}
+
+/// Whether the files have an orderer with this `host:port` that is not a consenter of `channel`.
+/// Solo and Kafka have no consenters, so there, every orderer serves every channel.
+fn is_orderer_of_other_channels(network: &Network, channel: &Channel, address: &str) -> bool {
+    let config = &channel.config;
+    let mut endpoints = network
+        .channels
+        .iter()
+        .flat_map(|any| any.config.endpoints());
+    let endpoint = endpoints.find(|endpoint| endpoint.deployed_host_port().to_string() == address);
+    let Some(endpoint) = endpoint.filter(|_| !config.consenters().is_empty()) else {
+        return false;
+    };
+    match endpoint.node {
+        Some(node) => !config.is_consenter(node),
+        // Of another company's orderer, only its address is known.
+        None => !config.endpoints().any(|own| own == endpoint),
     }
 }
 

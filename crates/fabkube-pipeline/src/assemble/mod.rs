@@ -16,13 +16,14 @@ pub(crate) mod jobs;
 mod outages;
 mod removals;
 
+use crate::desired::Desired;
 use crate::desired::{Bundle, ManifestChecksums, ObjectKey, digest};
 use crate::save::{ignored, input_files, lock_file};
 use crate::{BuildOptions, Generated, generate};
 use bundle::BundleContent;
 use fabkube_channel::Faults;
 use fabkube_crypto::Wallet;
-use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop};
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, ValuesFile, advice};
 use fabkube_network::Network;
 use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
 use std::collections::{BTreeMap, BTreeSet};
@@ -137,6 +138,7 @@ pub fn build_without_deploy_checks(
     let mut agents = network.operator_agents();
     if let Some(backup_agent) = network.scheduled_backup_agent() {
         agents.push(backup_agent);
+        problems.extend(failing_schedule_warning(&content.public_bundle.desired));
     }
     let needs_bundle = !agents.is_empty() || network.agents.jobs_run_fabkube();
     let bundle_text = if needs_bundle {
@@ -182,6 +184,18 @@ pub fn build_without_deploy_checks(
         objects,
         impossible_edit: None,
     })
+}
+
+/// Warns if every scheduled backup would be refused, which nobody might notice until they need one.
+fn failing_schedule_warning(desired: &Desired) -> Option<Problem> {
+    let obstacle = desired.obstacle_to_backups()?;
+    let message = format!("every scheduled backup will fail: {obstacle}");
+    let help = advice!(
+        "in configtx.yaml, give all channels the same ordering organizations, and one common \
+         consenter; or remove `backup.schedule` from {}, and save the volumes with other tools",
+        ValuesFile
+    );
+    Some(Problem::new(Code::BackupsImpossible, message).help(help))
 }
 
 /// Sets `is_for_jobs` on the administrators' Secrets that only Jobs and flows mount.

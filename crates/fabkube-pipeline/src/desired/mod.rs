@@ -328,6 +328,33 @@ impl Desired {
         channel.consenters.is_empty() || channel.consenters.contains(&orderer.key)
     }
 
+    /// The orderers that are consenters of all their channels.
+    pub fn consenters_of_all_channels(&self) -> impl Iterator<Item = &DesiredNode> {
+        self.orderers().filter(|orderer| {
+            self.channels
+                .iter()
+                .filter(|channel| orderer.channels.contains(&channel.name))
+                .all(|channel| self.is_consenter(orderer, channel))
+        })
+    }
+
+    /// Why the network cannot be backed up; `None` if it can. A backup saves one orderer, whose
+    /// data must serve all of them.
+    pub fn obstacle_to_backups(&self) -> Option<String> {
+        let first = self.orderers().next()?;
+        if let Some(other) = self
+            .orderers()
+            .find(|other| other.channels != first.channels)
+        {
+            return Some(format!(
+                "all orderers would get the same data, but `{}` and `{}` have different channels",
+                first.key, other.key
+            ));
+        }
+        let has_common_consenter = self.consenters_of_all_channels().next().is_some();
+        (!has_common_consenter).then(|| "no orderer is a consenter of every channel".to_owned())
+    }
+
     /// The peer or the orderer with this key.
     pub fn node(&self, key: &NamespacedName) -> Option<&DesiredNode> {
         self.nodes.iter().find(|node| node.key == *key)

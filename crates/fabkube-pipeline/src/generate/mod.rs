@@ -9,6 +9,7 @@ mod drafts;
 mod namespace;
 mod new_network;
 
+use crate::load::environments::hint_at_missing_nodes;
 use crate::save::{input_files, lock_file};
 use crate::{BuildMode, BuildOptions, KeyLifetime, Stores};
 use drafts::Drafts;
@@ -35,6 +36,9 @@ pub struct Generated {
     pub stores: Stores,
 }
 
+/// The problems of a channel whose member or consenter has no certificates in the project.
+const CODES_OF_MISSING_CERTS: &[Code] = &[Code::MissingMsp, Code::MissingCertificate];
+
 /// Reads or generates in memory the keys, genesis blocks, node ports and package IDs that the
 /// manifests of a network contain. Writes nothing.
 pub fn generate(
@@ -58,7 +62,9 @@ pub fn generate(
         &stores.old_lock,
     )
     .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
-    let (material, artifacts) = provision_keys_and_blocks(options, &network, &mut stores, problems)
+    let provisioned = provision_keys_and_blocks(options, &network, &mut stores, problems);
+    hint_at_missing_nodes(options.project, CODES_OF_MISSING_CERTS, problems);
+    let (material, artifacts) = provisioned
         .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
 
     let tls_chains = material.public().tls_chains(&network);
@@ -118,8 +124,7 @@ pub(crate) fn provision_keys_and_blocks(
     }
 
     // The user must fix missing certificates of other members before the founders are checked.
-    let is_about_missing_certs =
-        |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
+    let is_about_missing_certs = |problem: &Problem| CODES_OF_MISSING_CERTS.contains(&problem.code);
     if !options.may_create_shared_channels && !problems.iter().any(is_about_missing_certs) {
         fabkube_channel::check_founders(network, &stored_channels, problems);
     }

@@ -9,7 +9,30 @@ use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::{Project, environments};
 use fabkube_render::Manifest;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+
+/// If the environment has its own crypto-config.yaml, extends the help of those problems with these
+/// `codes` that are in a shared file. Their usual help would take nodes from other environments.
+pub(crate) fn hint_at_missing_nodes(project: &Project, codes: &[Code], problems: &mut Problems) {
+    let own_file = project.environment_path("crypto-config.yaml");
+    if project.environment.is_none() || !project.crypto_config_files().contains(&own_file) {
+        return;
+    }
+
+    let own_dir = project.environment_dir();
+    let is_shared = |place: &Place| !Path::new(place.source_name()).starts_with(&own_dir);
+    for problem in problems.iter_mut() {
+        if codes.contains(&problem.code) && problem.places.iter().any(is_shared) {
+            problem.help = Some(advice!(
+                "if {} leaves this out on purpose, follow `fabkube explain environments`, because \
+                 an edit here changes all environments\n\
+                 otherwise, {}",
+                own_file.display(),
+                problem.help.take().unwrap_or_default()
+            ));
+        }
+    }
+}
 
 /// Fails if the selected environment shares keys, a namespace, an address or a place for backups
 /// with another one. A new network may share keys, because it replaces them.

@@ -7,13 +7,23 @@
 pub(crate) mod environments;
 
 use crate::BuildOptions;
-use crate::load::environments::check_isolation;
+use crate::load::environments::{check_isolation, hint_at_missing_nodes};
 use fabkube_diagnostics::{Code, Place, Problems, Stop};
 use fabkube_fs::Dir;
 use fabkube_network::{Addressing, Network, Stage};
 use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
 use fabkube_project::{ChannelChoice, Inputs, Project};
+
+/// The problems that other files have if crypto-config.yaml lacks a node or an org.
+const CODES_OF_MISSING_NODES: &[Code] = &[
+    Code::UnknownOrgOrNode,
+    Code::UnknownHost,
+    Code::UnknownHostInDomain,
+    Code::GuessedOrderer,
+    Code::UnknownChannelOrg,
+    Code::RemovedOrgIsMember,
+];
 
 /// Reads a project, and resolves the whole network that it describes. Fails if the files have
 /// errors.
@@ -66,11 +76,15 @@ pub(crate) fn network_with_lock_policy(
     };
 
     Dir::from_user_path(&project.crypto_dir())?.check_keys_are_not_linked()?;
-    let mut network = resolve(project, &inputs, &mut lock, stage, problems)?;
-    let has_new_revisions = revise_chaincode_servers(project, &network, stage, &mut lock)?;
-    if has_new_revisions {
-        network = resolve(project, &inputs, &mut lock, stage, problems)?;
-    }
+    let resolved = resolve(project, &inputs, &mut lock, stage, problems).and_then(|network| {
+        let has_new_revisions = revise_chaincode_servers(project, &network, stage, &mut lock)?;
+        if has_new_revisions {
+            return resolve(project, &inputs, &mut lock, stage, problems);
+        }
+        Ok(network)
+    });
+    hint_at_missing_nodes(project, CODES_OF_MISSING_NODES, problems);
+    let network = resolved?;
 
     check_isolation(project, &network, &lock, policy, problems)?;
     match &project.channel {

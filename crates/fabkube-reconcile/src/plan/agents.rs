@@ -5,7 +5,7 @@ use super::planner::Planner;
 use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::{Observed, RunScope};
 use fabkube_diagnostics::words::list_at_most;
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::names;
 use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
@@ -176,9 +176,9 @@ impl Planner<'_> {
 
         let mut help = advice!("if you want this, run {}", command::apply());
         if can_be_allowed {
-            help += format!(
-                ", or write `allow: [{allow_list}]` below `operator` in values.yaml and apply the \
-                 manifests"
+            help += advice!(
+                ", or write `allow: [{allow_list}]` below `operator` in {} and apply the manifests",
+                ValuesFile
             );
         }
         let label = step.label();

@@ -11,7 +11,7 @@ use crate::action::{LifecycleCall, Step, Wait};
 use crate::hazard::Hazard;
 use crate::observed::{self, Runnable};
 use fabkube_channel::definition_digest;
-use fabkube_diagnostics::{Code, Problem};
+use fabkube_diagnostics::{Code, Problem, advice};
 use fabkube_network::Lifecycle;
 use fabkube_pipeline::desired::DesiredChaincode;
 use fabric_proto::rpc::lifecycle::Definition;
@@ -485,11 +485,9 @@ fn lost_approval_problem(chaincode: &DesiredChaincode, next_sequence: i64) -> Pr
         "your peers have lost their approval of `{}` with their volumes",
         chaincode.name
     );
-    let help = format!(
+    let help = advice!(
         "write {}, as the other companies must",
-        chaincode
-            .item
-            .setting("sequence", &next_sequence.to_string())
+        chaincode.item.sequence_setting(next_sequence)
     );
     Problem::new(Code::WrongSequence, message)
         .at(&chaincode.place)

@@ -7,7 +7,7 @@ use crate::hazard::{Harm, Hazard};
 use crate::observed::{self, ObservedDefinition, collections_by_name};
 use crate::record::DifferenceOrigin;
 use fabkube_channel::{definition_digest, msp_ids};
-use fabkube_diagnostics::{Code, Problem};
+use fabkube_diagnostics::{Code, Problem, advice};
 use fabkube_network::Lifecycle;
 use fabkube_pipeline::desired::DesiredChaincode;
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
@@ -161,11 +161,9 @@ fn drift_problem(
         "somebody else has changed `{changed_field}` of `{name}` in `{channel}`, and fabkube \
          keeps that"
     );
-    let help = format!(
+    let help = advice!(
         "to replace that definition, write {}; {}",
-        chaincode
-            .item
-            .setting("sequence", &next_sequence.to_string()),
+        chaincode.item.sequence_setting(next_sequence),
         committed.how_to_accept(chaincode)
     );
     Problem::new(Code::ChannelDrift, message)
@@ -284,17 +282,15 @@ fn sequence_or_version_problem(
         "{subject} has sequence {committed_sequence}, and another `{changed_field}` than your files"
     );
     let remedy = if is_shared {
-        format!(
+        advice!(
             "write {}, as the other companies must; {}",
-            chaincode
-                .item
-                .setting("sequence", &next_sequence.to_string()),
+            chaincode.item.sequence_setting(next_sequence),
             committed.how_to_accept(chaincode)
         )
     } else {
-        chaincode.item.sequence_remedy(&next_sequence.to_string())
+        chaincode.item.sequence_remedy(next_sequence)
     };
-    let help = format!("if your files are the newer ones, {remedy}");
+    let help = advice!("if your files are the newer ones, {}", remedy);
     Some(Problem::new(Code::WrongSequence, message).help(help))
 }
 

@@ -5,7 +5,7 @@ use crate::observed::ObjectState;
 use crate::owner::{LedgerVerdict, VolumeOwner, fetch_genesis_help, other_network_help};
 use crate::{Observed, PlanInput};
 use fabkube_channel::Membership;
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::{FabricVersion, Role};
 use fabkube_pipeline::desired::{Desired, DesiredNode};
 use fabric_client::Error;
@@ -249,10 +249,13 @@ impl Planner<'_> {
             let is_pending_downgrade = current_version.major > desired_version.major
                 && (self.is_outdated(node) || !has_pod);
             let remedy = if is_pending_downgrade {
-                format!("set `fabric.version` to {current_version} or later in values.yaml")
+                advice!(
+                    "set `fabric.version` to {current_version} or later in {}",
+                    ValuesFile
+                )
             } else {
                 self.unmet_upgrade_prerequisite(node, current_version)?
-                    .to_owned()
+                    .into()
             };
 
             let message = format!(
@@ -260,7 +263,8 @@ impl Planner<'_> {
                 node.key
             );
             let help = advice!(
-                "{remedy}, and run {} (`fabkube explain upgrade`)",
+                "{}, and run {} (`fabkube explain upgrade`)",
+                remedy,
                 command::apply()
             );
             Some(Problem::new(Code::UpgradeSkipsStage, message).help(help))

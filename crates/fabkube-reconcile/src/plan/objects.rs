@@ -8,7 +8,7 @@ use crate::action::{Action, Effect, Step};
 use crate::hazard::Harm;
 use crate::observed::{ObjectChange, ObjectState, PackageUse};
 use fabkube_channel::Setting;
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::{JoinBy, Role, names, parse_quantity};
 use fabkube_pipeline::desired::{CouchDbLocation, NamespacedName, ObjectKey};
 use std::collections::{BTreeMap, BTreeSet};
@@ -167,8 +167,9 @@ impl<'a> Planner<'a> {
             .find(|key| self.unapplied_workloads.contains(key))?;
         let message = format!("Kubernetes cannot change the volumes of the StatefulSet `{key}`");
         let help = advice!(
-            "restore its `storage` in values.yaml, or run {} without `--skip-manifests`; for \
-             Helm, Argo CD and Flux, see `fabkube explain FK0921`",
+            "restore its `storage` in {}, or run {} without `--skip-manifests`; for Helm, Argo CD \
+             and Flux, see `fabkube explain FK0921`",
+            ValuesFile,
             command::apply()
         );
         Some(Problem::new(Code::ImmutableVolume, message).help(help))
@@ -426,9 +427,9 @@ fn refuse_volume_change_once(message: String, remedy: &str, plan: &mut Plan) {
     if is_already_refused {
         return;
     }
-    let help = format!(
-        "{remedy} in values.yaml; `fabkube explain backup` says how to move the ledgers to other \
-         volumes"
+    let help = advice!(
+        "{remedy} in {}; `fabkube explain backup` says how to move the ledgers to other volumes",
+        ValuesFile
     );
     plan.refuse(Problem::new(Code::ImmutableVolume, message).help(help));
 }
@@ -492,27 +493,33 @@ fn refusal_of(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
                 (_, Some(tool)) => skip_manifests_help(tool).into(),
                 ("Namespace", None) => advice!(
                     "if the cluster's administrator creates it, write `namespaces: {{create: \
-                     false}}` in values.yaml"
+                     false}}` in {}",
+                    ValuesFile
                 ),
                 ("Service", None) if is_port_taken => {
                     advice!(
                         "{} shows which Service has this port; if the node has moved, delete its \
-                         old Service, and otherwise set another `nodePort` in values.yaml",
-                        command::kubectl("get services -A")
+                         old Service, and otherwise set another `nodePort` in {}",
+                        command::kubectl("get services -A"),
+                        ValuesFile
                     )
                 }
                 (_, None) => advice!(
-                    "correct the setting in values.yaml, or get the rights in `fabkube explain \
-                     troubleshoot`; if another tool applies the manifests, add `--skip-manifests`"
+                    "correct the setting in {}, or get the rights in `fabkube explain \
+                     troubleshoot`; if another tool applies the manifests, add `--skip-manifests`",
+                    ValuesFile
                 ),
             };
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
         ObjectState::PodRefused(reason) => {
             let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
-            let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
-                        `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
-                        memory: 1Gi}}`, or in your overlay, or ask the cluster's administrator";
+            let help = advice!(
+                "correct the section of each container in {} (`peer`, `couchdb`, `orderer`, \
+                 `chaincode`, …), such as with `resources: {{limits: {{cpu: 1, memory: 1Gi}}}}`, \
+                 or in your overlay, or ask the cluster's administrator",
+                ValuesFile
+            );
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
         ObjectState::NameTaken => {
@@ -576,8 +583,10 @@ pub(super) fn trial_pod_warnings(observed: &crate::Observed) -> Vec<Problem> {
             && kind == "Pod"
         {
             let message = format!("the cluster refuses a trial pod of `{key}`: {reason}");
-            let help =
-                "if this also applies to the real pods, correct values.yaml before you apply";
+            let help = advice!(
+                "if this also applies to the real pods, correct {} before you apply",
+                ValuesFile
+            );
             warnings.push(Problem::new(Code::TrialPodRefused, message).help(help));
         }
     }

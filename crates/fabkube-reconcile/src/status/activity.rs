@@ -7,25 +7,39 @@ use crate::history::{HistoryEntry, RunOutcome};
 use crate::observed::{JobState, ObservedJob};
 use crate::owner::{VolumeOwner, recreate_network_help};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Code, advice, command};
+use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Code, ValuesFile, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, NamespacedName};
+use fabkube_pipeline::desired::{Desired, DesiredNode, Digests, NamespacedName};
 use std::slice;
 
 pub(super) const MAX_REASON_CHARS: usize = 400;
 
-/// Whether a run has ended in the middle of a change. The scripts then accept no manifests.
-pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
-    // Ignore removed channels: their digests stay unfinished so that no Job recreates them.
-    let has_unfinished_change = desired.channels.iter().any(|channel| {
+/// The nodes whose namespace has digests of one of their channels that `apply` has marked as
+/// unfinished, each with that channel. Other marks do not count: they stay for ever, so that no Job
+/// brings back a channel that was left.
+fn nodes_with_marked_channel<'a>(
+    desired: &'a Desired,
+    observed: &'a Observed,
+) -> impl Iterator<Item = (&'a DesiredNode, &'a str)> {
+    desired.channels.iter().flat_map(move |channel| {
         let config_map_name = names::digests_config_map(&desired.name, &channel.name);
-        observed
-            .inventory
-            .channel_digests
-            .iter()
-            .any(|(key, digests)| key.name == config_map_name && digests.is_unfinished())
-    });
-    if !has_unfinished_change {
+        let is_marked = move |node: &&DesiredNode| {
+            let key = NamespacedName::new(&node.key.namespace, &config_map_name);
+            let digests = observed.inventory.channel_digests.get(&key);
+            digests.is_some_and(Digests::is_unfinished)
+        };
+        let nodes = desired.nodes_of(channel).filter(is_marked);
+        nodes.map(|node| (node, channel.name.as_str()))
+    })
+}
+
+/// Whether `apply` has begun to change a channel of the files, or has removed it. The scripts then
+/// accept no manifests.
+pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
+    if nodes_with_marked_channel(desired, observed)
+        .next()
+        .is_none()
+    {
         return false;
     }
 
@@ -75,7 +89,10 @@ impl<'a> Diagnosis<'a> {
             for (namespace, job) in &activity.jobs {
                 self.check_job(namespace, job);
             }
-            if awaits_apply(desired, self.observed) {
+            // Without a ledger, the mark may be that of a removal, which is finished.
+            let has_unfinished_change = nodes_with_marked_channel(desired, self.observed)
+                .any(|(node, channel)| self.observed.ledger(node, channel).is_some());
+            if has_unfinished_change && awaits_apply(desired, self.observed) {
                 let message = "an earlier change is unfinished";
                 let help = advice!("run {} with the newest files", command::apply());
                 self.report(&desired.name, Cause::Outdated.finding(message, help));
@@ -139,8 +156,11 @@ impl<'a> Diagnosis<'a> {
             ),
             JobState::HeldBySidecar(sidecar) => Cause::JobHeld.finding(
                 format!("the sidecar `{sidecar}` keeps the Job from ending"),
-                "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
-                 values.yaml, and apply the manifests again",
+                advice!(
+                    "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in {}, \
+                     and apply the manifests again",
+                    ValuesFile
+                ),
             ),
             JobState::Failed(reason) => match reason.strip_suffix(ACT_AFTER_REFUSAL) {
                 Some(reason) => {

@@ -4,7 +4,7 @@ use super::activity::MAX_REASON_CHARS;
 use super::{Cause, Diagnosis, Finding};
 use crate::observed::{JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{advice, command};
+use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_network::backup::overdue_after;
 use fabkube_pipeline::desired::NamespacedName;
 use std::slice;
@@ -76,8 +76,9 @@ impl BackupRuns<'_> {
             JobState::HeldBySidecar(sidecar) => Cause::BackupFailed.finding(
                 format!("the sidecar `{sidecar}` keeps a scheduled backup from ending"),
                 advice!(
-                    "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
-                     values.yaml, deploy your files, and {}",
+                    "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in {}, \
+                     deploy your files, and {}",
+                    ValuesFile,
                     self.replace_job_help(job)
                 ),
             ),

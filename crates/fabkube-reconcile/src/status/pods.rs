@@ -3,7 +3,7 @@
 use super::{Cause, Diagnosis, Finding};
 use crate::observed::{ObservedPod, PodState};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{advice, command};
+use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_network::ImageBuild;
 use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName};
 use fabkube_project::sources::PORT;
@@ -71,7 +71,8 @@ fn more_memory_help(container: &str) -> Advice {
         _ => "its `resources.limits.memory`".to_owned(),
     };
     advice!(
-        "raise {setting} in values.yaml, or `requests.memory` if it has no limit, and run {}",
+        "raise {setting} in {}, or `requests.memory` if it has no limit, and run {}",
+        ValuesFile,
         command::apply()
     )
 }
@@ -241,7 +242,8 @@ impl Diagnosis<'_> {
 
     fn full_volume_finding(container: &str) -> Finding {
         let help = advice!(
-            "raise `storage.size` of `{container}` in values.yaml, and run {}",
+            "raise `storage.size` of `{container}` in {}, and run {}",
+            ValuesFile,
             command::apply()
         );
         let message = format!("the volume of the container `{container}` is full");
@@ -292,7 +294,8 @@ impl Diagnosis<'_> {
         }
         let help = advice!(
             "add or label machines; or change `resources`, `nodeSelector` or `podAntiAffinity` in \
-             values.yaml, and run {}",
+             {}, and run {}",
+            ValuesFile,
             command::apply()
         );
         Cause::Unschedulable.finding("no machine can run the pod", help)
@@ -302,9 +305,10 @@ impl Diagnosis<'_> {
     /// because `apply` refuses a new class while one is left.
     fn unbound_claims_finding(&self) -> Finding {
         let help = advice!(
-            "create the missing StorageClass or volumes, or make a class the default; or, in \
-             values.yaml, set `storage.className` of `peer`, `orderer`, `couchdb` and other \
-             components to a class in {}, delete the empty claims with {}, and run {}",
+            "create the missing StorageClass or volumes, or make a class the default; or, in {}, \
+             set `storage.className` of `peer`, `orderer`, `couchdb` and other components to a \
+             class in {}, delete the empty claims with {}, and run {}",
+            ValuesFile,
             command::kubectl("get storageclass"),
             self.commands_to_delete_unbound_claims(),
             command::apply()
@@ -355,8 +359,9 @@ impl Diagnosis<'_> {
 
         let help = advice!(
             "run {}, and allow Kubernetes five minutes for its next pull; if the registry needs a \
-             password, set `image.pullSecrets` in values.yaml",
-            build_command
+             password, set `image.pullSecrets` in {}",
+            build_command,
+            ValuesFile
         );
         Finding {
             help,
@@ -385,8 +390,9 @@ impl Diagnosis<'_> {
     fn wrong_platform_finding() -> Finding {
         let help = advice!(
             "use an image for the architecture in {}; if fabkube builds it, write `chaincode: \
-             {{platform: linux/amd64}}` or `linux/arm64` in values.yaml, and run {}",
+             {{platform: linux/amd64}}` or `linux/arm64` in {}, and run {}",
             command::kubectl("get nodes -L kubernetes.io/arch"),
+            ValuesFile,
             command::apply()
         );
         Cause::Crashing.finding("the image was built for another kind of CPU", help)

@@ -134,7 +134,7 @@ fn check_channels(rendered: &RenderedFiles, observed: &Observed, findings: &mut 
             continue;
         }
         if awaits_apply(&rendered.desired, observed) {
-            let message = "an earlier change is unfinished, and no Job can finish it";
+            let message = "`apply` has begun to change a channel, or has removed it, so Jobs stop";
             let help = advice!("run {}", command::apply());
             findings.add(&channel.name, Cause::NoRecord.finding(message, help));
         } else {

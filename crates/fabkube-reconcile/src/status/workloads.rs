@@ -4,7 +4,7 @@ use super::{Cause, Diagnosis, Finding};
 use crate::observed::{JobState, PodState};
 use crate::owner::{ForeignVolume, VolumeOwner, other_network_help};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{advice, command};
+use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_pipeline::desired;
 use fabric_client::Error;
 use std::slice;
@@ -228,8 +228,9 @@ impl Diagnosis<'_> {
         for volume in self.observed.changed_volumes(self.project) {
             let message = "has a volume with another size or class than your files say";
             let help = advice!(
-                "restore its `storage` in values.yaml, or enlarge it with {}; for other changes, \
-                 see `fabkube explain FK0921`",
+                "restore its `storage` in {}, or enlarge it with {}; for other changes, see \
+                 `fabkube explain FK0921`",
+                ValuesFile,
                 command::apply()
             );
             self.report(&volume.workload, Cause::Outdated.finding(message, help));

@@ -11,7 +11,7 @@ use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
 use fabkube_deploy::controller::{NetworkClient, Teardown, VolumeFate};
 use fabkube_diagnostics::words::{count, list_all};
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::lock::Lock;
 use fabkube_reconcile::deleted_claims;
@@ -39,7 +39,12 @@ pub(crate) struct Args {
 
 /// Warns of each namespace in the lock file that the project no longer names, because the network
 /// may still run there.
-fn warn_of_other_rendered_namespaces(live: &NetworkClient, teardown: &Teardown, lock: &Lock) {
+fn warn_of_other_rendered_namespaces(
+    live: &NetworkClient,
+    teardown: &Teardown,
+    lock: &Lock,
+    reporter: &Reporter,
+) {
     let current_namespaces = live.scope().project_namespaces();
     let rendered_namespaces: BTreeSet<_> = lock.namespaces().map(str::to_owned).collect();
 
@@ -50,11 +55,12 @@ fn warn_of_other_rendered_namespaces(live: &NetworkClient, teardown: &Teardown, 
             continue;
         }
         let namespace_argument = one_line(&command::shell_quoted(&namespace));
-        report::print_error_or_warning(format!(
+        reporter.print_diagnostic(advice!(
             "warning: the network was rendered for the namespace `{namespace_argument}`, and may \
              still run there\n  help: to delete it there, repeat this command with \
-             `-n {namespace_argument}`, or with your former `namespaces` in values.yaml if it had \
-             several"
+             `-n {namespace_argument}`, or with your former `namespaces` in {} if it had \
+             several",
+            ValuesFile
         ));
     }
 }
@@ -107,7 +113,7 @@ impl Args {
             .await?
             .map_err(|refusal| fail_with_problems(project_args, &[refusal]))?;
         self.print_warnings(&teardown, network_name, &project_args.reporter);
-        warn_of_other_rendered_namespaces(live, &teardown, lock);
+        warn_of_other_rendered_namespaces(live, &teardown, lock, &project_args.reporter);
         let objects = count(teardown.objects.len(), "object");
         let lost_claims = teardown.deleted_claims.names();
         let remaining_claims = teardown.claims.iter().filter(|claim| {

@@ -16,7 +16,7 @@ use crate::cli::{duration, print};
 use anyhow::anyhow;
 use fabkube_crypto::Wallet;
 use fabkube_deploy::controller::NetworkClient;
-use fabkube_diagnostics::{Problems, Stop};
+use fabkube_diagnostics::{Problems, Stop, ValuesFile, advice};
 use fabkube_network::Network;
 use fabkube_pipeline::desired::ProjectFacts;
 use fabkube_project::clock;
@@ -171,10 +171,15 @@ pub(super) async fn fetch_status(
     Ok(with_user_options(status, reporter))
 }
 
-/// Writes the user's options into the remedies, so that JSON and the web page have them, too.
+/// Writes the user's options into the remedies, so that JSON and the web page have them, too. The
+/// messages of pods get the name of the values file, which pods do not know.
 fn with_user_options(mut status: Status, reporter: &Reporter) -> Status {
+    let values_file = reporter.format_advice(&advice!("{}", ValuesFile));
     for finding in &mut status.problems {
         finding.help = reporter.format_advice(&finding.help).into();
+        for line in &mut finding.details {
+            *line = line.replace(ValuesFile::IN_PODS, &values_file);
+        }
     }
     status
 }

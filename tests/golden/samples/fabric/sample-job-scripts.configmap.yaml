@@ -1290,8 +1290,9 @@ data:
       found=${BASH_REMATCH[1]%.}
       wanted=$(fact cluster_domain)
       if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
-        stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
-    network has never run, delete all its ledgers with \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
+        stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in this network's \
+    values.yaml. If the network has never run, delete all its ledgers with \
+    \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
       fi
     }
 
@@ -1957,7 +1958,8 @@ data:
     of $newer since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
 
       if has obstacle; then stop "$(fact obstacle)"; fi
-      [[ $is_unfinished == false ]] || stop "an earlier change is unfinished: run \`fabkube apply\` with the newest files"
+      [[ $is_unfinished == false ]] ||
+        stop "\`fabkube apply\` has begun to change this channel, or has removed it: run \`fabkube apply\` with the newest files"
       [[ $has_other_format == false ]] || refuse "another version of fabkube has written the record"
       if ! is_recorded; then
         of_apply=$(with_note channel.record_of_apply true)

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-24114e93df
+  name: sample-job-211aa81688
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "c509c93d9e25a750004fae8e112c79263f3cdb9192351d458cd002ed084a81d8"
+            - "1bde42ed3959e8d8c5c5452fa3e8d90d02d3db231f8811fbce97521d606340c9"
           env:
             - name: NAMESPACE
               value: fabric

@@ -212,7 +212,7 @@ fn an_interrupted_apply_is_left_to_apply_with_jq() {
     job.stops(first, "no record says");
     let later = "fetch_record >$work/$channel.record
         write_record '$record + {unfinished: [1]}'; check_record";
-    job.stops(later, "is unfinished");
+    job.stops(later, "has begun to change this channel");
 }
 
 #[test]

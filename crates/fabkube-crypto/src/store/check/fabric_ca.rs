@@ -5,7 +5,7 @@ use crate::store::reader::{self, PairState, StoredPair};
 use crate::store::request::KeyRequirement;
 use crate::x509::certificate::KeyKind;
 use crate::x509::profile::Usage;
-use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_diagnostics::{Code, Place, Problem, ValuesFile, advice};
 
 impl OrgCheck<'_> {
     /// The problems that keep the org's Fabric CA, if it has one, from issuing.
@@ -53,10 +53,11 @@ impl OrgCheck<'_> {
                 .help(reader::decryption_help(&key_path)),
             None => Problem::new(Code::FabricCaWithoutKeys, message_for("was not found"))
                 .at(&self.place(stored_ca))
-                .help(
+                .help(advice!(
                     "put the key next to the CA's certificate; if another Fabric CA uses the key, \
-                     turn this one off in values.yaml: `orgs: {<Domain>: {ca: {enabled: false}}}`",
-                ),
+                     turn this one off in {}: `orgs: {{<Domain>: {{ca: {{enabled: false}}}}}}`",
+                    ValuesFile
+                )),
         };
         Some(problem)
     }
@@ -73,9 +74,11 @@ impl OrgCheck<'_> {
             "the Fabric CA of `{}` cannot issue certificates as `{}`, which has a key of type {}",
             self.org.domain, certificate.common_name, certificate.key_kind
         );
-        let help = "Fabric CA supports only ECDSA keys: turn it off in values.yaml with `orgs: \
-                    {<Domain>: {ca: {enabled: false}}}`, or use an intermediate CA with an ECDSA \
-                    key";
+        let help = advice!(
+            "Fabric CA supports only ECDSA keys: turn it off in {} with `orgs: {{<Domain>: {{ca: \
+             {{enabled: false}}}}}}`, or use an intermediate CA with an ECDSA key",
+            ValuesFile
+        );
         Some(
             Problem::new(Code::UnsupportedByFabricCa, message)
                 .at(&self.place(pair))
@@ -97,8 +100,11 @@ impl OrgCheck<'_> {
              serve both",
             self.org.domain, ca_cert.common_name
         );
-        let help = "turn the Fabric CA off in values.yaml with `orgs: {<Domain>: {ca: {enabled: \
-                    false}}}`, or give the org a separate TLS CA with another subject";
+        let help = advice!(
+            "turn the Fabric CA off in {} with `orgs: {{<Domain>: {{ca: {{enabled: false}}}}}}`, \
+             or give the org a separate TLS CA with another subject",
+            ValuesFile
+        );
         Some(
             Problem::new(Code::UnsupportedByFabricCa, message)
                 .at(&self.place(ca))

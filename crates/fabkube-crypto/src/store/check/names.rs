@@ -6,7 +6,9 @@ use crate::store::reader::StoredPair;
 use crate::x509::certificate::Certificate;
 use crate::x509::profile::Member;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{Code, Problem, Severity, advice, command, help_with_new_network_hint};
+use fabkube_diagnostics::{
+    Code, Problem, Severity, ValuesFile, advice, command, help_with_new_network_hint,
+};
 use fabkube_network::addresses::is_service_fqdn;
 use fabkube_network::{FabricVersion, Node, Role};
 
@@ -175,9 +177,9 @@ fn node_missing_sans_help(
         )
     } else {
         advice!(
-            "{}; or set `addressing: domain` in values.yaml to use the hosts that the certificate \
-             contains",
-            reissue_advice
+            "{}; or set `addressing: domain` in {} to use the hosts that the certificate contains",
+            reissue_advice,
+            ValuesFile
         )
     }
 }

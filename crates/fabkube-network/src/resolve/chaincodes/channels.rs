@@ -62,6 +62,7 @@ impl ChaincodeReader<'_> {
             .is_some_and(Vec::is_empty);
 
         let channel_item = ChannelItem {
+            chaincode: self.entry.name.value.clone(),
             channel: name.value.clone(),
             has_siblings: self.all_items.len() > 1,
             own_keys: written

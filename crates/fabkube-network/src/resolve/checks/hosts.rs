@@ -2,7 +2,7 @@
 
 use crate::resolve::context::Context;
 use crate::{Addressing, Node, Org};
-use fabkube_diagnostics::{Code, advice, command};
+use fabkube_diagnostics::{Code, ValuesFile, advice, command};
 use std::collections::BTreeMap;
 
 /// Reports two nodes that share a host with `addressing: domain`: DNS resolves a host to one
@@ -26,10 +26,11 @@ pub(super) fn check_one_node_per_host(cx: &Context<'_>, orgs: &[Org]) {
                 let second_name = &node.common_name;
                 let message =
                     format!("`{host}` cannot resolve to both `{first_name}` and `{second_name}`");
-                let help = format!(
+                let help = advice!(
                     "in configtx.yaml, write `{first_name}` and `{second_name}` as the hosts of \
-                     these nodes; or set `addressing: service` in values.yaml, which lets nodes \
-                     share a host with different ports"
+                     these nodes; or set `addressing: service` in {}, which lets nodes share a \
+                     host with different ports",
+                    ValuesFile
                 );
                 let places = [&node.place, &first_node.place];
                 cx.report_at_both(Code::DuplicateHost, places, message, help);

@@ -24,7 +24,9 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
 
         let is_joined_by_block = channel.created_by == CreatedBy::Block;
         match channel.config.consensus() {
-            Some(Consensus::Raft { .. } | Consensus::Bft { .. }) => check_endpoints(cx, channel),
+            Some(Consensus::Raft { .. } | Consensus::Bft { .. }) => {
+                check_endpoints(cx, channel, channels);
+            }
             Some(Consensus::Kafka { .. }) if is_joined_by_block => {
                 report_needs_system_channel(cx, channel, "kafka");
             }
@@ -52,9 +54,8 @@ fn report_needs_system_channel(cx: &Context<'_>, channel: &Channel, orderer_type
 }
 
 /// Warns of addresses that lead clients to an orderer which does not order the channel.
-fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
+fn check_endpoints(cx: &Context<'_>, channel: &Channel, all_channels: &[Channel]) {
     let config = &channel.config;
-    let consenters = config.consenters();
     let channel_addresses = config.orderer.iter().flat_map(|orderer| &orderer.addresses);
     let org_endpoints = config
         .orderer_orgs()
@@ -62,24 +63,30 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
         .flat_map(|org| &org.orderer_endpoints);
 
     for address in channel_addresses.chain(org_endpoints) {
-        let Some(local_node) = address.node else {
+        let Some(node) = address.node.filter(|node| !config.is_consenter(*node)) else {
             continue;
         };
-        let is_consenter = consenters.iter().any(|consenter| {
-            let has_node_certificate = consenter.local_node_id() == Some(local_node);
-            let has_node_address = consenter.address.node == Some(local_node);
-            has_node_certificate || has_node_address
-        });
-        if is_consenter {
-            continue;
-        }
 
         let message = format!(
             "transactions of `{}` fail at the orderer `{}`, because it is not a consenter",
             channel.name, address.written
         );
-        let help = "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add it \
-                    to the consenters";
+        // Profiles usually share these lists, and the other channel needs the address.
+        let help = if all_channels
+            .iter()
+            .any(|other| other.config.is_consenter(node))
+        {
+            format!(
+                "other channels need this address, so edit only the profile `{}`: under its \
+                 `Orderer`, give the organization its own `OrdererEndpoints` with this channel's \
+                 consenters, and likewise any `Addresses` (`fabkube explain orderers`)",
+                channel.profile
+            )
+        } else {
+            "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add it to the \
+             consenters"
+                .to_owned()
+        };
         cx.report_at(Code::AddressNotAConsenter, &channel.place, message, help);
     }
 }

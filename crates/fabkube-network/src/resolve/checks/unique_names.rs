@@ -3,7 +3,7 @@
 
 use crate::resolve::context::Context;
 use crate::{FabricCaSecrets, Namespace, Node, NodeSecrets, Org, OrgSecrets, names};
-use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_diagnostics::{Code, Place, Problem, ValuesFile, advice};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
@@ -111,7 +111,10 @@ fn check_external_services(
                 "both an external node and {} have the name `{}.{}`",
                 owner.description, service.name, namespace.name
             );
-            let help = "give one of the two networks another namespace: `namespaces: {name: …}`";
+            let help = advice!(
+                "give one of the two networks another namespace: `namespaces: {{name: …}}` in {}",
+                ValuesFile
+            );
             cx.report_at(Code::UnreachableExternalNode, owner.place, message, help);
         }
     }

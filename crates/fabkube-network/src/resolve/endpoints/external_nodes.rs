@@ -4,7 +4,7 @@
 use crate::resolve::context::Context;
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{ExternalNode, ExternalService, Redirect, names};
-use fabkube_diagnostics::Code;
+use fabkube_diagnostics::{Code, ValuesFile, advice};
 use fabkube_project::lock;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -85,10 +85,11 @@ impl ExternalNodes {
                      `{namespace}`, which your files do not name",
                     service.name
                 );
-                let help = format!(
+                let help = advice!(
                     "if nothing else in your cluster uses this namespace, add `partners: \
-                     [{namespace}]` to `namespaces` in values.yaml; otherwise, ask that company \
-                     to set a `host` in `expose`"
+                     [{namespace}]` to `namespaces` in {}; otherwise, ask that company to set a \
+                     `host` in `expose`",
+                    ValuesFile
                 );
                 cx.report_at(Code::ForbiddenRedirect, &lock::place(), message, help);
             }

@@ -5,7 +5,7 @@ use crate::resolve::context::Context;
 use crate::resolve::pod::settings;
 use crate::{AffinityNamespaces, names};
 use fabkube_diagnostics::words::list_names_or_fallback;
-use fabkube_diagnostics::{Code, Place, Problem, closest_match};
+use fabkube_diagnostics::{Code, Place, Problem, ValuesFile, advice, closest_match};
 use fabkube_project::choices::NamespaceMode;
 use fabkube_project::values::NamespaceSettings;
 use fabkube_yaml::{OrderedMap, Spanned, VariantName};
@@ -160,9 +160,10 @@ fn system_namespace_problem(org: &OrgDraft) -> Problem {
         "the org `{short_name}` would be deployed to `{namespace}`, a system namespace of \
          Kubernetes"
     );
-    let help = format!(
-        "choose another namespace: `namespaces: {{of: {{{short_name}: NAME}}}}`; to use \
-         `{namespace}` anyway, write it as NAME"
+    let help = advice!(
+        "choose another namespace: `namespaces: {{of: {{{short_name}: NAME}}}}` in {}; to use \
+         `{namespace}` anyway, write it as NAME",
+        ValuesFile
     );
     Problem::new(Code::SystemNamespace, message)
         .at(&org.place)

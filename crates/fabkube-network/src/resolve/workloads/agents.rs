@@ -7,7 +7,7 @@ use crate::kubernetes::cron;
 use crate::resolve::context::Context;
 use crate::resolve::pod::{self, settings};
 use crate::{Image, Org, PodTemplate, addresses, names};
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_project::is_non_empty;
 use fabkube_project::values::BackupSettings;
 use fabkube_yaml::Spanned;
@@ -229,7 +229,10 @@ fn read_backup_config(cx: &Context<'_>, backup_settings: &BackupSettings) -> Bac
     check_name_length(cx, &cron_job_name, MAX_CRON_JOB_NAME_LENGTH);
     if matches!(location, BackupLocation::Folder { .. }) {
         let message = "scheduled backups cannot be written to a folder on your machine";
-        let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
+        let help = advice!(
+            "set `backup.claim`, `backup.s3` or `backup.azure` in {} (`fabkube explain backup`)",
+            ValuesFile
+        );
         cx.report_at(Code::InvalidBackupSettings, &schedule.place, message, help);
     }
     if !cron::is_valid_schedule(schedule) {

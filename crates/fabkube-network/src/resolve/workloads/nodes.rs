@@ -16,7 +16,7 @@ use crate::{
     PodSecurity, Probe, Probes, Role, ServicePort, SharedService, StateDatabase, Storage, Workload,
     addresses, names,
 };
-use fabkube_diagnostics::{Code, Place};
+use fabkube_diagnostics::{Code, Place, ValuesFile, advice};
 use fabkube_project::choices::{DatabaseKind, JoinBy, Rollout};
 use fabkube_project::values::NodeSettings;
 use fabkube_yaml::Value;
@@ -140,8 +140,12 @@ impl NodeBuilder<'_> {
             let class_name = &couchdb.storage.class_name;
             if fabkube_project::values::is_default(class_name) {
                 let message = "this storage class does not apply to the volumes of CouchDB";
-                let help = "before the first deployment, set `defaults.storage.className` for all volumes; to \
-                            keep the cluster's default, write `couchdb: {storage: {className: \"\"}}`";
+                let help = advice!(
+                    "before the first deployment, set `defaults.storage.className` for all volumes \
+                     in {}; to keep the cluster's default, write `couchdb: {{storage: {{className: \
+                     \"\"}}}}`",
+                    ValuesFile
+                );
                 self.cx.report_at(
                     Code::CouchDbWithoutClass,
                     &node_settings.storage.class_name.place,

@@ -177,7 +177,10 @@ fn job_chaincode<'a>(
             .as_deref()
             .map(args_json),
         setting_for_upgrade: channel_settings.item.setting("upgradeArguments", "[]"),
-        sequence_remedy: channel_settings.item.sequence_remedy("NEXT"),
+        sequence_remedy: channel_settings
+            .item
+            .sequence_remedy("NEXT")
+            .text_without_options(),
         orgs: local_approving_orgs.iter().map(|org| &*org.name).collect(),
         packages: local_approving_orgs
             .iter()
