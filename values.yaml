@@ -151,7 +151,7 @@ peer:
     digest: ""
   # The log level (FABRIC_LOGGING_SPEC). `info` adds several lines for each call. At `debug`, a peer also logs its environment with
   # CouchDB's password; `debug:nodeCmd=info` prevents that.
-  logSpec: info:comm.grpc.server,endorser,gateway=warning
+  logSpec: info:grpc,comm.grpc.server,endorser,gateway=warning
   # The log format (FABRIC_LOGGING_FORMAT): `json`, `logfmt` or a Fabric format string. Empty: colored text.
   logFormat: ""
   # Metrics of the node.
@@ -254,7 +254,7 @@ orderer:
     registry: ""
     repository: hyperledger/fabric-orderer
     tag: ""
-  logSpec: info:comm.grpc.server=warning
+  logSpec: info:grpc,comm.grpc.server=warning
   logFormat: ""
   metrics:
     provider: prometheus

@@ -83,7 +83,7 @@ Application: &ApplicationDefaults
 
 Orderer: &OrdererDefaults
   OrdererType: BFT
-  BatchTimeout: 2s
+  BatchTimeout: 2s # BFT ignores it
   BatchSize:
     MaxMessageCount: 500
     AbsoluteMaxBytes: 10 MB

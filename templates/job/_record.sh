@@ -78,6 +78,19 @@ remedy_for_edits() {
   fi
 }
 
+# Prints ", and change EDITS" for the first channel with edits that this Job refuses, if there is one.
+describe_edits() {
+  local edits
+  edits=$(for_each_channel print_refused_edits)
+  [[ -z $edits ]] || echo ", and change ${edits%%$'\n'*}"
+}
+
+# Leaves out the genesis block, which has only followed the edits.
+print_refused_edits() {
+  fetch_record | get 'channel | ($found[0] // empty) as $record
+    | refused_edits($record + {"the first block": .digests["the first block"]}) | select(. != "") | line(.)' --slurpfile found /dev/stdin
+}
+
 print_doubt() {
   fetch_record | get 'channel | is_doubtful($found[0] // first_record)' --slurpfile found /dev/stdin
 }

@@ -25,7 +25,7 @@ check_owner() {
     if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
     stop_for_other_network "the volume $foreign has the ledgers"
   fi
-  [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if replacedBlocks in \
+  [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920)$(describe_edits): if replacedBlocks in \
 fabkube.lock lists it, undo the edit, commit your files, run \`cp $copy channel-artifacts/\` in the folder of \
 fabkube.lock, and deploy again; to change the running network, get the newest files, and $(remedy_for_edits); $start_again"
   [[ -z $doubtful ]] || stop "the volume $doubtful has other genesis blocks than your files, maybe of another \

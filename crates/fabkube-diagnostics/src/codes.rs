@@ -422,6 +422,7 @@ codes! {
     FK1133 Note LockLacksOrderer
     FK1134 Warning SignerLeftFiles
     FK1135 Warning BackupsImpossible
+    FK1136 Warning Ed25519NeedsCapability
 }
 
 impl fmt::Display for Code {

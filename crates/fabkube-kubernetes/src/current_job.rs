@@ -85,24 +85,22 @@ impl Cluster {
     /// The newest line in the log of a Job that runs.
     async fn last_log_line(&self, namespace: &str, pods: &[objects::Pod]) -> Option<String> {
         let pod = pods.iter().find(|pod| pod.status.phase == "Running")?;
-        let main_container = pod
-            .status
-            .containers()
-            .find(|container| names::is_main_container(&container.name))?;
         let pod_key = NamespacedName::new(namespace, &pod.metadata.name);
-        self.read_log(&pod_key, &main_container.name, Some(1))
+        self.read_log(&pod_key, &main_container(pod)?.name, Some(1))
             .await
             .pop()
     }
 }
 
+/// The container that does the work of a pod. An init container never does, even if it is `peer`.
+fn main_container(pod: &objects::Pod) -> Option<&objects::ContainerStatus> {
+    let mut containers = pod.status.container_statuses.iter();
+    containers.find(|container| names::is_main_container(&container.name))
+}
+
 /// How the main container of a pod has ended; `None` if it has not.
 fn main_termination(pod: &objects::Pod) -> Option<&objects::StateDetails> {
-    let main_container = pod
-        .status
-        .containers()
-        .find(|container| names::is_main_container(&container.name))?;
-    main_container.state.terminated.as_ref()
+    main_container(pod)?.state.terminated.as_ref()
 }
 
 /// The name of a container that still runs after the main one has ended, and so keeps the pod from
@@ -140,7 +138,7 @@ mod tests {
             let pod = json!({"status": {"containerStatuses": [
                 {"name": "proxy", "state": {"running": {}}},
                 {"name": "main", "state": {state: {}}},
-            ]}});
+            ], "initContainerStatuses": [{"name": "peer", "state": {"terminated": {}}}]}});
             let pod = serde_json::from_value(pod).unwrap();
             assert_eq!(lingering_sidecar(&pod), expected);
         }

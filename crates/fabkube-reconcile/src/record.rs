@@ -88,6 +88,10 @@ pub struct Record {
     /// The UIDs of the peer pods that were running when the channel lost one of its `endpoints`.
     /// Their gateways keep using the removed orderer until they restart.
     pub stale_gateways: BTreeSet<String>,
+    /// The names of the peers that have not caught up since then. A new pod of theirs starts with
+    /// the old orderers, too.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub peers_with_old_endpoints: BTreeSet<String>,
     /// The progress of a change of the consensus type. `None` if no such change is under way.
     pub migration: Option<Migration>,
 }

@@ -29,6 +29,8 @@ pub const PARTNER: &str = "x";
 #[derive(Clone, Debug)]
 pub struct Files {
     pub orderers: usize,
+    /// How many further orderers configtx.yaml has, as after an edit of only crypto-config.yaml.
+    pub forgotten_consenters: usize,
     /// The number of peers, by org.
     pub peers: BTreeMap<&'static str, usize>,
     pub channels: BTreeSet<&'static str>,
@@ -85,6 +87,7 @@ impl Default for Files {
     fn default() -> Self {
         Self {
             orderers: 3,
+            forgotten_consenters: 0,
             peers: [("a", 2), ("b", 2)].into(),
             channels: ["one"].into(),
             consensus: OrdererType::Raft,
@@ -157,11 +160,12 @@ impl Files {
 
     pub fn config(&self) -> Config {
         let partner = self.has_partner.then_some(&PARTNER);
-        let orderers = self.nodes().into_iter().take(self.orderers);
+        let orderers = (0..self.orderers + self.forgotten_consenters).map(|n| format!("o{n}"));
         Config {
             consensus: self.consensus,
             batch_size: self.batch_size,
             keys: orderers
+                .clone()
                 .map(|orderer| (orderer.clone(), self.key(&orderer)))
                 .collect(),
             members: self
@@ -170,8 +174,8 @@ impl Files {
                 .chain(partner)
                 .map(ToString::to_string)
                 .collect(),
-            consenters: self.nodes().into_iter().take(self.orderers).collect(),
-            endpoints: self.nodes().into_iter().take(self.orderers).collect(),
+            consenters: orderers.clone().collect(),
+            endpoints: orderers.collect(),
         }
     }
 
@@ -246,14 +250,14 @@ impl Files {
     }
 
     fn channel(&self, name: &str) -> desired::DesiredChannel {
-        let consenters = self.config().consenters;
+        let consenters = &self.nodes()[..self.orderers];
         desired::DesiredChannel {
             name: name.to_string(),
             consenters: consenters.iter().map(|name| key(name)).collect(),
             chaincodes: vec![self.chaincode(name)],
             created_by: CreatedBy::Block,
             is_bft: self.consensus == OrdererType::Bft,
-            has_external_consenters: false,
+            has_external_consenters: self.forgotten_consenters > 0,
             external_msp_ids: self
                 .has_partner
                 .then(|| PARTNER.to_owned())

@@ -149,6 +149,32 @@ fn fault(world: &mut World, rng: &mut Rng) {
     world.log.push(format!("{node} {what}"));
 }
 
+/// Takes orderers out of only crypto-config.yaml, lets a person run the loop, and undoes the edit.
+/// Does nothing unless they run as consenters, because the others would count as a partner's.
+fn try_incomplete_edit(world: &mut World, mut rng: Rng) {
+    let files = world.files.clone();
+    let config = files.config();
+    let are_deployed = config
+        .consenters
+        .iter()
+        .all(|node| world.workloads.contains_key(node));
+    let have_their_keys = files.channels.iter().all(|name| {
+        let channel = world.channels.get(*name);
+        channel.is_some_and(|channel| channel.config.keys == config.keys)
+    });
+    if files.orderers < 2 || !are_deployed || !have_their_keys {
+        return;
+    }
+
+    world.files.orderers = rng.usize(1..files.orderers);
+    world.files.forgotten_consenters = files.orderers - world.files.orderers;
+    world.log.push(format!("run with {:?}", world.files));
+    let storm = &mut Storm { rounds: 20, rng };
+    let ending = world.run(Runner::Person, Consent::Given, storm);
+    assert!(!matches!(ending, Some(Ending::Done)), "accepts the edit");
+    world.files = files;
+}
+
 /// Does what a run asks of the user and of the other company. Returns whether there was something.
 fn follow_help(world: &mut World, ending: &Ending, consent: Consent) -> bool {
     match ending {
@@ -320,6 +346,7 @@ fn play(world: &mut World, events: &[u64]) -> Verdict {
                 edit(&mut world.files, &mut checkouts, &mut rng);
                 world.log.push(format!("{:?}", world.files));
             }
+            2 if rng.u8(..5) == 0 => try_incomplete_edit(world, rng),
             2 => fault(world, &mut rng),
             _ => {
                 let runner = rng

@@ -47,11 +47,13 @@ const client = new grpc.Client(env('PEER_ENDPOINT'), tlsCredentials(), {
     'grpc.max_receive_message_length': 100 << 20,
     'grpc.service_config': JSON.stringify(retries),
 });
+const key = createPrivateKey(readFirst(env('KEY_DIRECTORY_PATH')));
 const gateway = connect({
     client,
     identity: { mspId: env('MSP_ID'), credentials: readFirst(env('CERT_DIRECTORY_PATH')) },
-    signer: signers.newPrivateKeySigner(createPrivateKey(readFirst(env('KEY_DIRECTORY_PATH')))),
-    hash: hash.sha256,
+    signer: signers.newPrivateKeySigner(key),
+    // Ed25519 signs the whole message, and ECDSA its hash.
+    hash: key.asymmetricKeyType === 'ed25519' ? hash.none : hash.sha256,
     evaluateOptions: deadline,
     endorseOptions: deadline,
     submitOptions: deadline,

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/hyperledger/fabric-gateway/pkg/client"
+	"github.com/hyperledger/fabric-gateway/pkg/hash"
 	"github.com/hyperledger/fabric-gateway/pkg/identity"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -54,8 +55,8 @@ func main() {
 		grpc.WithDefaultServiceConfig(retries))
 	check(err)
 	defer connection.Close()
-	id, sign := signer()
-	gateway, err := client.Connect(id, client.WithSign(sign), client.WithClientConnection(connection),
+	id, sign, digest := signer()
+	gateway, err := client.Connect(id, client.WithSign(sign), client.WithHash(digest), client.WithClientConnection(connection),
 		client.WithEvaluateTimeout(timeout),
 		client.WithEndorseTimeout(timeout),
 		client.WithSubmitTimeout(timeout),
@@ -125,8 +126,8 @@ func tlsConfig() *tls.Config {
 	return config
 }
 
-// signer returns the user's identity and a function that signs with the private key.
-func signer() (identity.Identity, identity.Sign) {
+// signer returns the user's identity, a function that signs with the private key, and the hash for that kind of key.
+func signer() (identity.Identity, identity.Sign, hash.Hash) {
 	certificate, err := identity.CertificateFromPEM(readFirst(env("CERT_DIRECTORY_PATH")))
 	check(err)
 	id, err := identity.NewX509Identity(env("MSP_ID"), certificate)
@@ -135,7 +136,11 @@ func signer() (identity.Identity, identity.Sign) {
 	check(err)
 	sign, err := identity.NewPrivateKeySign(key)
 	check(err)
-	return id, sign
+	// Ed25519 signs the whole message, and ECDSA its hash.
+	if certificate.PublicKeyAlgorithm == x509.Ed25519 {
+		return id, sign, hash.NONE
+	}
+	return id, sign, hash.SHA256
 }
 
 // env returns a required environment variable.

@@ -114,7 +114,14 @@ pub fn long_deleted_claims() {
     });
     assert_eq!(project.sh(list_pods), pods);
 
+    project.sh(
+        "volume=$(kubectl -n $NS get pvc data-orderer-orderer0-0 -o 'jsonpath={.spec.volumeName}')
+        kubectl delete pv $volume --wait=false",
+    );
     project.follow([&retain]);
+    within(60, || {
+        project.try_sh("(kubectl create -f volumes.json || :) | grep created")
+    });
     for node in ["orderer-orderer0", "org1-peer1"] {
         project.sh(&format!("kubectl -n $NS delete pod {node}-0"));
     }

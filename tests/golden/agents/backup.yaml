@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c3647e78e2f193c87162
+    checksum/manifest: sha256-4d0abf7654c67017389f
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

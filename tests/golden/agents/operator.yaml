@@ -664,7 +664,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-419bdd0e5979be571bf3
+    checksum/manifest: sha256-13e60ce7b83bf857b76b
 spec:
   replicas: 1
   strategy:
@@ -782,7 +782,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8281088e03cf42703862
+    checksum/manifest: sha256-d467e2a995520bd8b8d9
 spec:
   replicas: 1
   strategy:

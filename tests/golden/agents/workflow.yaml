@@ -208,7 +208,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-c196ae7c5a605a37334f
+    checksum/manifest: sha256-a18d86edf215e843b5a6
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

@@ -58,6 +58,20 @@ pub struct ConsenterEntry {
     pub certificates: [Vec<u8>; 3],
 }
 
+impl ConsenterEntry {
+    /// The hosts that lead to this consenter: that of its address, and those in the certificate
+    /// with which it listens.
+    pub fn hosts(&self) -> Vec<String> {
+        let [_, server_cert, _] = &self.certificates;
+        let mut hosts = fabkube_crypto::Certificate::parse(server_cert)
+            .map(|certificate| certificate.dns_names.clone())
+            .unwrap_or_default();
+        let host = self.address.split(':').next().unwrap_or_default();
+        hosts.push(host.to_owned());
+        hosts
+    }
+}
+
 impl SettingContent {
     /// Decodes the value `key` of the group at this path below `/Channel`.
     pub(crate) fn from_value(group: &[&str], key: &str, bytes: &[u8]) -> Self {

@@ -2,6 +2,7 @@
 
 use super::genesis::{ReceivedBlock, StoredGenesis, sha256, without_peer_metadata};
 use super::history::StoredChannels;
+use super::key_kinds::ed25519_warning;
 use super::overrides::{OrdererHistory, orderer_endpoints};
 use super::{drift, followed, imported, ownership};
 use crate::config::block;
@@ -123,6 +124,11 @@ pub fn ensure_genesis_blocks(
             };
             check_partner_genesis(&stored_genesis, channel, encoding, problems);
             if let Some(newest_block) = &stored_genesis.newest_block {
+                problems.extend(ed25519_warning(
+                    channel,
+                    &newest_block.content.group,
+                    encoding,
+                ));
                 let genesis_endpoints = orderer_endpoints(&stored_genesis.group);
                 orderer_history.add_followed_channel(
                     &channel.name,
@@ -139,6 +145,7 @@ pub fn ensure_genesis_blocks(
         }
 
         let desired_config = groups::new_channel_group(channel, encoding, problems)?;
+        problems.extend(ed25519_warning(channel, &desired_config, encoding));
         let genesis_config = stored_genesis
             .as_ref()
             .map_or(&desired_config, |stored_genesis| &stored_genesis.group);

@@ -11,6 +11,7 @@ pub(crate) mod migration;
 mod imported;
 mod brokers;
 mod description;
+mod key_kinds;
 pub(crate) mod drift;
 pub(crate) mod overrides;
 pub(crate) mod ownership;

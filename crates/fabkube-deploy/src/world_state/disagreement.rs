@@ -1,7 +1,7 @@
 //! Why endorsers have computed different results for the same call.
 
 use super::key::LedgerKey;
-use super::value::{Value, policy_text};
+use super::value::{Value, ValueFormat, policy_text};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabric_proto::effects::{Effects, ValueUpdate};
@@ -100,6 +100,7 @@ impl Disagreement {
             .collect();
 
         let mut differences = Vec::new();
+        let mut differing_values = Vec::new();
         for subject in subjects {
             let peer_values: Vec<_> = values_by_peer
                 .iter()
@@ -108,16 +109,50 @@ impl Disagreement {
             let sides = group_peers_by_value(&peer_values);
             if sides.len() > 1 {
                 differences.push(AnswerDifference { subject, sides });
+                differing_values.push(peer_values.iter().map(|(_, value)| *value).collect());
             }
         }
 
-        let (cause, help) = likely_cause(chaincode, answers, &differences);
+        let (cause, help) = if differ_only_in_json_form(&differing_values) {
+            (
+                "the values are equal as JSON, but their keys have another order or form",
+                advice!(
+                    "make the chaincode write and return JSON with sorted keys; CouchDB sorts \
+                     them, but a peer's cache does not, so undamaged peers read different orders"
+                ),
+            )
+        } else {
+            likely_cause(chaincode, answers, &differences)
+        };
         Self {
             differences,
             cause: cause.to_owned(),
             help,
         }
     }
+}
+
+/// Whether the peers' values of each part are equal as JSON. Hashes of private data show nothing,
+/// and so do not count.
+fn differ_only_in_json_form(values_by_part: &[Vec<Option<&Value>>]) -> bool {
+    let is_hashed = |values: &[Option<&Value>]| {
+        let mut formats = values.iter().map(|value| value.map(|value| value.format));
+        formats.all(|format| format == Some(ValueFormat::Hash))
+    };
+    let is_equal_as_json = |values: &[Option<&Value>]| {
+        let documents: Option<Vec<_>> = values.iter().map(|value| json_of((*value)?)).collect();
+        documents.is_some_and(|documents| documents.windows(2).all(|pair| pair[0] == pair[1]))
+    };
+    let mut readable_parts = values_by_part
+        .iter()
+        .filter(|values| !is_hashed(values))
+        .peekable();
+    readable_parts.peek().is_some() && readable_parts.all(|values| is_equal_as_json(values))
+}
+
+fn json_of(value: &Value) -> Option<serde_json::Value> {
+    let is_json = value.format == ValueFormat::Json;
+    serde_json::from_str(&value.text).ok().filter(|_| is_json)
 }
 
 /// Groups peers by their value. Long values are shown from shortly before their first difference.
@@ -266,6 +301,15 @@ mod tests {
         let mut unstable = answer("b", 4, "Eve");
         unstable.is_repeatable = false;
         assert!(cause(unstable).contains("not deterministic"));
+    }
+
+    #[test]
+    fn the_order_of_json_keys_is_not_taken_for_damage() {
+        let first = answer("a", 4, r#"{"b": 1, "a": [2, 3]}"#);
+        let cause =
+            |json| Disagreement::new("assets", &[first.clone(), answer("b", 4, json)]).cause;
+        assert!(cause(r#"{"a":[2,3],"b":1}"#).contains("equal as JSON"));
+        assert!(cause(r#"{"a":[3,2],"b":1}"#).contains("altered"));
     }
 
     #[test]

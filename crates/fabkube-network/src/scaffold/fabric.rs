@@ -208,6 +208,15 @@ fn defaults_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> S
         ConsensusChoice::Raft | ConsensusChoice::Kafka => "V2_0",
         ConsensusChoice::Bft => "V3_0",
     };
+    let batch_timeout_comment = match consensus {
+        ConsensusChoice::Raft | ConsensusChoice::Kafka => {
+            "Orderers create a block after this time, or earlier if it is full. `fabkube explain \
+             monitoring` helps to choose it."
+        }
+        ConsensusChoice::Bft => {
+            "BFT ignores this time, and waits for `RequestBatchMaxInterval` of `SmartBFT` instead."
+        }
+    };
     format!(
         "
 Application: &ApplicationDefaults
@@ -219,7 +228,7 @@ Application: &ApplicationDefaults
   Capabilities: {{V2_5: true}}
 
 Orderer: &OrdererDefaults
-{consensus_lines}  # Orderers create a block after this time, or earlier if it is full. `fabkube explain monitoring` helps to choose it.
+{consensus_lines}  # {batch_timeout_comment}
   BatchTimeout: 300ms
   BatchSize:
     MaxMessageCount: 500

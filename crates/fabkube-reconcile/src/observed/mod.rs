@@ -464,6 +464,9 @@ pub struct ObservedChannel {
     /// The running configuration compared with the files, or the problems that prevent an update to
     /// the files. `None` if it was not read, or if the observation is not for a plan.
     pub comparison: Option<Result<ComparedConfig, Vec<Problem>>>,
+    /// The peers that lack blocks, and whose newest config block names an orderer that the channel
+    /// still has. Only a plan asks for them.
+    pub peers_that_can_catch_up: BTreeSet<NamespacedName>,
     /// The rights over our organizations that the files do not grant, including those that earlier
     /// files have granted.
     pub foreign_rights: Vec<ForeignRight>,

@@ -15,10 +15,11 @@ use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
 use crate::action::{Effect, Step, Wait};
 use crate::quorum::Vote;
-use fabkube_channel::{Operation, SettingKey, SettingPart};
+use fabkube_channel::{Operation, SettingContent, SettingKey, SettingPart};
 use fabkube_diagnostics::words::list_at_most;
-use fabkube_diagnostics::{Code, Problem};
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_diagnostics::{Code, Problem, advice};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
+use std::collections::BTreeSet;
 
 /// When the update of a consenter runs, compared with the others of its channel.
 #[derive(Clone, Copy)]
@@ -44,6 +45,59 @@ impl<'a> Planner<'a> {
         let presence = self.ledger_presence(node, view.name());
         self.scope.manages(&node.org)
             && matches!(presence, LedgerPresence::Unknown | LedgerPresence::NewNode)
+    }
+
+    /// A refusal for each orderer that the files would delete, although a channel keeps it as a
+    /// consenter. That would cost the channel a vote, and perhaps its quorum.
+    pub(super) fn kept_consenter_problems(&self, views: &[ChannelView<'a>]) -> Vec<Problem> {
+        let problem_of = |orderer: &NamespacedName| {
+            let view = views
+                .iter()
+                .find(|view| self.keeps_consenter(view, orderer))?;
+            let message = format!(
+                "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",
+                view.name()
+            );
+            let help = advice!(
+                "also remove it from the consenters and the `OrdererEndpoints` in configtx.yaml;   \
+                 if somebody else now runs this orderer, delete its StatefulSet first"
+            );
+            Some(
+                Problem::new(Code::ChangeNotPermitted, message)
+                    .at(&view.desired.place)
+                    .help(help),
+            )
+        };
+        // Only the objects show former namespaces, and without manifests, only the workloads are seen.
+        let deletable_objects = self.deletable_objects().into_iter();
+        let removed_nodes: BTreeSet<_> = deletable_objects
+            .filter(|(object, _)| object.kind == "StatefulSet")
+            .map(|(object, _)| &object.key)
+            .chain(self.observed.removed_nodes(self.desired))
+            .collect();
+        removed_nodes.into_iter().filter_map(problem_of).collect()
+    }
+
+    /// Whether the profile of a channel keeps the key of the consenter that runs in a StatefulSet,
+    /// and no node of the files takes over that key.
+    fn keeps_consenter(&self, view: &ChannelView<'a>, stateful_set: &NamespacedName) -> bool {
+        let Some(comparison) = view.comparison.filter(|_| !view.is_defined_by_others) else {
+            return false;
+        };
+        comparison.running.iter().any(|(key, setting)| {
+            let SettingContent::Consenter(consenter) = &setting.content else {
+                return false;
+            };
+            comparison.wanted.contains_key(key)
+                && !self
+                    .desired
+                    .orderers()
+                    .any(|node| is_consenter_entry_for(key, node))
+                && consenter
+                    .hosts()
+                    .iter()
+                    .any(|host| self.host_leads_to(host, stateful_set))
+        })
     }
 
     /// The Raft consenters that have lost their ledger, and that this run can replace. Also notes

@@ -1,6 +1,9 @@
 //! Restarts peers when their channel loses an orderer. The gateway of a peer that had the channel
 //! at its start keeps the orderers of that moment, because it subscribes to updates too late
 //! (fabric 2.5 and 3.1 `internal/peer/node/start.go`, serve).
+//!
+//! A peer may also wait for blocks at an orderer that has left, and keeps the connection open. It
+//! restarts twice: to get its blocks from another orderer, and for its gateway once it has them.
 
 use super::draft::Draft;
 use super::planner::Planner;
@@ -50,6 +53,7 @@ impl<'a> Planner<'a> {
         let will_lose_endpoint =
             !running_endpoints.is_subset(&orderer_endpoints(&comparison.wanted)) && !view.is_new;
         let recorded_stale_pods = std::mem::take(&mut draft.record.stale_gateways);
+        let peers_with_old_endpoints = std::mem::take(&mut draft.record.peers_with_old_endpoints);
         draft.record.endpoints = running_endpoints;
 
         for &peer in &view.peers {
@@ -60,19 +64,36 @@ impl<'a> Planner<'a> {
             if gateway_follows_config_updates || self.lacks_ledger(peer, view.name()) {
                 continue;
             }
-            let Some(pod) = self.pod(peer) else {
+            let name = peer.key.qualified();
+            let had_old_endpoints = peers_with_old_endpoints.contains(&name);
+            let has_caught_up = self.synced_ledger(peer, view).is_some();
+            let pod = self.pod(peer);
+            let is_recorded_as_stale =
+                pod.is_some_and(|pod| recorded_stale_pods.contains(&pod.uid));
+            let is_stale = has_lost_endpoint || is_recorded_as_stale || had_old_endpoints;
+            let lags = self
+                .observed
+                .ledger(peer, view.name())
+                .is_some_and(|ledger| view.lags(peer, ledger));
+            if !has_caught_up && (had_old_endpoints || (is_stale && lags)) {
+                draft.record.peers_with_old_endpoints.insert(name);
+            }
+            let Some(pod) = pod else {
                 continue;
             };
 
-            let is_recorded_as_stale = recorded_stale_pods.contains(&pod.uid);
-            let is_stale = has_lost_endpoint || is_recorded_as_stale;
-            if is_stale {
+            // A later pod is listed only once it has caught up, so that it gets the time for that.
+            if has_lost_endpoint || is_recorded_as_stale || (had_old_endpoints && has_caught_up) {
                 draft.record.stale_gateways.insert(pod.uid.clone());
             }
             if (is_stale || will_lose_endpoint) && self.scope.manages(&peer.org) {
                 draft.has_stale_gateways |= is_stale;
-                // Restart only once the record lists the pod, and the peer has the new config.
-                let can_restart = is_recorded_as_stale && self.synced_ledger(peer, view).is_some();
+                let can_catch_up = view
+                    .observed
+                    .is_some_and(|channel| channel.peers_that_can_catch_up.contains(&peer.key));
+                // Restart only once the record has what the next round needs to know.
+                let can_restart =
+                    is_recorded_as_stale && (has_caught_up || (had_old_endpoints && can_catch_up));
                 draft.gateway_restarts.insert(&peer.key, can_restart);
             }
         }

@@ -79,6 +79,18 @@ impl Planner<'_> {
             .map_or(&[], Vec::as_slice)
     }
 
+    /// Whether a host leads to a StatefulSet, by the cluster's DNS or by the deployed hosts.
+    pub(super) fn host_leads_to(&self, host: &str, stateful_set: &NamespacedName) -> bool {
+        let inventory = &self.observed.inventory;
+        let mut deployed_lists = inventory
+            .recorded_hosts
+            .values()
+            .chain(inventory.running_hosts.values());
+        let host = normalize_host(host);
+        workload_at(&host) == *stateful_set
+            || deployed_lists.any(|lines| find_service(lines, &host).as_ref() == Some(stateful_set))
+    }
+
     /// The refusal if a new consenter and a leaving one could not resolve each other. The namespace
     /// of the new one may never have had the old host, and that of the leaving one gets no new hosts
     /// if the files no longer have it.

@@ -95,6 +95,9 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     if let Some(problem) = planner.unreachable_consenter_problem(&views) {
         plan.refuse(problem);
     }
+    for problem in planner.kept_consenter_problems(&views) {
+        plan.refuse(problem);
+    }
     plan.append(planner.plan_starts());
     plan.append(planner.plan_installs());
     plan.append(planner.hold_back_for_deleted_claims(channel_changes.plan));

@@ -7,7 +7,6 @@ use super::view::ChannelView;
 use crate::action::{Action, Effect, Step};
 use crate::hazard::Harm;
 use crate::observed::{ObjectChange, ObjectState, PackageUse};
-use fabkube_channel::Setting;
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::{JoinBy, Role, names, parse_quantity};
 use fabkube_pipeline::desired::{CouchDbLocation, NamespacedName, ObjectKey};
@@ -294,7 +293,6 @@ impl<'a> Planner<'a> {
             let title = format!("delete {}", object.kind);
             let mut step = Step::new(Action::Delete(object.clone()), Effect::Remove, title, key);
             if object.kind == "StatefulSet" {
-                check_not_consenter(key, views, &mut plan);
                 step = step.with_hazard(self.harm_of_removing(key).identified_by(&hazard_id_parts));
             } else if object.is_workload()
                 && component == names::CHAINCODE
@@ -384,7 +382,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The objects of managed orgs that the files no longer have, each with its component.
-    fn deletable_objects(&self) -> Vec<(&'a ObjectKey, &'a str)> {
+    pub(super) fn deletable_objects(&self) -> Vec<(&'a ObjectKey, &'a str)> {
         let project = &self.input.project;
         let mut objects = Vec::new();
         for (object, state) in &self.observed.inventory.objects {
@@ -549,30 +547,6 @@ fn is_ended_by_other_steps(
     view.desired.chaincodes.iter().any(|chaincode| {
         chaincode.name == package_use.chaincode && view.desired.must_approve(msp_id, chaincode)
     })
-}
-
-/// Refuses to delete an orderer that stays a consenter, because the channel would lose a vote.
-fn check_not_consenter(orderer: &NamespacedName, views: &[ChannelView<'_>], plan: &mut Plan) {
-    let service_dns_prefix = format!("{}.{}.", orderer.name, orderer.namespace);
-    for view in views {
-        let Some(comparison) = view.comparison else {
-            continue;
-        };
-        let stays_consenter = comparison
-            .wanted
-            .values()
-            .filter_map(Setting::consenter_address)
-            .any(|address| address.starts_with(&service_dns_prefix));
-        if stays_consenter {
-            let message = format!(
-                "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",
-                view.name()
-            );
-            let problem = Problem::new(Code::ChangeNotPermitted, message).at(&view.desired.place);
-            let help = "also remove it from `Consenters` and `OrdererEndpoints` in configtx.yaml";
-            plan.refuse(problem.help(help));
-        }
-    }
 }
 
 /// A warning for each refusal of a trial pod that may not apply to the real pods.

@@ -59,6 +59,8 @@ pub enum Cause {
     MissingMount,
     /// A Service in the files does not exist.
     MissingService,
+    /// A node has further pods, which share its key and its Service, but not its ledgers.
+    TooManyPods,
     /// The operator needs a person, or one of its steps keeps failing.
     OperatorBlocked,
     CertificateExpired,

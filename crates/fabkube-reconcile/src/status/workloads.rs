@@ -263,6 +263,19 @@ impl Diagnosis<'_> {
         if observed_workload.replicas == 0 {
             return vec![self.scaled_to_zero_finding(key)];
         }
+        if observed_workload.is_node && observed_workload.replicas > 1 {
+            let message = format!(
+                "scaled to {} pods, but only the first has the node's ledgers, so calls fail at \
+                 the others",
+                observed_workload.replicas
+            );
+            let scale = format!("scale statefulset {} --replicas 1", key.name);
+            let help = advice!(
+                "run {}; for more nodes, add them to crypto-config.yaml",
+                command::kubectl_in(&key.namespace, &scale)
+            );
+            return vec![Cause::TooManyPods.finding(message, help)];
+        }
         if observed_workload.pods.is_empty() {
             let events_command = command::kubectl_in(&key.namespace, "get events");
             let finding = Cause::NoPod.finding(

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-78ab5c595b
+  name: compass-job-eb08a7eee5
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "42abcc85ef245db1b40d91a67a09a09001c1a09352eaf72de096f627e4040de4"
+              value: "e3f40d458c648f8eb1d6d0500bb136ad312578e6845fefafe6cc52e2c55ad417"
           resources:
             requests:
               cpu: 50m

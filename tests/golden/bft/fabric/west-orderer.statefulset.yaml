@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3d2c96e1dc9747332a2b
+    checksum/manifest: sha256-71152a210bb31f5e3711
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -172,7 +172,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server=warning
+              value: info:grpc,comm.grpc.server=warning
             - name: ORDERER_GENERAL_LISTENADDRESS
               value: "0.0.0.0"
             - name: ORDERER_GENERAL_LISTENPORT

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-b0ec0d575f
+  name: contracts-job-d8beabb752
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "0161d677eeaa8ef75fb5067f9e95366b30ce43042493c7a1b93adb54d691fad7"
+              value: "f31d1a6a069007c0af50e365d52f40bfbdba92451a10839b73efa5002a5c44f1"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-51f31e3e9701a5153a67
+    checksum/manifest: sha256-510d0591451930a22752
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -165,7 +165,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server=warning
+              value: info:grpc,comm.grpc.server=warning
             - name: ORDERER_GENERAL_LISTENADDRESS
               value: "0.0.0.0"
             - name: ORDERER_GENERAL_LISTENPORT

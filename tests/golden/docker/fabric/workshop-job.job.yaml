@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-91a029c79e
+  name: workshop-job-d960eb4d23
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5c0a5b68bcfbbf3118246ca9f9f3cd5766975c030921d51ed10c5cc8c5164664"
+              value: "14c5c51debfac9e8ee840eca01d54c2675943520c900767b3b0e5e77fae7036b"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-096eaf8761
+  name: jobs-job-e36de012fe
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "726468bd271964028173b4b246ef1276d9244e3f586eb184d0427dd863f08c06"
+              value: "7ecc84a0aaf6d1f9b5369fc29c840989d5aba225e87ef6f2c739bc1abc8b3b25"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2a111a8f8223b501b052
+    checksum/manifest: sha256-1b04c286668e84a06674
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -188,7 +188,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer0.org1.example.com
             - name: CORE_PEER_NETWORKID

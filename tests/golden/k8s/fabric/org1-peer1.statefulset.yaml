@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e4ea8ebfa492589ab26a
+    checksum/manifest: sha256-ab4931a4314ef8e754cd
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -188,7 +188,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer1.org1.example.com
             - name: CORE_PEER_NETWORKID

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-99e4f8f2c5
+  name: ordered-by-kafka-job-6819e5636b
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d433398fe97e1929f28788b301f0096ca85c6c8c39731e399e9574fd6ad418c9"
+              value: "6e6a1f6b28d072bdf3ff0aa39a34d06ee19c0a659c37b04eaec99584206a7f2f"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-4543bee99f
+  name: ordered-by-kafka-job-fba1a92015
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "4dd1ad4ebc1bf3e197757473df1efa4b51efe2ffa6f90bb1ae5f15bddaa5d9a6"
+              value: "e8660128a13e133d2075f0f396bfac20a2cd366a46cbd88aa56fb77092c7716e"
           resources:
             requests:
               cpu: 50m

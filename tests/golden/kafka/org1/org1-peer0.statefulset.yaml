@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3fa3665b58376fad32f2
+    checksum/manifest: sha256-1fd238d66d5bc33e6fdb
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -205,7 +205,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer0.org1.example.com
             - name: CORE_PEER_NETWORKID

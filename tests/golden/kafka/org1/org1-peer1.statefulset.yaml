@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c40d01a8b4cb27467a35
+    checksum/manifest: sha256-086f57ac70032308fa2d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -205,7 +205,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer1.org1.example.com
             - name: CORE_PEER_NETWORKID

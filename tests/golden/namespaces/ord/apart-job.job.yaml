@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-680dec3f98
+  name: apart-job-773a8dfbb5
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "4c4f648bbdf749d198c86e81ba30287e4a169485023844a8688c44f1ac961de5"
+              value: "899c84f8000e84be42cea5425703059926f0b8deb2ea419d1a43d28c0b1cf83a"
           resources:
             requests:
               cpu: 50m

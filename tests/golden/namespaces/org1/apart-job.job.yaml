@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-484d679f57
+  name: apart-job-5a98d00498
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "451349e527fa17d3165cc78d094787dbc260c85e49185c1a53deed7b0c259c7d"
+              value: "34b146b2dfbb81e4dce406be4c657a6784155f6c2053943241df73a36086b681"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-42d0e6716b65c38db1f8
+    checksum/manifest: sha256-7419de3097c331c1a848
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -180,7 +180,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server=warning
+              value: info:grpc,comm.grpc.server=warning
             - name: FABRIC_LOGGING_FORMAT
               value: json
             - name: ORDERER_GENERAL_LISTENADDRESS

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-b6ab3eef16
+  name: trade-job-89e21c4f3a
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c03ca6d8262ca1d267f82ed8d9e62b4598d9b3fd53393e274b7277a4d25013d1"
+              value: "ac682589f6c824f83c1046bb10e4e12e1fceb8a1bf5adba5e0fa0bd6cf2bc9f3"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-9e80ea0b50
+  name: trade-job-768a1e6109
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a66d423717d8ddf7959fefa19d027d82f52ae50b0dc27d76b63e1cb92c52e1e9"
+              value: "2815b4d10e8f195356968e06e4042ca04ddc66ffae87c7126bc8fabe15ee8144"
           resources:
             requests:
               cpu: 50m

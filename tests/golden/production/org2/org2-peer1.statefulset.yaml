@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a0f3dc128a4a214915c1
+    checksum/manifest: sha256-a95defa8853f6a424349
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -180,7 +180,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: FABRIC_LOGGING_FORMAT
               value: json
             - name: CORE_PEER_ID

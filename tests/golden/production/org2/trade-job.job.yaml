@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-28ff878318
+  name: trade-job-0c4abe3af8
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "aa861f969514bfb1b0427c944af839fe2483fe4e829149337890714f37f01521"
+              value: "3de3a6a14e906adade0596b92940d82b22eeb39c74173e8ace64711976ce2aff"
           resources:
             requests:
               cpu: 50m

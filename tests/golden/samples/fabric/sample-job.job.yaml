@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-211aa81688
+  name: sample-job-3e5407e3cb
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "4f3ffe276e8b08ef5cb42d33f18a0797540a15729bf899a24641cdaef7068294"
+              value: "90c9bda5335d622346983b01acb1c0631bc54643e33e460d06a2bf55b083effa"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-76f6f21bff2a67c348d3
+    checksum/manifest: sha256-52340419da76e6d857a6
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -136,7 +136,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer0.org1.example.com
             - name: CORE_PEER_NETWORKID

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-66962d7caf
+  name: solo-job-de419b8082
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e8f5ae11c20ecaaecff7a610b7567fc0a69046ab19d4192997b369d355b9f79c"
+              value: "19371cca523d7bd0b356832ce8aaa1ae7751409c3959227e0969be759fdc23f6"
           resources:
             requests:
               cpu: 50m

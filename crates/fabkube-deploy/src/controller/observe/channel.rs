@@ -15,7 +15,7 @@ use fabric_client::peer::{Approvals, PeerClient};
 use fabric_proto::configtx::Config;
 use fabric_proto::rpc::lifecycle;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The peers that are asked about a channel's chaincodes.
 struct QueriedPeers<'a> {
@@ -54,7 +54,16 @@ pub(super) async fn observe(
     let config_answer = fetch_config(&joined_nodes, channel).await;
     let mut comparison = None;
     let mut rights_of_others = Vec::new();
+    let mut peers_that_can_catch_up = BTreeSet::new();
     if let Some(Ok(config)) = &config_answer {
+        if desired_config.is_some() {
+            let lagging_nodes = joined_nodes
+                .iter()
+                .copied()
+                .filter(|probe| probe.height(channel) < Some(height));
+            peers_that_can_catch_up =
+                peers_with_current_orderer(lagging_nodes, channel, config).await;
+        }
         comparison = desired_config.map(|desired_config| {
             let current = RunningConfig::new(channel, config.clone());
             current
@@ -85,6 +94,7 @@ pub(super) async fn observe(
         height,
         config: config_answer.map(|answer| answer.map(|config| Membership::from_config(&config))),
         comparison,
+        peers_that_can_catch_up,
         foreign_rights: rights_of_others,
         chaincodes,
         // Unlisted chaincodes are only informational, so a failed query is ignored.
@@ -92,6 +102,34 @@ pub(super) async fn observe(
             .await
             .unwrap_or_default(),
     }
+}
+
+/// The peers among `nodes` whose own configuration has an orderer address of `newest_config`.
+async fn peers_with_current_orderer<'a>(
+    nodes: impl Iterator<Item = &'a NodeProbe<'a>>,
+    channel: &str,
+    newest_config: &Config,
+) -> BTreeSet<desired::NamespacedName> {
+    let addresses_in = |config: &Config| -> Vec<_> {
+        let endpoints = Membership::from_config(config).orderer_endpoints;
+        endpoints.into_values().flatten().collect()
+    };
+    let current_addresses = addresses_in(newest_config);
+    let requests = nodes.map(|probe| async {
+        let Ok(Client::Peer(peer)) = &probe.client else {
+            return None;
+        };
+        let addresses = addresses_in(&peer.config(channel).await.ok()?);
+        let has_current = addresses
+            .iter()
+            .any(|address| current_addresses.contains(address));
+        has_current.then(|| probe.node.key.clone())
+    });
+    run_concurrently(requests)
+        .await
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// The approvals of the committed chaincodes that the files lack, by name. Empty for a plan.

@@ -411,3 +411,63 @@ fn a_consenter_stays_until_peers_know_another_orderer() {
     }
     assert!(case.step("remove consenter").unwrap().wait.is_some());
 }
+
+#[test]
+fn an_orderer_that_only_crypto_config_drops_is_refused() {
+    let incomplete_edit = || {
+        Case::new(|world| {
+            world.files.orderers = 2;
+            world.files.forgotten_consenters = 1;
+        })
+    };
+    assert_eq!(incomplete_edit().refusals(), [Code::ChangeNotPermitted]);
+
+    // With `addressing: domain`, only the deployed hosts say where an address leads.
+    let mut case = incomplete_edit();
+    for setting in case.comparison().running.values_mut() {
+        if let SettingContent::Consenter(consenter) = &mut setting.content {
+            consenter.address = consenter
+                .address
+                .replace("o2.fabric.o2", "o2.example.com:7050");
+        }
+    }
+    assert_eq!(case.refusals(), []);
+    let lines = vec!["o2.example.com o2.fabric.svc".to_owned()];
+    case.observed
+        .inventory
+        .recorded_hosts
+        .insert("fabric".into(), lines);
+    assert_eq!(case.refusals(), [Code::ChangeNotPermitted]);
+
+    let mut handed_over = incomplete_edit();
+    let objects = &mut handed_over.observed.inventory.objects;
+    objects.remove(&files::object("o2"));
+    assert_eq!(handed_over.refusals(), []);
+}
+
+#[test]
+fn a_peer_that_waits_at_a_former_orderer_restarts_and_again_when_it_has_caught_up() {
+    let mut case = Case::running();
+    let restarts = |case: &mut Case| case.ready().contains(&"restart: a0".to_owned());
+    let record = case.observed.inventory.records.get_mut("one").unwrap();
+    record.endpoints.insert("a former orderer".into());
+    for (name, workload) in &mut case.observed.workloads {
+        workload.pods[0].uid = name.to_string();
+    }
+    let height = case.ledger("a0").height;
+    case.ledger("a0").height -= 1;
+    assert!(!restarts(&mut case), "its blocks name no remaining orderer");
+
+    let channel = case.observed.channels.get_mut("one").unwrap();
+    channel.peers_that_can_catch_up.insert(key("a0"));
+    assert!(restarts(&mut case));
+
+    // The gateway of the new pod has started with the old configuration.
+    case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].uid = "second".into();
+    assert!(!restarts(&mut case));
+    case.ledger("a0").height = height;
+    assert!(restarts(&mut case));
+
+    case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].uid = "third".into();
+    assert!(!restarts(&mut case));
+}

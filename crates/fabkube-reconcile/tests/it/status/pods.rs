@@ -169,3 +169,12 @@ fn a_recent_kill_for_memory_is_a_warning_that_names_the_setting() {
     case.pod("a").memory_kills = [("couchdb".into(), NOW - time::Duration::WEEK)].into();
     case.expect("Healthy");
 }
+
+#[test]
+fn a_node_with_a_second_pod_is_an_error() {
+    let mut case = healthy();
+    let orderer = case.observed.workloads.get_mut(&key("o0")).unwrap();
+    orderer.is_node = true;
+    orderer.replicas = 2;
+    case.expect("Unhealthy; TooManyPods o0");
+}

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-a76ec48938
+  name: harbor-job-f27a041fb9
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c09398adbcbff2e3678cea75acf33a83bf895892fc11d5b0b92b3079dcb0a3ee"
+              value: "9e8f56b94b6cc7b024b2baf2c14883b31a48a052f4b2bea447700c8f12835c5f"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-c47b055cf7
+  name: mill-job-7bd0c48d0f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "8573c4eadded590c93800c0c874720d2f92c8e873aa7ec705ab6936e42d6a16f"
+              value: "19dbfdf05eaaed157acedd0d90b34ae9b1f34597ab65df408f582ac5c158875e"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-e7b9719711
+  name: quay-job-9a426daf11
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5ee8802467884121e262b98e65b14c721ce88a788c4652739703eb659569fa84"
+              value: "0ac7c1ec5a41009d8cc4e763aeaa0e0f5073b709c66ca13c6428aa28b329cdf2"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-05279c9baea39658888f
+    checksum/manifest: sha256-5cc1eda4cc99861415b0
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -164,7 +164,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer0.quay.example.com
             - name: CORE_PEER_NETWORKID

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-991aa0d0748f3a6939f2
+    checksum/manifest: sha256-1cc895ee95a74d58ced0
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -165,7 +165,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server=warning
+              value: info:grpc,comm.grpc.server=warning
             - name: ORDERER_GENERAL_LISTENADDRESS
               value: "0.0.0.0"
             - name: ORDERER_GENERAL_LISTENPORT

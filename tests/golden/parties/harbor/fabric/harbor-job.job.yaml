@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-b1445ef159
+  name: harbor-job-149301454a
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "687f60c1e1a4721fbc772c0b2d343577dd31a7c43c36fc7bc79c33d84590a1c9"
+              value: "7ea6f34a5b36f6bc14106923113691e4688822ccf1a99c3d87f933994261b7fc"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-16a4cca92ca9eefd04bb
+    checksum/manifest: sha256-20d15b9692a489b9f227
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -164,7 +164,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer1.harbor.example.com
             - name: CORE_PEER_NETWORKID

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-1cda14188e
+  name: mill-job-32a8623901
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "da7dac5a162b446d9206aa1e0693c7bbc7134a7bb2681fd6277ab624ecb4edac"
+              value: "61a60bf08e0c0a6ee5148f4cb059ab1a49c7dc1c0ee5600c42684bd11272f060"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0c081631dc38954991c1
+    checksum/manifest: sha256-698cd6d9178cf2bd650b
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -164,7 +164,7 @@ spec:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config
             - name: FABRIC_LOGGING_SPEC
-              value: info:comm.grpc.server,endorser,gateway=warning
+              value: info:grpc,comm.grpc.server,endorser,gateway=warning
             - name: CORE_PEER_ID
               value: peer0.mill.example.com
             - name: CORE_PEER_NETWORKID

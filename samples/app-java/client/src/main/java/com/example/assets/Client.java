@@ -11,6 +11,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.hyperledger.fabric.client.FileCheckpointer;
 import org.hyperledger.fabric.client.Gateway;
 import org.hyperledger.fabric.client.GatewayException;
 import org.hyperledger.fabric.client.GatewayRuntimeException;
+import org.hyperledger.fabric.client.Hash;
 import org.hyperledger.fabric.client.Network;
 import org.hyperledger.fabric.client.identity.Identities;
 import org.hyperledger.fabric.client.identity.Signers;
@@ -58,8 +60,10 @@ public final class Client {
                 .defaultServiceConfig(RETRIES)
                 .build();
         var identity = new X509Identity(env("MSP_ID"), Identities.readX509Certificate(readFirst(env("CERT_DIRECTORY_PATH"))));
-        var signer = Signers.newPrivateKeySigner(Identities.readPrivateKey(readFirst(env("KEY_DIRECTORY_PATH"))));
-        var builder = Gateway.newInstance().identity(identity).signer(signer).connection(connection)
+        var key = Identities.readPrivateKey(readFirst(env("KEY_DIRECTORY_PATH")));
+        var builder = Gateway.newInstance().identity(identity).signer(Signers.newPrivateKeySigner(key)).connection(connection)
+                // ECDSA signs the hash of a message, and Ed25519 the whole message.
+                .hash(key instanceof ECPrivateKey ? Hash.SHA256 : Hash.NONE)
                 .evaluateOptions(DEADLINE)
                 .endorseOptions(DEADLINE)
                 .submitOptions(DEADLINE)
