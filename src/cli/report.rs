@@ -5,7 +5,7 @@ use anstyle::AnsiColor;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::command::ProjectSelection;
 use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice};
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Shown, Stop, advice};
 use fabkube_pipeline::Additions;
 use fabkube_project::Project;
 use std::cell::RefCell;
@@ -221,14 +221,8 @@ fn should_show_note(note: &Problem, problems: &Problems) -> bool {
         .filter(|problem| problem.severity == Severity::Error)
         .any(|error| error.places.iter().any(|place| note.places.contains(place)));
     let is_relevant = !problems.has_errors() || shares_place_with_error;
-    // No later run repeats these notes, so hiding them would lose them.
-    let is_only_chance = matches!(
-        note.code,
-        Code::BlockDiffers | Code::HarmfulEdit | Code::LockLacksOrderer | Code::RemovalNeedsApply
-    );
-    // These say what a run has written, which `--quiet` must not hide.
-    let is_about_saved_files = matches!(note.code, Code::DraftReplaced | Code::KeysInOutputFile);
-    is_only_chance || (is_relevant && (is_about_saved_files || !is_quiet()))
+    let is_silenced = is_quiet() && !note.code.is_shown(Shown::WhenQuiet);
+    note.code.is_shown(Shown::Always) || (is_relevant && !is_silenced)
 }
 
 /// The maximum number of lines in a printed list, such as that of generated files.

@@ -5,8 +5,19 @@ use crate::Severity;
 use std::fmt;
 use std::str::FromStr;
 
+/// Why a note is shown although others are hidden. The list of codes has these in brackets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shown {
+    /// Beside errors, and with `--quiet`, because no later run repeats the note.
+    Always,
+    /// With `--quiet`, because the note says what a run has written.
+    WhenQuiet,
+    /// By a render that changes nothing, because the note needs action.
+    ByEveryRender,
+}
+
 macro_rules! codes {
-    ($($number:ident $severity:ident $name:ident)*) => {
+    ($($number:ident $severity:ident $name:ident $([$($shown:ident),+])?)*) => {
         /// The kind of a problem. It is printed and parsed as its number, such as `FK0101`.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Code {
@@ -20,6 +31,12 @@ macro_rules! codes {
             /// The usual severity of a problem with this code.
             pub fn severity(self) -> Severity {
                 match self { $(Code::$name => Severity::$severity),* }
+            }
+
+            /// Whether a note with this code is shown in a case that hides other notes.
+            pub fn is_shown(self, case: Shown) -> bool {
+                let cases: &[Shown] = match self { $(Code::$name => &[$($(Shown::$shown),+)?]),* };
+                cases.contains(&case)
             }
 
             fn number(self) -> &'static str {
@@ -76,7 +93,7 @@ codes! {
     FK0223 Warning UnknownHostInDomain
     FK0224 Error InvalidAddress
     FK0225 Warning GuessedOrderer
-    FK0226 Note UnknownPatchRelease
+    FK0226 Note UnknownPatchRelease [ByEveryRender]
     FK0227 Error InvalidImage
     FK0230 Error InvalidChannelName
     FK0231 Error DuplicateChannel
@@ -172,7 +189,7 @@ codes! {
     FK0338 Error MspWithoutCa
     FK0341 Warning WrongRole
     FK0342 Note KeysNotGenerated
-    FK0343 Note OrphanedKeys
+    FK0343 Note OrphanedKeys [ByEveryRender]
     FK0344 Note OnlyCertificates
     FK0345 Warning CaExpiresSoon
     FK0347 Warning PinnedConsenter
@@ -231,7 +248,7 @@ codes! {
     FK0503 Error NotAnObject
     FK0504 Error UnusedTemplate
     FK0505 Error DuplicateObject
-    FK0506 Note LargeObject
+    FK0506 Note LargeObject [ByEveryRender]
     FK0507 Error ObjectTooLarge
     FK0520 Error InvalidPatch
     FK0521 Error ForbiddenPatch
@@ -377,8 +394,8 @@ codes! {
     FK1075 Warning UnreadableRepository
     FK1076 Warning TrackedSourcesLeftOut
     FK1077 Error CiWouldLoseKeys
-    FK1078 Note KeysEndWithJob
-    FK1079 Note BlockDiffers
+    FK1078 Note KeysEndWithJob [ByEveryRender]
+    FK1079 Note BlockDiffers [Always]
     FK1080 Error UnusableBlock
     FK1081 Warning InputFileGone
     FK1082 Warning CanEnrollAgain
@@ -391,25 +408,25 @@ codes! {
     FK1096 Note BlockForExistingKeys
     FK1097 Error MarkedBackup
     FK1098 Warning EndorsersOutsideCollection
-    FK1099 Note RemovalNeedsApply
+    FK1099 Note RemovalNeedsApply [Always]
     FK1100 Error ForeignRights
     FK1101 Warning ForeignRightsInBlock
     FK1105 Warning UnusedImport
     FK1106 Error SameOrdererAddress
-    FK1110 Note DraftReplaced
+    FK1110 Note DraftReplaced [WhenQuiet]
     FK1111 Warning ExportOfReplacedDraft
-    FK1112 Note CertificateLacksSan
+    FK1112 Note CertificateLacksSan [ByEveryRender]
     FK1113 Note KeptCertificateLifetime
-    FK1114 Note KeysInOutputFile
-    FK1115 Note CouchDbWithoutClass
+    FK1114 Note KeysInOutputFile [WhenQuiet]
+    FK1115 Note CouchDbWithoutClass [ByEveryRender]
     FK1116 Error InvalidFabricValue
     FK1117 Warning UnknownFabricVariable
     FK1118 Warning TrialPodRefused
     FK1119 Note UnusedGenesisBlock
     FK1120 Warning RemovedOrgIsMember
     FK1121 Warning LeftoverObject
-    FK1122 Note HarmfulEdit
-    FK1123 Note OrgKeepsName
+    FK1122 Note HarmfulEdit [Always, ByEveryRender]
+    FK1123 Note OrgKeepsName [ByEveryRender]
     FK1124 Warning KeptBlockMissing
     FK1125 Error MemberLacksPolicy
     FK1126 Error MspWithBothRoles
@@ -419,7 +436,7 @@ codes! {
     FK1130 Error DeletedClaim
     FK1131 Error UnloadedLedger
     FK1132 Error ConsenterNeedsTwoEdits
-    FK1133 Note LockLacksOrderer
+    FK1133 Note LockLacksOrderer [Always]
     FK1134 Warning SignerLeftFiles
     FK1135 Warning BackupsImpossible
     FK1136 Warning Ed25519NeedsCapability

@@ -15,7 +15,7 @@ pub mod words;
 
 pub use advice::ValuesFile;
 pub use alike::lookalike_msp_id_warnings;
-pub use codes::Code;
+pub use codes::{Code, Shown};
 pub use excerpt::SourceText;
 pub use near::{closest_match, edit_distance, resembles};
 pub use place::Place;

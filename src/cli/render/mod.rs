@@ -1,26 +1,26 @@
 //! `fabkube render`: prints the manifests, writes them to a folder or compares them with a folder.
 
-use super::crypto::report_if_network_replaced;
+mod messages;
+
 use super::progress::TerminalProgress;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
-use super::terminal::DeferredMessages;
 use super::{print, report, terminal};
 use clap::ValueEnum;
 use fabkube_crypto::KeyRequirement;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, ValuesFile, advice, command};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_fs::Dir;
-use fabkube_fs::key_detection::contains_private_key;
-use fabkube_network::{Network, Workload};
+use fabkube_network::Network;
 use fabkube_pipeline::{
-    Build, BuildMode, BuildOptions, DraftPolicy, Generated, KeyLifetime, Saved, Stores,
+    BuildMode, BuildOptions, DraftPolicy, Generated, KeyLifetime, Saved, Stores,
 };
 use fabkube_project::Project;
 use fabkube_project::lock::LockPolicy;
 use fabkube_render::{Manifest, SecretsMode, output};
 use glob::Pattern;
+use messages::{BeforeSaving, Messages, Outcome};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -158,7 +158,7 @@ impl Args {
             display_path.display()
         ));
 
-        let mut next_steps = rendering.next_steps.clone();
+        let mut next_steps = rendering.messages.next_steps.clone();
         if outcome.has_changed && !rendering.has_temporary_keys {
             let path = command::shell_quoted_path(display_path.display());
             next_steps.push(match self.secrets {
@@ -288,93 +288,26 @@ impl Args {
             .set_kube_context(network.kube_context.as_deref());
         let build = fabkube_pipeline::build(options, network, &templates, problems)?;
 
-        let edit_notes = report_block_warnings(&build, problems);
-        let secrets_mode = SecretsMode::from(self.secrets);
-        let (
-            Generated {
-                network, stores, ..
-            },
-            mut objects,
-        ) = build.into_manifests(secrets_mode, problems)?;
+        let edit_notes = messages::report_block_warnings(&build, problems);
+        let (generated, mut objects) = build.into_manifests(self.secrets.into(), problems)?;
+        let Generated {
+            network, stores, ..
+        } = generated;
+        self.prepare_output(&mut objects, output_dir, stores.key_lifetime, problems)?;
 
         let has_temporary_keys = stores.key_lifetime == KeyLifetime::LostWithCiJob;
-        let dir_to_write = if self.check { None } else { output_dir };
-        if let Some(dir) = dir_to_write {
-            output::check_no_unrelated_manifests(&objects, dir, secrets_mode)?;
-        }
-        self.apply_show_only(&mut objects, problems)?;
-        if let Some(dir) = dir_to_write
-            && secrets_mode != SecretsMode::Redact
-            && !has_temporary_keys
-        {
-            output::git::gitignore_secrets(&objects, dir)?;
-        }
-
-        let mut next_steps = Vec::new();
-        if let Some(advice) = network.shared_namespace_advice(&stores.old_lock) {
-            next_steps.push(advice);
-        }
-        let kept_blocks = stores.kept_blocks(&network)?;
-        let is_first_render = stores.old_lock.deployed.is_empty();
-        let pins_drafts = stores.old_lock.has_drafts() && stores.new_lock.is_pinned();
+        let before_saving = BeforeSaving::new(&network, &stores, edit_notes)?;
         let saved = self.save_stores(stores, &objects, problems)?;
-        if pins_drafts && saved.has_changed_lock {
-            report::line(
-                "pinned the genesis blocks, so edits no longer replace them (`fabkube explain drafts`)",
-            );
-        }
 
-        // Defer messages only from here on, because earlier ones say what fabkube is waiting for.
-        let deferred_messages = match output_dir {
-            Some(_) => None,
-            None => DeferredMessages::start_if_terminal(),
+        let outcome = Outcome {
+            project,
+            templates: &templates,
+            network: &network,
+            objects: &objects,
+            before_saving,
+            saved,
         };
-        report::list_additions(project, &saved.additions);
-        report_if_network_replaced(project, &saved, project_args);
-        if saved.has_changed_lock {
-            if is_first_render {
-                report_inferred_version(&network, project_args);
-            }
-            // A preview records no edits, and so leaves their notes to the next render.
-            problems.extend(edit_notes.into_iter().filter(|note| {
-                !self.is_preview()
-                    || (note.code == Code::DraftReplaced
-                        && !saved.additions.replaced_blocks.is_empty())
-            }));
-            next_steps.extend(fabkube_pipeline::commit_advice(project, &saved, problems)?);
-        }
-
-        // A render that changes nothing does not repeat the notes and advice of earlier ones.
-        let has_changed_project = saved.has_changed_lock || !saved.additions.is_empty();
-        if has_changed_project {
-            fabkube_pipeline::warn_of_gitignored_files(
-                project,
-                &network,
-                &templates,
-                &kept_blocks,
-                problems,
-            )?;
-            next_steps.extend(self.deployment_steps(&network));
-        } else {
-            problems.retain(needs_action);
-            next_steps.clear();
-        }
-        problems.stop_on_errors()?;
-        problems.extend(self.keys_in_file_note(&objects));
-
-        let has_jobs_or_operator =
-            || network.agents.has_jobs || !network.operator_agents().is_empty();
-        if self.prints_full_deployment() && !has_jobs_or_operator() {
-            next_steps.push(advice!(
-                "the manifests have no Jobs, so channels, chaincodes and restarts need {}",
-                command::apply()
-            ));
-        }
-        // `--frozen` is for CI pipelines, which have their own next steps.
-        if self.frozen {
-            next_steps.clear();
-        }
-
+        let messages = self.report_outcome(outcome, project_args, problems)?;
         let secret_store_entries = self.secret_store_entries(&objects, &network);
         // Skip freeing the network, which is slow for a large one, since the program ends soon.
         // Private keys are held elsewhere, so they are still zeroized on drop.
@@ -383,26 +316,32 @@ impl Args {
             objects,
             secret_store_entries,
             has_temporary_keys,
-            next_steps,
-            deferred_messages,
+            messages,
         })
     }
 
-    /// The note for private keys that go to a regular file through stdout. fabkube does not know
-    /// that file's name, and so cannot make git ignore it.
-    fn keys_in_file_note(&self, manifests: &[Manifest]) -> Option<Problem> {
-        let writes_keys_to_file = self.output_dir.is_none()
-            && terminal::is_stdout_a_file()
-            && manifests.iter().any(|manifest| {
-                manifest.is_secret() && contains_private_key(manifest.text().as_bytes())
-            });
-        writes_keys_to_file.then(|| {
-            Problem::new(
-                Code::KeysInOutputFile,
-                "the output file contains private keys",
-            )
-            .help("keep it out of git; for a file that you can commit, use `--secrets redact`")
-        })
+    /// Keeps only the objects of `--show-only`. Fails if a folder that is to be written has other
+    /// manifests, and makes git ignore the Secrets there.
+    fn prepare_output(
+        &self,
+        objects: &mut Vec<Manifest>,
+        output_dir: Option<&Dir>,
+        key_lifetime: KeyLifetime,
+        problems: &mut Problems,
+    ) -> Result<(), Stop> {
+        let secrets_mode = SecretsMode::from(self.secrets);
+        let dir_to_write = output_dir.filter(|_| !self.check);
+        if let Some(dir) = dir_to_write {
+            output::check_no_unrelated_manifests(objects, dir, secrets_mode)?;
+        }
+        self.apply_show_only(objects, problems)?;
+        if let Some(dir) = dir_to_write
+            && secrets_mode != SecretsMode::Redact
+            && key_lifetime != KeyLifetime::LostWithCiJob
+        {
+            output::git::gitignore_secrets(objects, dir)?;
+        }
+        Ok(())
     }
 
     /// The lines that `--secrets store` prints. Empty for other values of `--secrets`.
@@ -415,111 +354,18 @@ impl Args {
         }
         entries
     }
-
-    fn deployment_steps(&self, network: &Network) -> Vec<Advice> {
-        let mut steps = Vec::new();
-        let prints_to_stdout_unfiltered = self.show_only.is_empty() && self.output_dir.is_none();
-        if network.kube_context.is_some() && prints_to_stdout_unfiltered {
-            steps.push(advice!(
-                "apply this to the project's cluster: {}",
-                command::kubectl("apply -f -")
-            ));
-        }
-
-        let has_images_to_build = network.servers_with_builds().next().is_some();
-        if self.secrets != SecretsArg::Redact && has_images_to_build {
-            steps.push(advice!(
-                "build the chaincodes' images, unless they are up to date: {}",
-                command::on_cluster("chaincode build")
-            ));
-        }
-
-        if self.prints_full_deployment()
-            && let Some(step) = operator_wait_advice(network)
-        {
-            steps.push(step);
-        }
-        steps
-    }
-
-    /// Whether stdout gets everything that a deployment needs.
-    fn prints_full_deployment(&self) -> bool {
-        self.secrets == SecretsArg::Include
-            && self.output_dir.is_none()
-            && self.show_only.is_empty()
-    }
-}
-
-/// Adds the problems of genesis blocks that need action to `problems`. Returns the other notes
-/// about the user's edits, which are only true once the build is saved.
-fn report_block_warnings(build: &Build, problems: &mut Problems) -> Vec<Problem> {
-    let block_problems = build.block_problems();
-    // The note about removals asks for `apply`, which the Job or one of these problems also does.
-    if block_problems.is_empty() {
-        return build.removal_note().into_iter().collect();
-    }
-    let (notes, warnings): (Vec<_>, Vec<_>) = block_problems
-        .into_iter()
-        .partition(|problem| !needs_action(problem));
-    problems.extend(warnings);
-    notes
-}
-
-/// Whether a problem is printed even by a render that changes nothing. `check` prints all problems.
-fn needs_action(problem: &Problem) -> bool {
-    problem.severity != Severity::Note
-        || matches!(
-            problem.code,
-            Code::CertificateLacksSan
-                | Code::CouchDbWithoutClass
-                | Code::HarmfulEdit
-                | Code::OrgKeepsName
-                | Code::OrphanedKeys
-                | Code::LargeObject
-                | Code::KeysEndWithJob
-                | Code::UnknownPatchRelease
-        )
-}
-
-/// Says which version of Fabric the files imply, unless the user has set one.
-fn report_inferred_version(network: &Network, project_args: &ProjectArgs) {
-    if let Some(reason) = network.inferred_version_reason {
-        let version = network.fabric_version;
-        project_args.reporter.print_line(advice!(
-            "using Fabric {version}, because {reason}; to pin it, write `fabric: {{version: \
-             {version}}}` in {}",
-            ValuesFile
-        ));
-    }
-}
-
-fn operator_wait_advice(network: &Network) -> Option<Advice> {
-    let operators = network.operator_agents();
-    let (first_operator, other_operators) = operators.split_first()?;
-    let Workload {
-        namespace, name, ..
-    } = &first_operator.workload;
-    let other_namespaces_hint = if other_operators.is_empty() {
-        ""
-    } else {
-        ", also in the other namespaces"
-    };
-    Some(advice!(
-        "after `kubectl apply`, wait for the network: {}{other_namespaces_hint}",
-        command::kubectl(format!("-n {namespace} rollout status deployment/{name}"))
-    ))
 }
 
 fn print_manifests(rendering: &Rendering, project_args: &ProjectArgs) -> anyhow::Result<()> {
     output::stream(&rendering.objects, &mut terminal::raw_stdout())?;
     // Messages are deferred only if the manifests would push them off the screen.
-    let prints_to_terminal = rendering.deferred_messages.is_some();
+    let prints_to_terminal = rendering.messages.deferred.is_some();
     if prints_to_terminal {
         report::line(render_summary(&rendering.objects));
     }
     project_args
         .reporter
-        .print_next_steps(&rendering.next_steps);
+        .print_next_steps(&rendering.messages.next_steps);
     Ok(())
 }
 
@@ -529,9 +375,7 @@ struct Rendering {
     secret_store_entries: String,
     /// Whether the keys behind the objects were not saved, so that nobody should keep the objects.
     has_temporary_keys: bool,
-    next_steps: Vec<Advice>,
-    /// The guard that prints messages after the manifests. `None` unless those go to a terminal.
-    deferred_messages: Option<DeferredMessages>,
+    messages: Messages,
 }
 
 /// A line that counts the objects, and those of the main kinds.
