@@ -12,11 +12,6 @@ http() { if [[ $* == *@(fabkube/ledgers|config-block=)* ]]; then once real_http 
 peer_at() { if [[ $3 == join ]]; then once real_peer_at "$@"; else real_peer_at "$@"; fi; }
 "#;
 
-/// Gives the marks the form of an earlier fabkube.
-const FORGET_CHANNELS: &str = r#"kubectl -n $NS get pvc -o json |
-    jq '.items[].metadata.annotations["fabkube/ledgers"] |= (fromjson | del(.channels) | tojson)' |
-    kubectl replace -f -"#;
-
 /// Deletes the marks and the records. The next pipe brings the other ConfigMaps back.
 const FORGET_EVERYTHING: &str = "kubectl -n $NS annotate pvc --all fabkube/ledgers-
     kubectl -n $NS delete configmap --all";
@@ -152,19 +147,11 @@ pub fn long_job_killed_after_each_mark_and_join() {
         assert!(result_of("pipe dying").unwrap_err().contains("killed"));
         let intruder = match round {
             4 => "pipe older || true & pipe edited || true; wait; pipe edited",
-            6 => &format!("{FORGET_CHANNELS}; pipe edited"),
             _ if round % 2 == 0 => "pipe older",
             _ => "pipe edited",
         };
         let reason = result_of(intruder).unwrap_err();
         assert!(reason.contains("FK0920"), "{round}: {reason}");
-        if round == 6 {
-            // The marks get their channels again, one in each run.
-            for _ in 0..3 {
-                result_of("kubectl -n $NS delete job --all; pipe dying").unwrap_err();
-            }
-            network.sh("kubectl -n $NS delete job --all");
-        }
     }
 
     assert_eq!(result_of("pipe own"), Ok(()));

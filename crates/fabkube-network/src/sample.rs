@@ -17,7 +17,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The lock file of a new network.
 pub const NO_LOCK: &Lock = &Lock {
     user_kinds: BTreeSet::new(),
-    obsolete_hosts: BTreeMap::new(),
     files: BTreeSet::new(),
     edits_since_genesis: BTreeMap::new(),
     has_conflicts_on_disk: false,

@@ -121,12 +121,9 @@ impl Scenario<'_> {
             peer.request_snapshot(CHANNEL, 99).await,
             "Err(AlreadyExists",
         );
-        self.check(peer.pending_snapshots(CHANNEL).await, "Ok([99])");
-        self.check(peer.cancel_snapshot(CHANNEL, 99).await, "Ok");
-        self.check(peer.cancel_snapshot(CHANNEL, 99).await, "Err(NotFound");
         let height = peer.height(CHANNEL).await.unwrap();
         self.check(peer.request_snapshot(CHANNEL, 0).await, "Ok");
-        self.until(async || peer.pending_snapshots(CHANNEL).await, "Ok([])")
+        self.until(async || peer.pending_snapshots(CHANNEL).await, "Ok([99])")
             .await;
         self.check(peer.request_snapshot(CHANNEL, 0).await, "Err(AlreadyExists");
 

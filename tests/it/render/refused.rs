@@ -84,17 +84,6 @@ fn undoing_an_addition_gets_the_risk_unless_it_is_a_peer() {
 }
 
 #[test]
-fn hosts_in_an_older_lock_file_are_ignored_and_dropped() {
-    let project = rendered(&original_files("domain"));
-    let lock = project.read("fabkube.lock");
-    let old_key = "ordererHosts: {db.example.com: p/evil}\n";
-    project.write("fabkube.lock", &format!("{old_key}{lock}"));
-    assert_lacks!(project.stdout("render --frozen"), "evil");
-    project.ok("render");
-    assert_eq!(project.read("fabkube.lock"), lock);
-}
-
-#[test]
 fn an_orderer_of_which_only_the_removal_is_known_gets_an_override() {
     let project = edited_copy(&rendered(&Files::default()), &Files::default(), true);
     let history = "ordererHistory: {trade: {'reverted.example.com:7050': [removed]}}\n";

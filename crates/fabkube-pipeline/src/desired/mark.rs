@@ -20,7 +20,6 @@ pub struct VolumeMark {
     pub ca_fingerprints: BTreeSet<String>,
     /// The fingerprint of each channel's genesis block, by channel name. It is written before any
     /// node joins, so that no two nodes get different blocks.
-    #[serde(default)]
     pub channels: BTreeMap<String, String>,
 }
 

@@ -118,9 +118,8 @@ impl Stores {
             keys: keys.begin_staging(),
             blocks: blocks.begin_staging(),
             new_lock: Lock {
-                // These two make the locks differ if the file must be rewritten.
+                // This makes the locks differ if the file must be rewritten.
                 has_conflicts_on_disk: false,
-                obsolete_hosts: BTreeMap::new(),
                 user_kinds,
                 ..old_lock.clone()
             },

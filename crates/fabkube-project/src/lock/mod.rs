@@ -95,9 +95,6 @@ pub struct Lock {
     /// a replaced block by its fingerprint. Channels without such changes have no entry.
     #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_history: BTreeMap<String, OrdererStates>,
-    /// A key that earlier versions have written. It is accepted, but never used or written.
-    #[serde(rename = "ordererHosts", skip_serializing)]
-    pub obsolete_hosts: BTreeMap<String, String>,
     /// The edits since each genesis block that the Job's scripts cannot make, by channel name.
     /// `render` reports an edit only when it first records it here.
     #[serde(

@@ -16,12 +16,6 @@ impl PeerClient {
         self.grpc.call("/protos.Snapshot/Generate", request).await
     }
 
-    /// Cancels the pending request for a snapshot after the block with this number.
-    pub async fn cancel_snapshot(&self, channel: &str, block: u64) -> Result<()> {
-        let request = self.snapshot_request(channel, block)?;
-        self.grpc.call("/protos.Snapshot/Cancel", request).await
-    }
-
     /// The block numbers of requested snapshots that are not complete yet.
     pub async fn pending_snapshots(&self, channel: &str) -> Result<Vec<u64>> {
         let request = self.snapshot_request(channel, 0)?;

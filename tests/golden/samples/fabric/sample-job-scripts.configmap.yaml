@@ -1986,6 +1986,19 @@ data:
       fi
     }
 
+    # Prints ", and change EDITS" for the first channel with edits that this Job refuses, if there is one.
+    describe_edits() {
+      local edits
+      edits=$(for_each_channel print_refused_edits)
+      [[ -z $edits ]] || echo ", and change ${edits%%$'\n'*}"
+    }
+
+    # Leaves out the genesis block, which has only followed the edits.
+    print_refused_edits() {
+      fetch_record | get 'channel | ($found[0] // empty) as $record
+        | refused_edits($record + {"the first block": .digests["the first block"]}) | select(. != "") | line(.)' --slurpfile found /dev/stdin
+    }
+
     print_doubt() {
       fetch_record | get 'channel | is_doubtful($found[0] // first_record)' --slurpfile found /dev/stdin
     }
@@ -2225,7 +2238,7 @@ data:
         if has_own_volume; then stop "the volume $foreign is from another network than the others: see \`fabkube status\`"; fi
         stop_for_other_network "the volume $foreign has the ledgers"
       fi
-      [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920): if replacedBlocks in \
+      [[ -z $other_block ]] || stop "$other_block, but your files have another (FK0920)$(describe_edits): if replacedBlocks in \
     fabkube.lock lists it, undo the edit, commit your files, run \`cp $copy channel-artifacts/\` in the folder of \
     fabkube.lock, and deploy again; to change the running network, get the newest files, and $(remedy_for_edits); $start_again"
       [[ -z $doubtful ]] || stop "the volume $doubtful has other genesis blocks than your files, maybe of another \

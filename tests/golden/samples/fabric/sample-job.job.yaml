@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-3e5407e3cb
+  name: sample-job-63eb4cc07d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "1bde42ed3959e8d8c5c5452fa3e8d90d02d3db231f8811fbce97521d606340c9"
+            - "0360b81c0e518c5169955316b2a6e2f075692d4f1e71e8fcae5c6df657615d34"
           env:
             - name: NAMESPACE
               value: fabric

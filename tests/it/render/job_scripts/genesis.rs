@@ -72,7 +72,7 @@ fn the_first_block_in_a_mark_wins_even_for_a_removed_node_with_jq() {
 #[ignore = "needs jq"]
 fn a_mark_gets_a_channel_only_after_its_ledger_is_compared_with_jq() {
     let job = Job::new();
-    mark_claims(&job, "del(.channels)");
+    mark_claims(&job, ".channels = {}");
     let compare = |block: &str| {
         formatdoc! {"
         peer_at() {{ [[ $3 == list ]] && printf 'Channels:\\nmychannel\\n' || cp {block} $5; }}
