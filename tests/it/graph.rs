@@ -18,10 +18,8 @@ fn graph_shows_orgs_nodes_channels_and_addresses() {
 }
 
 #[test]
-fn picture_in_the_readme_is_current() {
-    let project = Project::empty();
-    project.ok("init trade");
-    let picture = project.run_in("trade", &["graph"]).ok().stdout;
+fn picture_in_the_guide_for_channels_is_current() {
+    let picture = Project::other_sample("chaincode").stdout("graph");
     compare_with_file(&root().join("docs/images/network.svg"), &picture);
 }
 

@@ -79,7 +79,7 @@ pub(crate) fn store_conflict_problem(file: &Path) -> Problem {
         "find out which block is right; if it is the imported one, and none of your nodes has \
          joined the channel, move the other block away, delete the channel's entry under \
          `channels` in `fabkube.lock`, and import again. If two companies run the same channel, \
-         one of them must give it up (`fabkube explain parties`). If two different channels have \
+         one of them must give it up (`fabkube explain FK0915`). If two different channels have \
          the same name, ask the sender to export only the shared channel: `fabkube export \
          --channel NAME`",
     )

@@ -49,6 +49,10 @@ fn environments(project: &mut Project) {
     project.add_namespace("staging");
     project.sh(r#"kubectl config rename-context "$(kubectl config current-context)" staging"#);
     project.follow(&page.section("Add an environment"));
+    skip(
+        &page.section("Make staging smaller"),
+        "it starts a new project, and needs no cluster",
+    );
     project.follow(&page.section("Give an environment its own channels or chaincodes"));
     project.sh("fabkube check
         fabkube status -e staging --wait

@@ -206,7 +206,7 @@ fn cluster_domain_may_end_with_a_dot() {
 }
 
 #[test]
-fn another_couchdb_image_starts_unchanged_unless_the_guides_patch_is_used() {
+fn another_couchdb_image_starts_unchanged_unless_the_documented_patch_is_used() {
     let project = Project::sample_with_stores();
     let wraps_couchdb = |values: &str| {
         rendered(&project, values, "StatefulSet/org1-peer0").contains("exec /docker-entrypoint.sh")
@@ -215,7 +215,7 @@ fn another_couchdb_image_starts_unchanged_unless_the_guides_patch_is_used() {
     let own_image = "couchdb: {image: {repository: corp/couchdb}}\n";
     assert!(!wraps_couchdb(own_image));
 
-    let page = read(&root().join("docs/guides/peers.md"));
+    let page = read(&root().join("docs/reference/limits.md"));
     let (_, section) = page.split_once("### Open files").unwrap();
     let patch = section.split("```").nth(1).unwrap();
     assert!(wraps_couchdb(&patch.replacen("yaml\n", own_image, 1)));

@@ -303,7 +303,7 @@ fn changed_block_problem(channel_name: &str, locked_hash: &str) -> Problem {
     );
     let restore_help = format!(
         "restore the original block, which has the hash `{locked_hash}`; if another company has \
-         also created this channel, see `fabkube explain parties`"
+         also created this channel, see `fabkube explain FK0915`"
     );
     let help = advice!(
         "if this file is the real block of the running channel, from {}, delete the entry of \

@@ -61,7 +61,7 @@ impl Holder<'_> {
             "`{}` has too few consenters to replace the key of `{}`",
             channel.name, node.common_name
         );
-        let help = "add orderers until it has three (`fabkube explain apply`), and run this \
+        let help = "add orderers until it has three (`fabkube explain orderers`), and run this \
                     command again";
         Some(
             Problem::new(Code::CannotRevoke, message)

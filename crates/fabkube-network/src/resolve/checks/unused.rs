@@ -70,7 +70,7 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
             let message = "orderers that do not vote, because they are not consenters";
             let help = format!(
                 "add them to the consenters of the profile `{}` in configtx.yaml (`fabkube explain \
-                 apply`), or remove them from crypto-config.yaml",
+                 orderers`), or remove them from crypto-config.yaml",
                 suggested_channel.profile
             );
             let problem = Problem::new(Code::IdleNodes, message).at(&node.place);
