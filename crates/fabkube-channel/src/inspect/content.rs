@@ -2,10 +2,11 @@
 //! derives the words from it.
 
 use super::json;
-use super::msp::MspContent;
+use super::msp::{MspContent, MspPart};
 use super::summary::{json_array, json_entries, json_str};
 use crate::config::consensus::OrdererType;
 use crate::config::policy::{decode_policy, encode_policy};
+use fabkube_crypto::Certificate;
 use fabric_proto::policies::Policy;
 use fabric_proto::smartbft::Consenter;
 use prost::Message;
@@ -59,16 +60,37 @@ pub struct ConsenterEntry {
 }
 
 impl ConsenterEntry {
-    /// The hosts that lead to this consenter: that of its address, and those in the certificate
-    /// with which it listens.
-    pub fn hosts(&self) -> Vec<String> {
-        let [_, server_cert, _] = &self.certificates;
-        let mut hosts = fabkube_crypto::Certificate::parse(server_cert)
+    /// The host in the consenter's address.
+    pub fn host(&self) -> &str {
+        self.address.split(':').next().unwrap_or_default()
+    }
+
+    /// The host names in the certificate with which the consenter listens.
+    pub fn certified_hosts(&self) -> Vec<String> {
+        self.server_cert()
             .map(|certificate| certificate.dns_names.clone())
-            .unwrap_or_default();
-        let host = self.address.split(':').next().unwrap_or_default();
-        hosts.push(host.to_owned());
-        hosts
+            .unwrap_or_default()
+    }
+
+    /// Whether a TLS CA of this MSP has issued the certificate with which the consenter listens.
+    pub fn belongs_to(&self, msp: &MspContent) -> bool {
+        let tls_cas: Vec<_> = msp
+            .parts
+            .iter()
+            .filter_map(|part| match part {
+                MspPart::TlsRootCa(pem) | MspPart::TlsIntermediateCa(pem) => {
+                    Certificate::parse(pem).ok()
+                }
+                _ => None,
+            })
+            .collect();
+        self.server_cert()
+            .is_some_and(|certificate| certificate.is_issued_by_one_of(&tls_cas))
+    }
+
+    fn server_cert(&self) -> Option<Certificate> {
+        let [_, server_cert, _] = &self.certificates;
+        Certificate::parse(server_cert).ok()
     }
 }
 

@@ -15,9 +15,11 @@ use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
 use crate::action::{Effect, Step, Wait};
 use crate::quorum::Vote;
-use fabkube_channel::{Operation, SettingContent, SettingKey, SettingPart};
+use fabkube_channel::{
+    ChannelSettings, ConsenterEntry, Operation, Setting, SettingContent, SettingKey, SettingPart,
+};
 use fabkube_diagnostics::words::list_at_most;
-use fabkube_diagnostics::{Code, Problem, advice};
+use fabkube_diagnostics::{Code, Problem};
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::BTreeSet;
 
@@ -58,10 +60,9 @@ impl<'a> Planner<'a> {
                 "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",
                 view.name()
             );
-            let help = advice!(
-                "also remove it from the consenters and the `OrdererEndpoints` in configtx.yaml;   \
-                 if somebody else now runs this orderer, delete its StatefulSet first"
-            );
+            let help = "also remove it from the consenters and the `OrdererEndpoints` in configtx.yaml, \
+                 or put it back; if somebody else now runs this orderer, delete its StatefulSet \
+                 first";
             Some(
                 Problem::new(Code::ChangeNotPermitted, message)
                     .at(&view.desired.place)
@@ -81,9 +82,16 @@ impl<'a> Planner<'a> {
     /// Whether the profile of a channel keeps the key of the consenter that runs in a StatefulSet,
     /// and no node of the files takes over that key.
     fn keeps_consenter(&self, view: &ChannelView<'a>, stateful_set: &NamespacedName) -> bool {
-        let Some(comparison) = view.comparison.filter(|_| !view.is_defined_by_others) else {
+        if view.is_defined_by_others {
+            return false;
+        }
+        // If the files drop all of our nodes in a channel, no node is asked for its configuration.
+        let genesis = self.input.channels.genesis.get(view.name());
+        let genesis_comparison = genesis.and_then(|genesis| genesis.comparison.as_ref());
+        let Some(comparison) = view.comparison.or(genesis_comparison) else {
             return false;
         };
+
         comparison.running.iter().any(|(key, setting)| {
             let SettingContent::Consenter(consenter) = &setting.content else {
                 return false;
@@ -93,11 +101,35 @@ impl<'a> Planner<'a> {
                     .desired
                     .orderers()
                     .any(|node| is_consenter_entry_for(key, node))
-                && consenter
-                    .hosts()
-                    .iter()
-                    .any(|host| self.host_leads_to(host, stateful_set))
+                && self.runs_in(consenter, stateful_set, &comparison.running)
         })
+    }
+
+    /// Whether a consenter of a channel with these `settings` runs in a StatefulSet. An exposed
+    /// orderer names its Service only in its certificate, but so can a partner in another cluster.
+    fn runs_in(
+        &self,
+        consenter: &ConsenterEntry,
+        stateful_set: &NamespacedName,
+        settings: &ChannelSettings,
+    ) -> bool {
+        if self.host_leads_to(consenter.host(), stateful_set) {
+            return true;
+        }
+
+        let workload = self.observed.workloads.get(stateful_set);
+        let msp_id = workload.and_then(|workload| workload.msp_id.as_ref());
+        let is_of_other_org = msp_id.is_some_and(|msp_id| {
+            !settings
+                .values()
+                .filter_map(Setting::msp)
+                .any(|msp| msp.id == *msp_id && consenter.belongs_to(msp))
+        });
+        !is_of_other_org
+            && consenter
+                .certified_hosts()
+                .iter()
+                .any(|host| self.host_leads_to(host, stateful_set))
     }
 
     /// The Raft consenters that have lost their ledger, and that this run can replace. Also notes

@@ -57,11 +57,11 @@ impl<'a> Planner<'a> {
         draft.record.endpoints = running_endpoints;
 
         for &peer in &view.peers {
-            let gateway_follows_config_updates = self
-                .observed
-                .ledger(peer, view.name())
-                .is_some_and(|ledger| ledger.has_joined_since_start);
-            if gateway_follows_config_updates || self.lacks_ledger(peer, view.name()) {
+            let ledger = self.observed.ledger(peer, view.name());
+            let lags = ledger.is_some_and(|ledger| view.lags(peer, ledger));
+            let gateway_follows_config_updates =
+                ledger.is_some_and(|ledger| ledger.has_joined_since_start);
+            if (gateway_follows_config_updates && !lags) || self.lacks_ledger(peer, view.name()) {
                 continue;
             }
             let name = peer.key.qualified();
@@ -71,10 +71,6 @@ impl<'a> Planner<'a> {
             let is_recorded_as_stale =
                 pod.is_some_and(|pod| recorded_stale_pods.contains(&pod.uid));
             let is_stale = has_lost_endpoint || is_recorded_as_stale || had_old_endpoints;
-            let lags = self
-                .observed
-                .ledger(peer, view.name())
-                .is_some_and(|ledger| view.lags(peer, ledger));
             if !has_caught_up && (had_old_endpoints || (is_stale && lags)) {
                 draft.record.peers_with_old_endpoints.insert(name);
             }

@@ -26,6 +26,17 @@ pub(super) struct RestartReasons<'a> {
     pub awaits_objects: bool,
 }
 
+impl RestartReasons<'_> {
+    /// Whether a peer lags, and its restart would lead it from a removed orderer to a remaining one.
+    fn is_needed_to_catch_up(&self, peer: &DesiredNode, views: &[ChannelView<'_>]) -> bool {
+        self.gateway_restarts.get(&peer.key) == Some(&true)
+            && views
+                .iter()
+                .filter_map(|view| view.observed)
+                .any(|channel| channel.peers_that_can_catch_up.contains(&peer.key))
+    }
+}
+
 impl<'a> Planner<'a> {
     /// Plans the restarts of nodes with old settings, or with one of the `reasons`. `earlier_plan`
     /// has the steps of the earlier stages.
@@ -179,7 +190,8 @@ impl<'a> Planner<'a> {
     }
 
     /// Restarts peers one at a time, even in different orgs, because a gateway that waits for a
-    /// stopping peer of another org must not stop itself. Peers with revoked keys go first.
+    /// stopping peer of another org must not stop itself. Peers with revoked keys go first, and then
+    /// those that get no blocks before their restart.
     fn plan_peer_restarts(
         &self,
         mut peers: Vec<&'a DesiredNode>,
@@ -192,8 +204,8 @@ impl<'a> Planner<'a> {
                 .iter()
                 .any(|view| self.may_use_revoked_key(node, view))
         };
-        // Peers with a revoked key restart first.
-        peers.sort_by_key(|node| !uses_revoked_key(node));
+        let is_stuck = |node: &DesiredNode| reasons.is_needed_to_catch_up(node, views);
+        peers.sort_by_key(|node| (!uses_revoked_key(node), !is_stuck(node)));
 
         let mut peers_by_org = BTreeMap::<_, Vec<_>>::new();
         for node in &self.desired.nodes {
@@ -226,9 +238,13 @@ impl<'a> Planner<'a> {
                     .deferred_if(has_chosen_next_peer)
                     .with_wait_if_unset(unready_peer_wait.clone());
                 if step.wait.is_none() {
-                    step.wait = org_peers.iter().find_map(|sibling| {
-                        self.wait_unless_sibling_can_serve(node, sibling, views)
-                    });
+                    // Two peers that are stuck in different channels would wait for each other.
+                    step.wait = org_peers
+                        .iter()
+                        .filter(|sibling| !is_stuck(sibling))
+                        .find_map(|sibling| {
+                            self.wait_unless_sibling_can_serve(node, sibling, views)
+                        });
                     has_chosen_next_peer = true;
                 }
             }

@@ -446,16 +446,45 @@ fn an_orderer_that_only_crypto_config_drops_is_refused() {
 }
 
 #[test]
-fn a_peer_that_waits_at_a_former_orderer_restarts_and_again_when_it_has_caught_up() {
+fn a_consenter_is_kept_although_no_node_of_the_files_has_its_channel() {
+    let mut case = Case::new(|world| {
+        world.files.orderers = 2;
+        world.files.forgotten_consenters = 1;
+    });
+    let comparison = case.comparison().clone();
+    let genesis = case.input.channels.genesis.get_mut("one").unwrap();
+    genesis.comparison = Some(comparison);
+    case.observed.channels.get_mut("one").unwrap().comparison = None;
+    assert_eq!(case.refusals(), [Code::ChangeNotPermitted]);
+}
+
+/// A channel that has lost an orderer, and a `peer` that lacks the block that says so.
+fn with_stuck_peer(peer: &str) -> Case {
     let mut case = Case::running();
-    let restarts = |case: &mut Case| case.ready().contains(&"restart: a0".to_owned());
     let record = case.observed.inventory.records.get_mut("one").unwrap();
     record.endpoints.insert("a former orderer".into());
     for (name, workload) in &mut case.observed.workloads {
         workload.pods[0].uid = name.to_string();
     }
-    let height = case.ledger("a0").height;
-    case.ledger("a0").height -= 1;
+    case.ledger(peer).height -= 1;
+    case
+}
+
+#[test]
+fn a_stuck_peer_restarts_before_the_others_also_if_it_has_joined_since_its_start() {
+    for has_joined_since_start in [false, true] {
+        let mut case = with_stuck_peer("a1");
+        case.ledger("a1").has_joined_since_start = has_joined_since_start;
+        let channel = case.observed.channels.get_mut("one").unwrap();
+        channel.peers_that_can_catch_up.insert(key("a1"));
+        assert!(case.ready().contains(&"restart: a1".to_owned()));
+    }
+}
+
+#[test]
+fn a_peer_that_waits_at_a_former_orderer_restarts_and_again_when_it_has_caught_up() {
+    let mut case = with_stuck_peer("a0");
+    let restarts = |case: &mut Case| case.ready().contains(&"restart: a0".to_owned());
     assert!(!restarts(&mut case), "its blocks name no remaining orderer");
 
     let channel = case.observed.channels.get_mut("one").unwrap();
@@ -465,7 +494,7 @@ fn a_peer_that_waits_at_a_former_orderer_restarts_and_again_when_it_has_caught_u
     // The gateway of the new pod has started with the old configuration.
     case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].uid = "second".into();
     assert!(!restarts(&mut case));
-    case.ledger("a0").height = height;
+    case.ledger("a0").height += 1;
     assert!(restarts(&mut case));
 
     case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].uid = "third".into();
