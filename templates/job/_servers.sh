@@ -21,6 +21,7 @@ delete_unused_servers() {
   if holds '$list[0] | has_other_peer(org.msp_id; [own_nodes.name])' --slurpfile list <(echo "$stateful_sets"); then
     fail "it runs a peer that your files lack"
   fi
+  check_unlisted_channels
 
   uses=$(used_packages)
   while read -r name uid package; do
@@ -31,6 +32,22 @@ delete_unused_servers() {
     delete "$deployments/$name" "\"uid\": \"$uid\""
     say "deleted $name, which no channel uses"
   done <<<"$servers"
+}
+
+# Fails if a peer of `org` shares a channel with another company, although the files no longer say so.
+# Peers name all members of a channel when they are asked about any definition.
+check_unlisted_channels() {
+  local address joined name readiness
+  for address in $(fact org.peers); do
+    joined=$(joined_channels "$address" | sed 1d)
+    for name in $joined; do
+      if has_line "$(fact org.channels)" "$name"; then continue; fi
+      readiness=$(peer_at "$address" lifecycle chaincode checkcommitreadiness --channelID "$name" --output json \
+        --name fabkube-members --version 1 --sequence 1)
+      holds '($readiness.approvals | keys) - .msp_ids == []' --argjson readiness "$readiness" ||
+        fail "its peers still share $name with another company"
+    done
+  done
 }
 
 # Prints the IDs of the packages that any peer of `org` uses. Fails unless each peer answers. Peers get

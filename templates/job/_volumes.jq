@@ -8,7 +8,7 @@
 def overlaps($other): . - $other != .;
 
 # The mark of a claim as `{blocks, authorities, channels}`, or nothing if it has no valid one.
-def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities?);
+def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities? and .channels?);
 
 # Whether each marked volume of the files' nodes has their network, by the name of its claim.
 def matches($claims):
@@ -34,7 +34,7 @@ def foreign_claims($claims):
 # The channels for which a mark has another genesis block than the files, as `{channel, block, claim}`.
 def other_blocks($claims):
   .channel_blocks as $wanted
-  | [ network_claims($claims) | .metadata.name as $claim | mark.channels // {} | to_entries[]
+  | [ network_claims($claims) | .metadata.name as $claim | mark.channels | to_entries[]
       | select(.value != ($wanted[.key] // .value)) | {channel: .key, block: .value, claim: $claim} ]
   | unique_by(.channel);
 

@@ -48,7 +48,8 @@ impl ValuesFile {
 }
 
 impl Advice {
-    /// Advice that reads as `with` if an environment is selected, and otherwise as `without`.
+    /// Advice that reads as `with` if an environment is selected, and otherwise as `without`. Pods
+    /// cannot know that, and so give both.
     pub fn by_environment(without: Advice, with: Advice) -> Self {
         let parts = vec![Part::ByEnvironment { without, with }];
         Self { parts }
@@ -56,31 +57,42 @@ impl Advice {
 
     /// The advice as text, with each command in backticks and with the options of `selection`.
     pub fn text(&self, selection: &ProjectSelection) -> String {
-        let values_file = selection.environment_values_file.as_deref();
-        self.text_naming(values_file.unwrap_or("values.yaml"), selection)
-    }
-
-    fn text_naming(&self, values_file: &str, selection: &ProjectSelection) -> String {
-        let mut text = String::new();
-        for part in &self.parts {
-            match part {
-                Part::Text(words) => text += words,
-                Part::Command(command) => text += &format!("`{}`", command.shell_line(selection)),
-                Part::ValuesFile => text += values_file,
-                Part::ByEnvironment { without, with } => {
-                    let has_environment = selection.environment_values_file.is_some();
-                    let advice = if has_environment { with } else { without };
-                    text += &advice.text_naming(values_file, selection);
-                }
-            }
-        }
-        text
+        self.text_for(Some(selection))
     }
 
     /// The advice as text, for a reader whose options are unknown, such as the reader of a pod's
     /// log.
     pub fn text_without_options(&self) -> String {
-        self.text_naming(ValuesFile::IN_PODS, &ProjectSelection::default())
+        self.text_for(None)
+    }
+
+    fn text_for(&self, selection: Option<&ProjectSelection>) -> String {
+        self.parts.iter().map(|part| part.text(selection)).collect()
+    }
+}
+
+impl Part {
+    /// The part as text. `selection` is `None` if the reader's options are unknown.
+    fn text(&self, selection: Option<&ProjectSelection>) -> String {
+        let environment_file = selection.and_then(|known| known.environment_values_file.as_deref());
+        match self {
+            Self::Text(words) => words.clone(),
+            Self::Command(command) => {
+                let selection = selection.cloned().unwrap_or_default();
+                format!("`{}`", command.shell_line(&selection))
+            }
+            Self::ValuesFile if selection.is_none() => ValuesFile::IN_PODS.to_owned(),
+            Self::ValuesFile => environment_file.unwrap_or("values.yaml").to_owned(),
+            Self::ByEnvironment { without, with } if selection.is_none() => format!(
+                "{} (in an environment, {})",
+                without.text_for(None),
+                with.text_for(None)
+            ),
+            Self::ByEnvironment { with, .. } if environment_file.is_some() => {
+                with.text_for(selection)
+            }
+            Self::ByEnvironment { without, .. } => without.text_for(selection),
+        }
     }
 }
 

@@ -359,6 +359,7 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
         mounts: spec.template.spec.required_objects(),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
         package_id: variable("CHAINCODE_ID"),
+        is_being_deleted: metadata.deletion_timestamp.is_some(),
         server_annotation: metadata.annotations.get(names::SERVER_ANNOTATION).cloned(),
         is_rolling_out: status.observed_generation < metadata.generation || is_replacing_pods,
         network: network.to_owned(),

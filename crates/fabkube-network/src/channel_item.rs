@@ -34,8 +34,14 @@ impl ChannelItem {
     pub fn setting(&self, key: &str, value: &str) -> String {
         if self.is_place_for(key) {
             let channel = &self.channel;
+            let has_other_keys = self.own_keys.iter().any(|own_key| own_key != key);
+            let reminder = if has_other_keys {
+                ", with its other keys,"
+            } else {
+                ""
+            };
             format!(
-                "`{{name: {channel}, {key}: {value}}}` in the chaincode's `channels` in \
+                "`{{name: {channel}, {key}: {value}}}`{reminder} in the chaincode's `channels` in \
                  network.yaml"
             )
         } else {
@@ -46,17 +52,22 @@ impl ChannelItem {
     /// Like [`Self::setting`], for `sequence`. Each running network counts its own, so with an
     /// environment, the number belongs in its values.yaml.
     pub fn sequence_setting(&self, sequence: impl Display) -> Advice {
-        let (chaincode, channel) = (&self.chaincode, &self.channel);
-        let mut keys = format!("{{sequence: {sequence}}}");
-        if self.is_place_for("sequence") {
-            keys = format!("{{channels: {{{channel}: {keys}}}}}");
-        }
         Advice::by_environment(
             self.setting("sequence", &sequence.to_string()).into(),
-            advice!(
-                "`network: {{chaincodes: {{{chaincode}: {keys}}}}}` in {}",
-                ValuesFile
-            ),
+            self.sequence_override(sequence),
+        )
+    }
+
+    /// The words after "write" that set `sequence` for this channel in a values file.
+    fn sequence_override(&self, sequence: impl Display) -> Advice {
+        let mut keys = format!("{{sequence: {sequence}}}");
+        if self.is_place_for("sequence") {
+            keys = format!("{{channels: {{{}: {keys}}}}}", self.channel);
+        }
+        advice!(
+            "`network: {{chaincodes: {{{}: {keys}}}}}` in {}",
+            self.chaincode,
+            ValuesFile
         )
     }
 
@@ -66,7 +77,11 @@ impl ChannelItem {
             // Without its own key, the channel could inherit the chaincode's, which others need.
             advice!("write {}", self.sequence_setting(next_sequence))
         } else {
-            advice!("remove `sequence` from network.yaml: fabkube counts it")
+            let removal = Advice::by_environment(
+                advice!("remove `sequence` from network.yaml"),
+                advice!("write {}", self.sequence_override("null")),
+            );
+            advice!("{}: fabkube counts it", removal)
         }
     }
 }

@@ -20,7 +20,7 @@ pub(crate) enum VolumeOwner {
     /// All marks have the CAs of the files, but at least one has only other genesis blocks. Either
     /// the files or the mark can be wrong.
     OtherGenesisBlocks(ForeignVolume),
-    /// The volumes are new, or from an earlier fabkube, or cannot be listed.
+    /// The volumes have no marks, as when they are new, or cannot be listed.
     Unknown,
 }
 

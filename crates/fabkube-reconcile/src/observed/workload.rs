@@ -32,6 +32,8 @@ pub struct ObservedWorkload {
     pub package_id: Option<String>,
     /// The value of [`fabkube_network::names::SERVER_ANNOTATION`], if the workload has it.
     pub server_annotation: Option<String>,
+    /// Whether somebody has deleted the workload, and only a finalizer keeps it.
+    pub is_being_deleted: bool,
     pub replicas: u32,
     /// The workload's UID and generation, which identify the current version of its spec.
     pub revision: Revision,

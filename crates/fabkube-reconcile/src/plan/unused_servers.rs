@@ -25,7 +25,9 @@ impl Planner<'_> {
         self.observed
             .workloads
             .iter()
-            .filter(|(key, workload)| self.is_unused_server(key, workload))
+            .filter(|(key, workload)| {
+                !workload.is_being_deleted && self.is_unused_server(key, workload)
+            })
             .map(|(key, workload)| UnusedServer {
                 key: key.clone(),
                 uid: workload.revision.uid.clone(),

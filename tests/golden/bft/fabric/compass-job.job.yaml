@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-eb08a7eee5
+  name: compass-job-2f904e8541
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e3f40d458c648f8eb1d6d0500bb136ad312578e6845fefafe6cc52e2c55ad417"
+              value: "4b5ec6c4d7871e185eb59f8394a51b08223465201219162839085b08d3c3845e"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-d8beabb752
+  name: contracts-job-5fd20d5b23
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f31d1a6a069007c0af50e365d52f40bfbdba92451a10839b73efa5002a5c44f1"
+              value: "c7e3b94ae3e499f9cf3bc27c9106761d1a0920aadb26accf61e6a57171ba530f"
           resources:
             requests:
               cpu: 50m

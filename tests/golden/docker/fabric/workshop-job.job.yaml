@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-d960eb4d23
+  name: workshop-job-9ae7a3b0fb
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "14c5c51debfac9e8ee840eca01d54c2675943520c900767b3b0e5e77fae7036b"
+              value: "97861d4f6cab95ba24e95c9f155ef24d20e625ecc249b012c146cdd7d53b4c48"
           resources:
             requests:
               cpu: 50m

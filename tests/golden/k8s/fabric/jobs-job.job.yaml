@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-e36de012fe
+  name: jobs-job-6a4ec44a84
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7ecc84a0aaf6d1f9b5369fc29c840989d5aba225e87ef6f2c739bc1abc8b3b25"
+              value: "825dadf18066825b311c02c7ed7f8da5f48314b52e059abae86d7fd5b9be2bd5"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-6819e5636b
+  name: ordered-by-kafka-job-849da229fc
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "6e6a1f6b28d072bdf3ff0aa39a34d06ee19c0a659c37b04eaec99584206a7f2f"
+              value: "20896a506db5603869e6faf045f3fef44765aa8ee7b34a90df0383d449b46711"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-fba1a92015
+  name: ordered-by-kafka-job-2f7658093b
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e8660128a13e133d2075f0f396bfac20a2cd366a46cbd88aa56fb77092c7716e"
+              value: "dbda30eac8a0445f6659e5d1dd95c5a430b3b5c96c7db03421e005fb3f311f47"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-773a8dfbb5
+  name: apart-job-623676f34a
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "899c84f8000e84be42cea5425703059926f0b8deb2ea419d1a43d28c0b1cf83a"
+              value: "b52769f2829eb830a116b2a26c201058d2d12bdcfeb6aac8010f3d7a19feda2a"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-5a98d00498
+  name: apart-job-271de6ae9d
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "34b146b2dfbb81e4dce406be4c657a6784155f6c2053943241df73a36086b681"
+              value: "e33749710d8039640a8706ad7163809e51e9c4e78e7b3ee84e540dfaf896c28d"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-89e21c4f3a
+  name: trade-job-83c2c80c2b
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "ac682589f6c824f83c1046bb10e4e12e1fceb8a1bf5adba5e0fa0bd6cf2bc9f3"
+              value: "c1c2b2e74354775e872f463316f41d8fc16454c2dd40f3eab4b6e3f431a5fc94"
           resources:
             requests:
               cpu: 50m

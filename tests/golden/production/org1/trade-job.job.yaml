@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-768a1e6109
+  name: trade-job-2dfc92be13
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "2815b4d10e8f195356968e06e4042ca04ddc66ffae87c7126bc8fabe15ee8144"
+              value: "744fab594d73dee2a7aec07d71a6cc2c18935675168f2f3d6f20930fed3fd6ee"
           resources:
             requests:
               cpu: 50m

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: trade
     fabkube/job: trade
 data:
-  current: trade-job-0c4abe3af8
+  current: trade-job-cc0ae0d3e3

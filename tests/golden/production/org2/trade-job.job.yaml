@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-0c4abe3af8
+  name: trade-job-cc0ae0d3e3
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3de3a6a14e906adade0596b92940d82b22eeb39c74173e8ace64711976ce2aff"
+              value: "c32b8efb19bf75ea97b64844fa86a346911aaee7c90c032612c2fc1a8629a952"
           resources:
             requests:
               cpu: 50m

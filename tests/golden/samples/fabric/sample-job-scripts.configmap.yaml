@@ -2100,6 +2100,7 @@ data:
       if holds '$list[0] | has_other_peer(org.msp_id; [own_nodes.name])' --slurpfile list <(echo "$stateful_sets"); then
         fail "it runs a peer that your files lack"
       fi
+      check_unlisted_channels
 
       uses=$(used_packages)
       while read -r name uid package; do
@@ -2110,6 +2111,22 @@ data:
         delete "$deployments/$name" "\"uid\": \"$uid\""
         say "deleted $name, which no channel uses"
       done <<<"$servers"
+    }
+
+    # Fails if a peer of `org` shares a channel with another company, although the files no longer say so.
+    # Peers name all members of a channel when they are asked about any definition.
+    check_unlisted_channels() {
+      local address joined name readiness
+      for address in $(fact org.peers); do
+        joined=$(joined_channels "$address" | sed 1d)
+        for name in $joined; do
+          if has_line "$(fact org.channels)" "$name"; then continue; fi
+          readiness=$(peer_at "$address" lifecycle chaincode checkcommitreadiness --channelID "$name" --output json \
+            --name fabkube-members --version 1 --sequence 1)
+          holds '($readiness.approvals | keys) - .msp_ids == []' --argjson readiness "$readiness" ||
+            fail "its peers still share $name with another company"
+        done
+      done
     }
 
     # Prints the IDs of the packages that any peer of `org` uses. Fails unless each peer answers. Peers get
@@ -2145,7 +2162,7 @@ data:
     def overlaps($other): . - $other != .;
 
     # The mark of a claim as `{blocks, authorities, channels}`, or nothing if it has no valid one.
-    def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities?);
+    def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities? and .channels?);
 
     # Whether each marked volume of the files' nodes has their network, by the name of its claim.
     def matches($claims):
@@ -2171,7 +2188,7 @@ data:
     # The channels for which a mark has another genesis block than the files, as `{channel, block, claim}`.
     def other_blocks($claims):
       .channel_blocks as $wanted
-      | [ network_claims($claims) | .metadata.name as $claim | mark.channels // {} | to_entries[]
+      | [ network_claims($claims) | .metadata.name as $claim | mark.channels | to_entries[]
           | select(.value != ($wanted[.key] // .value)) | {channel: .key, block: .value, claim: $claim} ]
       | unique_by(.channel);
 

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-63eb4cc07d
+  name: sample-job-b392be272d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "0360b81c0e518c5169955316b2a6e2f075692d4f1e71e8fcae5c6df657615d34"
+            - "e519756a7d6ef7816b93974fa17321c159befce617f160c20a65dea78695f193"
           env:
             - name: NAMESPACE
               value: fabric
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "90c9bda5335d622346983b01acb1c0631bc54643e33e460d06a2bf55b083effa"
+              value: "fdf98c9ccb3db7a47494844f90d1986c5b9fad90deff16db9ffed5b25555c97e"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-de419b8082
+  name: solo-job-a2d42b4428
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "19371cca523d7bd0b356832ce8aaa1ae7751409c3959227e0969be759fdc23f6"
+              value: "79a85f2933fd4beb06244488eac5797602c2e92030351aca764e40e94050f931"
           resources:
             requests:
               cpu: 50m

@@ -39,6 +39,12 @@ fn job() -> Job {
         {"package_id": "used:1", "references": {"other": {"chaincodes": [{"name": "used"}]}}},
     ]);
     job.set_answer("queryinstalled", &json!({"installed_chaincodes": packages}));
+    job.0
+        .write("answers/.json", "Channels:\nmychannel\nunlisted\n");
+    job.set_answer(
+        "checkcommitreadiness",
+        &json!({"approvals": {"Org1MSP": false}}),
+    );
     job
 }
 
@@ -58,7 +64,13 @@ fn only_our_unused_servers_are_deleted_with_jq() {
 #[test]
 #[ignore = "needs jq"]
 fn a_doubt_keeps_all_servers_and_does_not_fail_the_job_with_jq() {
-    let doubts: [fn(&Job); 4] = [
+    let doubts: [fn(&Job); 5] = [
+        |job| {
+            job.set_answer(
+                "checkcommitreadiness",
+                &json!({"approvals": {"PartnerMSP": false}}),
+            )
+        },
         |job| job.set_answer("p-job", &json!({"data": {"current": "newer"}})),
         |job| {
             job.set_answer(

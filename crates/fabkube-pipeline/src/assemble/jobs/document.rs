@@ -108,6 +108,8 @@ struct OrgEntry<'a> {
     /// The `host:port` of each of the org's peers.
     peers: Vec<&'a str>,
     packages: Vec<PackageEntry<'a>>,
+    /// The names of the channels that the files give the org's nodes.
+    channels: BTreeSet<&'a str>,
     /// The names of the org's chaincode servers.
     servers: Vec<&'a str>,
     /// Whether the Job deletes the org's servers that nothing uses. In a shared channel, another
@@ -292,6 +294,7 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
         .iter()
         .filter(|org_package| org_package.org == org.id);
 
+    let desired = &content.public_bundle.desired;
     OrgEntry {
         msp_id: &org.msp_id,
         tls_root_file: OrgRoot::for_org(org).file,
@@ -318,13 +321,18 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
                 file: package_file(org, org_package),
             })
             .collect(),
+        channels: desired
+            .nodes
+            .iter()
+            .filter(|node| node.msp_id == org.msp_id)
+            .flat_map(|node| node.channels.iter().map(String::as_str))
+            .collect(),
         servers: org
             .chaincode_servers
             .iter()
             .map(|server| &*server.name)
             .collect(),
-        deletes_servers: org.may_have_servers()
-            && !content.public_bundle.desired.shares_channel(&org.msp_id),
+        deletes_servers: org.may_have_servers() && !desired.shares_channel(&org.msp_id),
         folder,
     }
 }

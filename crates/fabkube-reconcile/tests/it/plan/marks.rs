@@ -243,7 +243,7 @@ fn a_mark_stands_while_its_node_cannot_show_its_block() {
     assert!(case.takes_kept_block_back());
     assert_eq!(case.ready(), [""; 0]);
 
-    // An earlier fabkube has marked no channels.
+    // Marks may lack a channel.
     for claim in case.observed.inventory.claims.values_mut() {
         claim.mark.as_mut().unwrap().channels.clear();
     }

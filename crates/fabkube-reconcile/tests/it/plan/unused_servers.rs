@@ -32,9 +32,10 @@ fn a_server_stays_unless_it_is_known_to_be_ours_and_unused() {
     assert_eq!(unused.len(), 1);
     assert_eq!(unused[0].key, key("a-old"));
 
-    let reasons_to_stay: [fn(&mut Case); 8] = [
+    let reasons_to_stay: [fn(&mut Case); 9] = [
         // A flow.
         |case| case.input.limits.cleans_up_as = None,
+        |case| server(case).is_being_deleted = true,
         |case| server(case).server_annotation = None,
         |case| server(case).server_annotation = Some("fabric/a-1".into()),
         |case| server(case).server_annotation = Some("other/a-old".into()),

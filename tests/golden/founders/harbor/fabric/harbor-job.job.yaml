@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-f27a041fb9
+  name: harbor-job-bdc9bc8b85
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9e8f56b94b6cc7b024b2baf2c14883b31a48a052f4b2bea447700c8f12835c5f"
+              value: "23f9a6eba58d6436bf1a41052b4b9596b208bb9b6976fb436531c7f4ac4c5ae6"
           resources:
             requests:
               cpu: 50m

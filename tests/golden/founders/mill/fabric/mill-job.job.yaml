@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-7bd0c48d0f
+  name: mill-job-94e5a934ad
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "19dbfdf05eaaed157acedd0d90b34ae9b1f34597ab65df408f582ac5c158875e"
+              value: "a8538c78d82d7fd36aad539312f175f5f5b6e6c595c4c3632bd4f337cadb37b2"
           resources:
             requests:
               cpu: 50m

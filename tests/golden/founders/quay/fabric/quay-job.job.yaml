@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-9a426daf11
+  name: quay-job-99cea576ae
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "0ac7c1ec5a41009d8cc4e763aeaa0e0f5073b709c66ca13c6428aa28b329cdf2"
+              value: "38fe0d639281a93259397d28bcff300280be3f4407e44bc211e78bba199463be"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-149301454a
+  name: harbor-job-a823be7b28
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7ea6f34a5b36f6bc14106923113691e4688822ccf1a99c3d87f933994261b7fc"
+              value: "523ef2c69680964498af4f88a8b1bb327155cd7434f31d3cd830d3c28b6b7f77"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-32a8623901
+  name: mill-job-057a01a9f9
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "61a60bf08e0c0a6ee5148f4cb059ab1a49c7dc1c0ee5600c42684bd11272f060"
+              value: "c447f5ab8e4529448d31e86ecc20d073b735c5b8e0bc2515a3ea8716f3dcb53c"
           resources:
             requests:
               cpu: 50m
