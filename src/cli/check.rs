@@ -118,11 +118,16 @@ fn merge_problems(
 
     for problem in problems.iter() {
         let shared_problem = with_rendered_help(problem, &shared_selection);
-        match merged_problems
-            .iter_mut()
-            .find(|merged| merged.shared_problem == shared_problem)
-        {
-            Some(merged) => merged.environments.push(environment.to_owned()),
+        match merged_problems.iter_mut().find(|merged| {
+            covers(&merged.shared_problem, &shared_problem)
+                || covers(&shared_problem, &merged.shared_problem)
+        }) {
+            Some(merged) => {
+                merged.environments.push(environment.to_owned());
+                if covers(&shared_problem, &merged.shared_problem) {
+                    merged.shared_problem = shared_problem;
+                }
+            }
             None => merged_problems.push(MergedProblem {
                 problem: with_rendered_help(problem, &selection),
                 shared_problem,
@@ -130,6 +135,21 @@ fn merge_problems(
             }),
         }
     }
+}
+
+/// Whether `other` is the same problem, apart from a hint for its environment before the help.
+fn covers(problem: &Problem, other: &Problem) -> bool {
+    let help_of = |problem: &Problem| {
+        problem
+            .help
+            .clone()
+            .unwrap_or_default()
+            .text_without_options()
+    };
+    problem.code == other.code
+        && problem.message == other.message
+        && problem.places == other.places
+        && help_of(other).ends_with(&help_of(problem))
 }
 
 /// Renders the help now, so that its commands and files are those of `selection`.

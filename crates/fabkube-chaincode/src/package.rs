@@ -3,7 +3,7 @@
 use crate::archive::Archive;
 use crate::source;
 use fabkube_crypto::TlsChains;
-use fabkube_diagnostics::{Code, Problems, Stop};
+use fabkube_diagnostics::{Code, Problems, Stop, ValuesFile, advice};
 use fabkube_network::{Chaincode, Install, Language, Lifecycle, PackageContent, ServerTls};
 use fabkube_project::sources::SourceFolder;
 use serde_json::json;
@@ -123,8 +123,11 @@ fn pack_sources(
             chaincode.name,
             package.bytes.len().div_ceil(MEBIBYTE)
         );
-        let help = "remove large files from the chaincode's folder, or run it from an image with \
-                    `chaincode: {runtime: ccaas}` in values.yaml";
+        let help = advice!(
+            "remove large files from the chaincode's folder, or run it from an image with \
+             `chaincode: {{runtime: ccaas}}` in {}",
+            ValuesFile
+        );
         problems.report_at(Code::UnbuildableSources, &chaincode.place, message, help);
         return Ok(None);
     }

@@ -68,7 +68,7 @@ pub(crate) fn lock_conflict_problem(block: &BlockContent, place: &Place) -> Prob
         .at(place)
         .help(
             "restore that block from git or a backup; or, to use the imported block, delete the \
-             channel's two lines from `channels` in `fabkube.lock` (`fabkube explain parties`)",
+             channel's two lines from `channels` in `fabkube.lock`",
         )
 }
 

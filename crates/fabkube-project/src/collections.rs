@@ -39,15 +39,19 @@ fn read_collections_file(
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Option<YamlNode>, Stop> {
+    let help = "write a path relative to the folder of network.yaml, or write the collections \
+                here as a list";
+    let Some(file_name) = file.file_name() else {
+        let message = "`collections` does not name a file";
+        problems.report_at(Code::FileNotFound, place, message, help);
+        return Ok(None);
+    };
     let parent_dir = project_dir
         .dir_in_work_tree(file.parent().unwrap_or(file))
         .map_err(|error| outside_repository_error(error, place))?;
-    let file_name = Path::new(file.file_name().unwrap_or_default());
     let display_path = project_dir.display_path(file);
 
-    let help = "write a path relative to the folder of network.yaml, or write the collections \
-                here as a list";
-    let Some(bytes) = parent_dir.read(file_name)? else {
+    let Some(bytes) = parent_dir.read(Path::new(file_name))? else {
         let message = format!("`{}` was not found", display_path.display());
         problems.report_at(Code::FileNotFound, place, message, help);
         return Ok(None);

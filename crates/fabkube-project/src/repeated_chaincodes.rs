@@ -16,13 +16,21 @@ pub(crate) fn check(tree: &YamlNode, problems: &mut Problems) -> Result<(), Stop
         }
     }
 
+    let channels = tree.get_by_dotted_path("network.channels");
+    let has_one_channel = channels.map(YamlNode::items).unwrap_or_default().len() <= 1;
+
     let mut result = Ok(());
     for (name, entries) in entries_by_name {
         if entries.len() > 1 {
+            // An entry without `channels` claims the only channel, and so hides the earlier ones.
+            let first_visible = entries
+                .iter()
+                .rposition(|entry| has_one_channel && value_of(entry, "channels").is_none())
+                .unwrap_or(0);
             let help = format!(
-                "write one entry, in which a channel can have its own keys, and keep the keys \
-                 that are not shown:\n{}",
-                single_entry(name, &entries)
+                "write one entry, in which a channel can have its own keys, and keep any \
+                 `language`, `runtime` and settings of pods:\n{}",
+                single_entry(name, &entries[first_visible..])
             );
             let places = entries.iter().rev().map(|entry| entry.place.clone());
             let message = format!("duplicate chaincode `{name}`");

@@ -3,7 +3,7 @@
 use crate::redact::Redactor;
 use crate::{Manifest, Object, external_secrets};
 use fabkube_crypto::KeyRequirement;
-use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
+use fabkube_diagnostics::{Code, Problem, Problems, Stop, ValuesFile, advice, command};
 use fabkube_network::Network;
 use rayon::prelude::*;
 
@@ -124,7 +124,8 @@ fn too_large_problem(manifest: &Manifest, size: usize) -> Problem {
     let message = format!("{size_text}, but Kubernetes accepts at most {max_kib}");
     let help = if manifest.belongs_to_job() {
         advice!(
-            "write `jobs: {{enabled: false}}` in values.yaml, and deploy with {}",
+            "write `jobs: {{enabled: false}}` in {}, and deploy with {}",
+            ValuesFile,
             command::apply()
         )
     } else {

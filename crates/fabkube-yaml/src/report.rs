@@ -4,7 +4,7 @@ use crate::node::{Scalar, Style, YamlContent, YamlNode};
 use crate::read::{KeyMatching, OnUnknownKey, Path, Rules};
 use crate::scalar::Resolved;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{Code, Place, Problem, Problems, closest_match};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, ValuesFile, advice, closest_match};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
@@ -45,18 +45,19 @@ impl Context {
         // The examples are YAML, so someone who used `--set` is told where to write them.
         let is_from_set_option = node.place.line().is_none();
         let location_hint = match path {
+            Path::Key(Path::Root, _) if is_from_set_option => advice!(" in {} instead", ValuesFile),
             Path::Key(parent, _) if is_from_set_option => {
-                format!(" under {parent} in values.yaml instead")
+                advice!(" under {parent} in {} instead", ValuesFile)
             }
-            _ => String::new(),
+            _ => Advice::default(),
         };
         let example_help = || {
             let example = self.example_for(path)?;
-            Some(format!("write `{example}`{location_hint}"))
+            Some(advice!("write `{example}`{}", location_hint))
         };
         let help = self
             .scalar_help(node, expected)
-            .map(str::to_string)
+            .map(Advice::from)
             .or_else(example_help)
             .or_else(|| common_mistake_help(node, &path.last_key(), expected, &location_hint));
 
@@ -64,7 +65,7 @@ impl Context {
         self.report_once(path, |path_text| {
             let message = format!("{path_text} must be {expected}, but it is {actual}");
             Problem {
-                help: help.as_ref().map(Advice::from),
+                help: help.clone(),
                 ..Problem::new(Code::WrongType, message).at(&node.place)
             }
         });
@@ -207,8 +208,8 @@ fn common_mistake_help(
     node: &YamlNode,
     last_key: &str,
     expected: &str,
-    location_hint: &str,
-) -> Option<String> {
+    location_hint: &Advice,
+) -> Option<Advice> {
     let is_root = last_key.is_empty();
     let is_list_item = last_key.ends_with(']');
     let is_map_value = !is_root && !is_list_item;
@@ -221,16 +222,14 @@ fn common_mistake_help(
     match (&node.content, expected) {
         (YamlContent::Scalar(scalar), "a list") if !node.is_null() && is_map_value => {
             let value = excerpt(&scalar.text);
-            Some(format!("write `{last_key}: [{value}]`{location_hint}"))
+            Some(advice!("write `{last_key}: [{value}]`{}", *location_hint))
         }
         (YamlContent::Scalar(scalar), _) if expects_integer && has_unit(&scalar.text) => {
-            Some("write only the number, without a unit".to_owned())
+            Some("write only the number, without a unit".into())
         }
-        (YamlContent::Mapping(_), "a list") => {
-            Some("begin entries with `- `, or use `[ ]`".to_owned())
-        }
+        (YamlContent::Mapping(_), "a list") => Some("begin entries with `- `, or use `[ ]`".into()),
         (YamlContent::Sequence(_), "a map") => {
-            Some("write `key: value` pairs, without `- ` or `[ ]`".to_owned())
+            Some("write `key: value` pairs, without `- ` or `[ ]`".into())
         }
         _ => None,
     }

@@ -36,8 +36,7 @@ pub enum Error {
     /// The node does not accept the caller. Peers may say this about channels they do not have.
     #[error("{0}")]
     Denied(String),
-    /// The node does not know the channel, block, transaction, chaincode, package, approval or
-    /// snapshot request.
+    /// The node does not know the channel, block, transaction, chaincode, package or approval.
     #[error("{0}")]
     NotFound(String),
     /// The node already has the channel, package, approval or snapshot.
@@ -116,7 +115,6 @@ const ERROR_PHRASES: &[(&str, Variant)] = &[
     ("collections config not defined", Error::NotFound),
     ("cannot find ledger", Error::NotFound),
     ("cannot get package for chaincode", Error::NotFound),
-    ("no snapshot request exists", Error::NotFound),
     ("no such transaction ID", Error::NotFound),
     ("Entry not found in index", Error::NotFound),
     ("Ledger bootstrapped from a snapshot", Error::NotFound),

@@ -85,7 +85,10 @@ impl Args {
                     ))?;
                 }
 
-                let report = self.run_with_progress(&bench).await?;
+                let mut report = self.run_with_progress(&bench).await?;
+                if let Some(bottleneck) = &mut report.limit {
+                    bottleneck.help = project_args.reporter.format_advice(&bottleneck.help).into();
+                }
                 match self.output {
                     TextOrJson::Text => {
                         print(report_text(&report, load.kind, &project_args.reporter))?;

@@ -182,3 +182,19 @@ fn override_of_variables_merges_by_name() {
     assert_contains!(server, "value: new");
     assert_lacks!(server, "value: old");
 }
+
+#[test]
+fn channel_whose_version_no_org_runs_is_approved_without_a_package() {
+    let project = project(
+        "image: 'x/docs:1', orgs: [Org1], channels: [trade, {name: ports, version: '2', image: 'x/docs:2'}]",
+    );
+    let [_, ports] = definitions(&Cluster::read(&project.stdout("render")));
+    assert_eq!(ports["orgs"], json!(["org2", "org3"]));
+    assert_eq!(ports["packages"], json!({}));
+}
+
+#[test]
+fn help_for_too_few_endorsers_names_the_orgs_of_the_channel() {
+    let project = project("image: 'x/docs:1', channels: [{name: trade, orgs: [Org1]}, ports]");
+    assert_contains!(project.ok("check").stdout, "`orgs` of `trade`");
+}

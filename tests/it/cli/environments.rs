@@ -238,3 +238,14 @@ fn advice_about_a_cluster_names_the_file_of_the_environment() {
         1
     );
 }
+
+#[test]
+fn a_shared_typo_is_reported_once_although_one_environment_has_its_own_nodes() {
+    let project = stage_and_prod();
+    let nodes = project.read("crypto-config.yaml");
+    project.write("environments/prod/crypto-config.yaml", &nodes);
+    project.write("values.yaml", "orgs: {org1.exmple.com: {name: x}}\n");
+    let report = project.fabkube("check").stdout;
+    assert_count!(report, "unknown org", 1);
+    assert_lacks!(report, "on purpose");
+}

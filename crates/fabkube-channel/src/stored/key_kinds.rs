@@ -17,7 +17,8 @@ pub(super) fn ed25519_warning(
     encoding: EncodingInput<'_>,
 ) -> Option<Problem> {
     let capabilities: Capabilities = config.value("Capabilities").unwrap_or_default();
-    if capabilities.capabilities.contains_key("V3_0") {
+    // Older releases have no such capability, and the check of the keys reports them.
+    if encoding.network.fabric_version.major < 3 || capabilities.capabilities.contains_key("V3_0") {
         return None;
     }
 
@@ -45,10 +46,10 @@ pub(super) fn ed25519_warning(
         list_at_most(3, names.iter())
     );
     let help = if channel.belongs_to_other_party() {
-        "ask the channel's members for that capability, or use ECDSA keys"
+        "ask the channel's members for that capability (`fabkube explain FK1136`)"
     } else {
         "in configtx.yaml, write `Capabilities: {V3_0: true}` for the channel itself, not under its \
-         `Application` or `Orderer`; or use ECDSA keys"
+         `Application` or `Orderer`"
     };
     Some(
         Problem::new(Code::Ed25519NeedsCapability, message)

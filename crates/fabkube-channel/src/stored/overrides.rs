@@ -3,7 +3,7 @@
 
 use crate::config::addresses::addresses_in_value;
 use crate::config::orgs::{msp_of, orgs_in};
-use fabkube_diagnostics::{Code, Problem, ValuesFile, advice};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::{Channel, HostPort, JoinBy, Network, OrgId, addresses};
 use fabkube_project::lock::{Lock, OrdererStates, REMOVED_STATE};
 use fabric_proto::configtx::ConfigGroup;
@@ -304,7 +304,7 @@ impl OrdererHistory {
         };
         let joins_by_snapshot = |org: &OrgId| {
             let peers = &network.org(*org).nodes;
-            peers.iter().any(|peer| peer.join_by == JoinBy::Snapshot)
+            peers.is_empty() || peers.iter().any(|peer| peer.join_by == JoinBy::Snapshot)
         };
         if genesis_endpoints.is_empty()
             || genesis_endpoints.keys().any(leads_to_consenter)
@@ -319,9 +319,11 @@ impl OrdererHistory {
             channel.name
         );
         let help = advice!(
-            "write `peer: {{joinBy: snapshot}}` in {}, so that they start from another peer of \
-             their organization; for a new organization, keep one of these orderers as a consenter",
-            ValuesFile
+            "write `peer: {{joinBy: snapshot}}` in {}, and add peers with {}, which starts them \
+             from another peer of their organization; for a new organization, keep one of these \
+             orderers as a consenter",
+            ValuesFile,
+            command::apply()
         );
         Some(
             Problem::new(Code::DisputedOrderer, message)

@@ -115,7 +115,7 @@ impl Disagreement {
 
         let (cause, help) = if differ_only_in_json_form(&differing_values) {
             (
-                "the values are equal as JSON, but their keys have another order or form",
+                "the values are equal as JSON, and differ only in key order or formatting",
                 advice!(
                     "make the chaincode write and return JSON with sorted keys; CouchDB sorts \
                      them, but a peer's cache does not, so undamaged peers read different orders"
@@ -151,8 +151,10 @@ fn differ_only_in_json_form(values_by_part: &[Vec<Option<&Value>>]) -> bool {
 }
 
 fn json_of(value: &Value) -> Option<serde_json::Value> {
-    let is_json = value.format == ValueFormat::Json;
-    serde_json::from_str(&value.text).ok().filter(|_| is_json)
+    if value.format != ValueFormat::Json {
+        return None;
+    }
+    serde_json::from_str(&value.text).ok()
 }
 
 /// Groups peers by their value. Long values are shown from shortly before their first difference.

@@ -8,7 +8,7 @@ pub use rights::{Grant, RoleRule};
 use crate::backup::{BackupConfig, BackupLocation, overdue_after};
 use crate::monitoring::ServiceMonitor;
 use crate::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -133,8 +133,9 @@ pub fn missing_image_problem(feature: &str, alternative: &command::SuggestedComm
     let help = advice!(
         "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load \
          docker-image fabkube:dev`) or push it, and write `fabkube: {{image: {{repository: \
-         fabkube, tag: dev}}}}` in values.yaml; `fabkube explain operator` names the image of a \
+         fabkube, tag: dev}}}}` in {}; `fabkube explain operator` names the image of a \
          release; or do without this feature, and use {}",
+        ValuesFile,
         *alternative
     );
     Problem::new(

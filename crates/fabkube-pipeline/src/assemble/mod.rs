@@ -192,7 +192,8 @@ fn failing_schedule_warning(desired: &Desired) -> Option<Problem> {
     let message = format!("every scheduled backup will fail: {obstacle}");
     let help = advice!(
         "in configtx.yaml, give all channels the same ordering organizations, and one common \
-         consenter; or remove `backup.schedule` from {}, and save the volumes with other tools",
+         consenter; or write `backup: {{schedule: null}}` in {}, and save the volumes with other \
+         tools",
         ValuesFile
     );
     Some(Problem::new(Code::BackupsImpossible, message).help(help))

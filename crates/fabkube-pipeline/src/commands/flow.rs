@@ -76,7 +76,7 @@ fn check_chaincode_names(network: &Network, flow: &Flow, problems: &mut Problems
         .iter()
         .map(|chaincode| chaincode.name.as_str())
         .collect();
-    // A chaincode has one entry for each of its versions.
+    // The network lists a chaincode once for each of its versions.
     chaincode_names.dedup();
 
     for name in selected_names {

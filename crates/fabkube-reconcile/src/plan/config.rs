@@ -543,7 +543,7 @@ fn drift_problem(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> Pro
 fn maintenance_mode_problem(channel: &str) -> Problem {
     let message = format!("`{channel}` is in maintenance mode, and accepts no transactions");
     let help = advice!(
-        "end it with {} (`fabkube explain channels`)",
+        "end it with {} (`fabkube explain FK0431`)",
         command::fabkube("channel update --state normal")
     );
     Problem::new(Code::ChannelDrift, message).help(help)

@@ -15,7 +15,7 @@ use std::slice;
 pub(super) const MAX_REASON_CHARS: usize = 400;
 
 /// The nodes whose namespace has digests of one of their channels that `apply` has marked as
-/// unfinished, each with that channel. Other marks do not count: they stay for ever, so that no Job
+/// unfinished, each with that channel. Other marks do not count: they are permanent, so that no Job
 /// brings back a channel that was left.
 fn nodes_with_marked_channel<'a>(
     desired: &'a Desired,

@@ -191,7 +191,8 @@ impl Objections {
         let help = match &self.unendorsed_chaincode {
             Some(chaincode) => format!(
                 "give `{chaincode}` a `policy` that the remaining members satisfy: write `{{name: \
-                 {channel}, policy: RULE}}` in the chaincode's `channels` in network.yaml"
+                 {channel}, policy: RULE}}`, with any other keys of that item, in the chaincode's \
+                 `channels` in network.yaml"
             ),
             None => "correct the policy or the value in configtx.yaml".to_owned(),
         };

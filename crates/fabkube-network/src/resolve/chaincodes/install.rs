@@ -6,7 +6,7 @@ use crate::addresses::port;
 use crate::resolve::pod::settings;
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{ChaincodeRuntime, Image, Install, Language, OrgId, PackageContent, ServerTls, names};
-use fabkube_diagnostics::{Code, Place};
+use fabkube_diagnostics::{Code, Place, ValuesFile, advice};
 use fabkube_project::choices::{RuntimeKind, Sharing};
 use fabkube_project::non_empty_text;
 use fabkube_project::sources::SourceFolder;
@@ -104,12 +104,13 @@ impl ChaincodeReader<'_> {
         let is_fabric_too_old =
             requested_kind == RuntimeKind::Ccaas && !self.cx.version.features().has_ccaas_builder;
         let help = if is_fabric_too_old {
-            "remove `runtime` here: peers support services from Fabric 2.4.1 on".to_owned()
+            advice!("remove `runtime` here: peers support services from Fabric 2.4.1 on")
         } else {
-            format!(
+            advice!(
                 "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: \
-                 {runtime_setting}}}}}}}` in values.yaml",
-                org.domain
+                 {runtime_setting}}}}}}}` in {}",
+                org.domain,
+                ValuesFile
             )
         };
         self.cx

@@ -21,8 +21,8 @@ use crate::{
     Chaincode, ChaincodeChannel, ChaincodeServer, Channel, Install, Lifecycle, OrgId, OrgKind,
     PackageContent,
 };
-use fabkube_diagnostics::Code;
 use fabkube_diagnostics::words::list_names_or_fallback;
+use fabkube_diagnostics::{Code, ValuesFile, advice};
 use fabkube_project::network_file::ChaincodeEntry;
 use fabkube_yaml::Spanned;
 use runtime::Runtimes;
@@ -140,6 +140,12 @@ impl ChaincodeReader<'_> {
         let installing_orgs = self.installing_orgs(listed_orgs, &channels);
         if installing_orgs.is_empty() {
             self.report_unless_switched_off(&channels);
+            // The members of these channels must stop endorsing, as with a shared version.
+            if !self.is_only_version() && self.can_switch_off() {
+                for channel in &mut channels {
+                    channel.is_switched_off = true;
+                }
+            }
         }
 
         let installs: Vec<Install> = installing_orgs
@@ -216,11 +222,14 @@ impl ChaincodeReader<'_> {
         }
 
         let mut message = format!("no org installs the chaincode `{}`", self.entry.name);
-        if !self.is_only_version() {
+        let help = if self.is_only_version() {
+            "add a channel or an org with peers to the chaincode: `channels: [mychannel]` or \
+             `orgs: [Org1]`"
+        } else {
             message += &format!(" in version {}", self.version.number);
-        }
-        let help = "add a channel or an org with peers to the chaincode: `channels: [mychannel]` \
-                    or `orgs: [Org1]`";
+            "add a member of that version's channels to the chaincode's `orgs`, or write \
+             `orgs: []` for these channels"
+        };
         self.cx
             .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
     }
@@ -238,8 +247,11 @@ impl ChaincodeReader<'_> {
                 "`image` of the chaincode `{name}` has no effect: the peers of its orgs build it \
                  from source"
             );
-            let help = "remove `image`; or run the chaincode as a service, with `chaincode: \
-                        {runtime: ccaas}` in values.yaml (Fabric 2.4.1 or later)";
+            let help = advice!(
+                "remove `image`; or run the chaincode as a service, with `chaincode: \
+                 {{runtime: ccaas}}` in {} (Fabric 2.4.1 or later)",
+                ValuesFile
+            );
             self.cx
                 .report_at(Code::IgnoredKey, &image.place, message, help);
         }

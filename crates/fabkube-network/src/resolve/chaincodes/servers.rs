@@ -11,7 +11,7 @@ use crate::{
     AffinityNamespaces, Chaincode, ChaincodeServer, ChaincodeTls, EnvVar, Image, ImageBuild, OrgId,
     PackageContent, Stage, names,
 };
-use fabkube_diagnostics::{Code, Problem};
+use fabkube_diagnostics::{Code, Problem, ValuesFile, advice};
 use fabkube_fs::key_detection;
 use fabkube_project::choices::{PodAntiAffinity, PullPolicy, Sharing};
 use fabkube_project::network_file::ChaincodeEntry;
@@ -370,7 +370,10 @@ impl ServerBuilder<'_> {
         };
 
         let message = format!("invalid name `{name}` for a chaincode server: {reason}");
-        let help = "shorten the name of the org: `orgs: {<Domain>: {name: …}}` in values.yaml";
+        let help = advice!(
+            "shorten the name of the org: `orgs: {{<Domain>: {{name: …}}}}` in {}",
+            ValuesFile
+        );
         self.cx.report_at(
             Code::InvalidServerName,
             &self.chaincode.place,

@@ -2,7 +2,8 @@
 
 use super::versions::Item;
 use crate::resolve::context::Context;
-use fabkube_diagnostics::Code;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Place, ValuesFile, advice};
 use fabkube_project::network_file::ChaincodeEntry;
 
 /// Reports the keys that all `items` replace, and arguments of `Init` that no channel sends.
@@ -12,24 +13,39 @@ pub(super) fn check(cx: &Context<'_>, entry: &ChaincodeEntry, items: &[Item]) {
     }
 
     for (key, place) in entry.channel_keys() {
-        let is_replaced_by = |item: &Item| {
-            let own_keys = item.written.channel_keys();
-            own_keys.contains_key(key) || (key == "image" && own_keys.contains_key("path"))
+        let replacements: Option<Vec<_>> =
+            items.iter().map(|item| replacement(item, key)).collect();
+        let Some(replacements) = replacements else {
+            continue;
         };
-        if items.iter().all(is_replaced_by) {
-            let message = format!(
-                "`{key}` of the chaincode `{}` has no effect: each of its channels replaces it",
-                entry.name
-            );
-            let help = format!("remove this `{key}`, or what replaces it in `channels`");
-            cx.report_at(Code::IgnoredKey, place, message, help);
+
+        let name = &entry.name;
+        let message = format!(
+            "`{key}` of the chaincode `{name}` has no effect: each of its channels replaces it"
+        );
+        let mut help = advice!("remove this `{key}`, or what replaces it in `channels`");
+        // Other environments need a key of network.yaml that only this one's values replace.
+        let is_in_network_file = |place: &Place| place.source_name() == name.place.source_name();
+        if is_in_network_file(place) && !replacements.into_iter().all(is_in_network_file) {
+            let unset = format!("network: {{chaincodes: {{{name}: {{{key}: null}}}}}}");
+            help = Advice::by_environment(help, advice!("write `{unset}` in {}", ValuesFile));
         }
+        cx.report_at(Code::IgnoredKey, place, message, help);
     }
 
     // Fabric 1.4 always calls `Init`, so `initArguments` and `upgradeArguments` always apply.
     if cx.version.features().has_v2_lifecycle {
         check_init_arguments(cx, "initArguments", items);
         check_init_arguments(cx, "upgradeArguments", items);
+    }
+}
+
+/// The place of the key with which an item replaces the chaincode's `key`, if it has one.
+fn replacement<'a>(item: &'a Item, key: &str) -> Option<&'a Place> {
+    let own_keys = item.written.channel_keys();
+    match key {
+        "image" => own_keys.get("image").or(own_keys.get("path")).copied(),
+        _ => own_keys.get(key).copied(),
     }
 }
 

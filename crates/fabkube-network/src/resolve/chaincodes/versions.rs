@@ -220,8 +220,8 @@ fn check_same_code(cx: &Context<'_>, version: &Version<'_>, item: &Item) -> bool
 
     let first_item = version.items[0];
     let message = format!(
-        "version {} of the chaincode `{}` has another `{key}` in `{}` than in `{}`",
-        version.number, version.entry.name, item.written.name, first_item.written.name
+        "version {} of the chaincode `{}` has different {key}s in `{}` and `{}`",
+        version.number, version.entry.name, first_item.written.name, item.written.name
     );
     let help = "channels with the same version share their code: give them the same `image` and \
                 `path`, or give one of them another `version`";
@@ -234,11 +234,19 @@ fn check_same_code(cx: &Context<'_>, version: &Version<'_>, item: &Item) -> bool
     false
 }
 
-/// A path without `.`, so that two spellings of a folder are equal.
+/// A path without `.` and `NAME/..`, so that two spellings of a folder are equal.
 fn without_dots(path: &Path) -> PathBuf {
-    path.components()
-        .filter(|component| *component != Component::CurDir)
-        .collect()
+    let mut plain_path = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::CurDir => {}
+            Component::ParentDir if plain_path.file_name().is_some() => {
+                plain_path.pop();
+            }
+            _ => plain_path.push(component),
+        }
+    }
+    plain_path
 }
 
 /// The folder from which fabkube or the peers build a version; `None` if it has an image, or if no
@@ -275,7 +283,7 @@ pub(super) fn check_separate_sources(
             earlier_sources.iter().find(|(_, other)| *other == folder)
         {
             let message = format!(
-                "the versions {earlier_version} and {} of the chaincode `{}` are both built from \
+                "versions {earlier_version} and {} of the chaincode `{}` are both built from \
                  `{}`, so each edit changes both",
                 chaincode.version,
                 chaincode.name,

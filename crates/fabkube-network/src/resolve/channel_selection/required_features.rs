@@ -3,7 +3,8 @@
 use super::SelectedChannel;
 use crate::CreatedBy;
 use crate::fabric::versions::{self, ReleaseRange};
-use fabkube_diagnostics::Place;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Place, ValuesFile, advice};
 use fabkube_project::AddressForm;
 use fabkube_project::configtx::ConfigTx;
 
@@ -69,7 +70,7 @@ impl RequiredFeatures {
 
     /// The help for an unsupported feature. It names the Fabric version that supports everything in
     /// the files, or else two features that exclude each other.
-    pub(crate) fn version_help(&self) -> String {
+    pub(crate) fn version_help(&self) -> Advice {
         let ranges: Vec<ReleaseRange> = self
             .features
             .iter()
@@ -82,10 +83,11 @@ impl RequiredFeatures {
             } else {
                 ""
             };
-            return format!(
+            return advice!(
                 "use Fabric {version}, which supports everything in these files: \
                  `--fabric-version {version}`, or `fabric: {{version: {version}}}` in \
-                 values.yaml{upgrade_hint}"
+                 {}{upgrade_hint}",
+                ValuesFile
             );
         }
 
@@ -112,7 +114,7 @@ impl RequiredFeatures {
                 format!("{description}, which works only up to Fabric {major}.{minor}")
             })
             .unwrap_or_default();
-        format!("change either {removed_feature_phrase}, or {newest_feature_phrase}")
+        advice!("change either {removed_feature_phrase}, or {newest_feature_phrase}")
     }
 }
 

@@ -9,7 +9,7 @@ use crate::fabric::versions;
 use crate::resolve::context::Context;
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{Consensus, Consenter, RaftOptions};
-use fabkube_diagnostics::{Code, Place};
+use fabkube_diagnostics::{Code, Place, ValuesFile, advice};
 use fabkube_project::configtx::{self, EtcdRaftOptions};
 use fabkube_project::{is_non_empty, non_empty_text};
 use fabkube_yaml::Spanned;
@@ -103,8 +103,10 @@ impl ProfileReader<'_> {
             "`{first_broker}` is in the Domain of an org of this network, so fabkube runs Kafka, \
              as `{service_address}`"
         );
-        let help =
-            "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
+        let help = advice!(
+            "if someone else runs the brokers, write `kafka: {{create: false}}` in {}",
+            ValuesFile
+        );
         self.cx
             .report_at(Code::AmbiguousBrokers, &first_broker.place, message, help);
         Some(Spanned::new(service_address, first_broker.place.clone()))

@@ -29,7 +29,7 @@ use crate::{
     Address, Addressing, Channel, HostPort, Listener, NodeId, OrgKind, Role, StandaloneOrg,
     addresses,
 };
-use fabkube_diagnostics::{Code, Place, Problem, Severity};
+use fabkube_diagnostics::{Code, Place, Problem, Severity, advice};
 use fabkube_project::ConfigTxFile;
 use fabkube_project::configtx::ConfigTx;
 use std::collections::{BTreeMap, BTreeSet};
@@ -207,7 +207,7 @@ impl ProfileReader<'_> {
             let message = format!(
                 "configtxgen of Fabric {version} does not know `{key}` and refuses the file"
             );
-            let help = format!("remove it; or {}", self.required_features.version_help());
+            let help = advice!("remove it; or {}", self.required_features.version_help());
             self.cx
                 .report_at(Code::UnsupportedKey, place, message, help);
         }

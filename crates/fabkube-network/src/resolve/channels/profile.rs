@@ -11,7 +11,7 @@ use crate::{
     OrgId, OrgKind, Stage, enables_v2_lifecycle,
 };
 use fabkube_diagnostics::words::list_names_or_fallback;
-use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_diagnostics::{Code, Place, Problem, advice};
 use fabkube_project::{configtx, non_empty_text};
 use fabkube_yaml::{OrderedMap, Spanned};
 
@@ -320,7 +320,7 @@ impl ProfileReader<'_> {
             self.required_features.version_help()
         } else {
             let suggestion = if version.major < 2 { "V1_4_2" } else { "V2_0" };
-            format!("write `{suggestion}` instead: nodes refuse unknown capabilities")
+            advice!("write `{suggestion}` instead: nodes refuse unknown capabilities")
         };
         self.cx
             .report_at(Code::UnsupportedCapability, &name.place, message, help);

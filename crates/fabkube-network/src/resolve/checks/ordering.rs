@@ -3,7 +3,8 @@
 use crate::fabric::versions;
 use crate::resolve::context::Context;
 use crate::{Channel, Consensus, CreatedBy, Node, Org, Role};
-use fabkube_diagnostics::Code;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, advice};
 
 /// Reports orderers that would not start, or would not serve their channels. The channels must have
 /// no other errors.
@@ -71,21 +72,26 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel, all_channels: &[Channel]
             "transactions of `{}` fail at the orderer `{}`, because it is not a consenter",
             channel.name, address.written
         );
-        // Profiles usually share these lists, and the other channel needs the address.
+        // Profiles usually share these lists, also with those that only other environments select.
+        let profile_edit = format!(
+            "edit only the profile `{}`: under its `Orderer`, give the organization its own \
+             `OrdererEndpoints` with this channel's consenters, and likewise any `Addresses` \
+             (`fabkube explain orderers`)",
+            channel.profile
+        );
         let help = if all_channels
             .iter()
             .any(|other| other.config.is_consenter(node))
         {
-            format!(
-                "other channels need this address, so edit only the profile `{}`: under its \
-                 `Orderer`, give the organization its own `OrdererEndpoints` with this channel's \
-                 consenters, and likewise any `Addresses` (`fabkube explain orderers`)",
-                channel.profile
-            )
+            advice!("other channels need this address, so {profile_edit}")
         } else {
-            "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add it to the \
-             consenters"
-                .to_owned()
+            Advice::by_environment(
+                advice!(
+                    "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add \
+                     it to the consenters"
+                ),
+                advice!("other environments may need this address, so {profile_edit}"),
+            )
         };
         cx.report_at(Code::AddressNotAConsenter, &channel.place, message, help);
     }

@@ -87,8 +87,11 @@ fn clash_problem(name: &str, owner: &Owner<'_>, first_owner: &Owner<'_>) -> Prob
         "{} and {} would both have an object named `{name}`",
         owner.description, first_owner.description
     );
-    let help = "change the Hostname of the node; if the two are in different orgs, you can instead \
-                rename one org in values.yaml: `orgs: {<Domain>: {name: …}}`";
+    let help = advice!(
+        "change the Hostname of the node; if the two are in different orgs, you can instead \
+         rename one org in {}: `orgs: {{<Domain>: {{name: …}}}}`",
+        ValuesFile
+    );
     Problem::new(Code::NameCollision, message)
         .at(owner.place)
         .at(first_owner.place)
@@ -206,13 +209,14 @@ fn same_name_problem(org: &Org, earlier_org: &Org) -> Problem {
     );
     // values.yaml identifies orgs by Domain, so it cannot rename just one of two that share it.
     let help = if org.domain == earlier_org.domain {
-        "change the Name of one of them in crypto-config.yaml (certificates do not contain it)"
-            .to_owned()
+        advice!(
+            "change the Name of one of them in crypto-config.yaml (certificates do not contain it)"
+        )
     } else {
         let suggested_name = format!("{}2", org.name);
-        format!(
-            "change the name of one of them in values.yaml: `orgs: {{{}: {{name: \
-             {suggested_name}}}}}`",
+        advice!(
+            "change the name of one of them in {}: `orgs: {{{}: {{name: {suggested_name}}}}}`",
+            ValuesFile,
             org.domain
         )
     };

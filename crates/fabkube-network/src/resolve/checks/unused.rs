@@ -3,7 +3,8 @@
 
 use crate::resolve::context::Context;
 use crate::{Channel, CreatedBy, Network, Node, Role};
-use fabkube_diagnostics::{Code, Problem};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Problem, advice};
 use fabkube_project::non_empty_text;
 
 /// Reports a network without channels, nodes that are in no channel, and keys without effect.
@@ -68,10 +69,15 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
         };
         if !is_used {
             let message = "orderers that do not vote, because they are not consenters";
-            let help = format!(
+            let file = Advice::by_environment(
+                "crypto-config.yaml".into(),
+                "this environment's own crypto-config.yaml (`fabkube explain environments`)".into(),
+            );
+            let help = advice!(
                 "add them to the consenters of the profile `{}` in configtx.yaml (`fabkube explain \
-                 orderers`), or remove them from crypto-config.yaml",
-                suggested_channel.profile
+                 orderers`), or remove them from {}",
+                suggested_channel.profile,
+                file
             );
             let problem = Problem::new(Code::IdleNodes, message).at(&node.place);
             let idle_orderer = format!("`{}`", node.common_name);

@@ -4,7 +4,7 @@ use crate::resolve::context::Context;
 use crate::{
     CertificateAuthority, KeyAlgorithm, NodeId, NodeOus, OrgId, OrgKind, Role, User, names,
 };
-use fabkube_diagnostics::{Code, Place};
+use fabkube_diagnostics::{Code, Place, ValuesFile, advice};
 use fabkube_project::is_non_empty;
 use fabkube_project::lock::{self, DeployedOrgs, Lock};
 
@@ -120,8 +120,9 @@ impl OrgDraft {
         if let Err(reason) = names::check_dns_1035_label(name, max_length) {
             let domain = &self.domain;
             let message = format!("invalid name `{name}` for the {kind} of `{domain}`: {reason}");
-            let help = format!(
-                "give the org a shorter name in values.yaml: `orgs: {{{domain}: {{name: org1}}}}`"
+            let help = advice!(
+                "give the org a shorter name in {}: `orgs: {{{domain}: {{name: org1}}}}`",
+                ValuesFile
             );
             cx.report_at(Code::InvalidOrgName, self.place_of_name(cx), message, help);
         }

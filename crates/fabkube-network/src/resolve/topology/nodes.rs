@@ -4,7 +4,7 @@ use super::drafts::{NodeDraft, NodeSource, OrgDraft};
 use super::go_template;
 use super::orgs::{OrgExpander, check_file_name, report_ignored, report_invalid_template};
 use crate::{KeyAlgorithm, NodeId, names};
-use fabkube_diagnostics::{Code, Place, Problem, Severity};
+use fabkube_diagnostics::{Code, Place, Problem, Severity, ValuesFile, advice};
 use fabkube_project::crypto_config::NodeSpec;
 use fabkube_project::{non_empty_or, place_or_fallback};
 use fabkube_yaml::Spanned;
@@ -144,13 +144,14 @@ impl OrgExpander<'_> {
         if let Err(reason) = names::check_dns_1035_label(name, names::MAX_STATEFUL_SET_NAME_LENGTH)
         {
             let help = if name.len() > names::MAX_STATEFUL_SET_NAME_LENGTH {
-                format!(
-                    "shorten the Hostname, or the name of its org in values.yaml: `orgs: {{{}: \
+                advice!(
+                    "shorten the Hostname, or the name of its org in {}: `orgs: {{{}: \
                      {{name: …}}}}`",
+                    ValuesFile,
                     org.domain
                 )
             } else {
-                "change the Hostname".to_owned()
+                advice!("change the Hostname")
             };
             let message =
                 format!("invalid Kubernetes name `{name}` for the node `{common_name}`: {reason}");

@@ -10,7 +10,8 @@ use crate::{
     CertificateAuthority, FabricVersion, KeyAlgorithm, MspVersion, NodeOus, OrgId, OrgKind,
     Subject, names,
 };
-use fabkube_diagnostics::{Code, Place, Stop};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Place, Stop, ValuesFile, advice};
 use fabkube_project::crypto_config::OrgSpec;
 use fabkube_project::{is_non_empty, non_empty_or, place_or_fallback};
 use fabkube_yaml::Spanned;
@@ -224,8 +225,10 @@ impl OrgExpander<'_> {
         if let Err(reason) = names::check_dns_1035_label(&name, names::MAX_LABEL_LENGTH) {
             let message =
                 format!("invalid Kubernetes name `{name}` for the org `{short_name}`: {reason}");
-            let help =
-                format!("set another name in values.yaml: `orgs: {{{domain}: {{name: org1}}}}`");
+            let help = advice!(
+                "set another name in {}: `orgs: {{{domain}: {{name: org1}}}}`",
+                ValuesFile
+            );
             self.cx
                 .report_at(Code::InvalidOrgName, place, message, help);
         }
@@ -332,12 +335,13 @@ impl OrgExpander<'_> {
             }
             name => {
                 let FabricVersion { major, minor, .. } = self.cx.version;
-                let help = format!(
+                let help = advice!(
                     "remove it, because Fabric {major}.{minor} always uses ECDSA keys; for \
-                     Ed25519 keys, use Fabric 3: `fabric: {{version: 3.1}}` in values.yaml"
+                     Ed25519 keys, use Fabric 3: `fabric: {{version: 3.1}}` in {}",
+                    ValuesFile
                 );
                 let subject = format!("`PublicKeyAlgorithm: {name}`");
-                report_ignored(self.cx, &subject, &help, &setting.place);
+                report_ignored(self.cx, &subject, help, &setting.place);
                 KeyAlgorithm::Ecdsa
             }
         }
@@ -345,7 +349,12 @@ impl OrgExpander<'_> {
 }
 
 /// Reports a setting that cryptogen silently ignores.
-pub(super) fn report_ignored(cx: &Context<'_>, subject: &str, help: &str, place: &Place) {
+pub(super) fn report_ignored(
+    cx: &Context<'_>,
+    subject: &str,
+    help: impl Into<Advice>,
+    place: &Place,
+) {
     let message = format!("{subject} has no effect");
     cx.report_at(Code::IgnoredKey, place, message, help);
 }

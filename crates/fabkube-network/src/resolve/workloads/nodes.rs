@@ -141,9 +141,9 @@ impl NodeBuilder<'_> {
             if fabkube_project::values::is_default(class_name) {
                 let message = "this storage class does not apply to the volumes of CouchDB";
                 let help = advice!(
-                    "before the first deployment, set `defaults.storage.className` for all volumes \
-                     in {}; to keep the cluster's default, write `couchdb: {{storage: {{className: \
-                     \"\"}}}}`",
+                    "before the first deployment, set `defaults.storage.className` in {}, which \
+                     applies to all volumes; to keep the cluster's default, write `couchdb: \
+                     {{storage: {{className: \"\"}}}}`",
                     ValuesFile
                 );
                 self.cx.report_at(

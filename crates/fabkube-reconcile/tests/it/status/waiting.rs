@@ -117,6 +117,16 @@ fn a_removed_channel_is_not_an_unfinished_change() {
 }
 
 #[test]
+fn a_mark_in_the_namespace_of_a_former_member_is_not_an_unfinished_change() {
+    let mut case = healthy();
+    let name = fabkube_network::names::digests_config_map(&case.input.desired.name, "trade");
+    let key = desired::NamespacedName::new("leaver", &name);
+    let digests = desired::Digests::default().with_unfinished_mark();
+    case.observed.inventory.channel_digests = [(key, digests)].into();
+    case.expect("Healthy");
+}
+
+#[test]
 fn a_refused_edit_gets_the_remedy_of_its_job() {
     let helps = |reason: &str| {
         let mut case = healthy();

@@ -330,7 +330,7 @@ impl ChaincodeValidation<'_> {
         };
 
         let help = if self.mentions_org_outside_channel(endorsement) {
-            "correct the MSP IDs in this policy: only members of the channel can endorse"
+            "correct the MSP IDs in this policy: only members of the channel can endorse".to_owned()
         } else if self
             .channel
             .members
@@ -340,14 +340,23 @@ impl ChaincodeValidation<'_> {
             "members that may not write or have no peers cannot endorse, but count towards a \
              majority: make this policy a `Signature` rule that names only the orgs that run the \
              chaincode (`fabkube explain channels`)"
+                .to_owned()
         } else {
-            "add orgs to `orgs` of the chaincode, add peers, or set a policy that these peers \
-             satisfy; each peer counts once, and `.peer` needs `EnableNodeOUs` (`fabkube explain \
-             FK0416`)"
+            let item = &self.definition.channel_settings.item;
+            let owner = if item.own_keys.contains("orgs") {
+                format!("`{}` in the chaincode's `channels`", item.channel)
+            } else {
+                "the chaincode".to_owned()
+            };
+            format!(
+                "add orgs to `orgs` of {owner}, add peers, or set a policy that these peers \
+                 satisfy; each peer counts once, and `.peer` needs `EnableNodeOUs` (`fabkube \
+                 explain FK0416`)"
+            )
         };
         Err(Obstacle {
             reason: unsatisfied_policy_reason(action, &policy, &endorsers),
-            help: help.to_owned(),
+            help,
         })
     }
 

@@ -12,7 +12,7 @@ use crate::{
     Backend, ExposedBy, ExposedPort, Exposure, Labels, Listener, Role, SelectedPods,
     SessionAffinity, Tls, names,
 };
-use fabkube_diagnostics::{Code, Place, advice, command};
+use fabkube_diagnostics::{Code, Place, ValuesFile, advice, command};
 use fabkube_project::choices::ExposeType;
 use fabkube_project::is_non_empty;
 use fabkube_project::values::ExposureSettings;
@@ -301,7 +301,10 @@ impl ExposureTarget {
                 "invalid name `{name}` for the object that exposes `{}`: {reason}",
                 self.service
             );
-            let help = "give the org a shorter name in values.yaml: `orgs.<Domain>.name`";
+            let help = advice!(
+                "give the org a shorter name in {}: `orgs.<Domain>.name`",
+                ValuesFile
+            );
             cx.report_at(Code::InvalidOrgName, &self.place, message, help);
         }
         name

@@ -7,7 +7,8 @@ mod tests;
 use crate::fabric::versions;
 use crate::resolve::context::Context;
 use crate::{HostPort, addresses, names};
-use fabkube_diagnostics::{Code, Place};
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{Code, Place, ValuesFile, advice};
 use fabkube_yaml::Spanned;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -65,7 +66,7 @@ struct PodName {
 /// Why a broker's address is rejected, and how to correct it.
 struct InvalidBroker {
     reason: String,
-    help: String,
+    help: Advice,
 }
 
 /// How two brokers differ, and how to correct it.
@@ -174,8 +175,11 @@ fn parse_local_brokers<'b>(
         has_errors = true;
         let message =
             format!("`{first_address}` is a broker that fabkube runs, but `{address}` is external");
-        let help = "list only pods of one StatefulSet; if someone else runs all brokers, write \
-                    `kafka: {create: false}` in values.yaml";
+        let help = advice!(
+            "list only pods of one StatefulSet; if someone else runs all brokers, write \
+             `kafka: {{create: false}}` in {}",
+            ValuesFile
+        );
         let places = [&address.place, &first_address.place];
         cx.report_at_both(Code::InvalidBrokers, places, message, help);
     }
@@ -233,14 +237,15 @@ fn parse_broker_if_local(
     address: &str,
     cluster_dns: ClusterDns<'_>,
 ) -> Result<Option<LocalBroker>, InvalidBroker> {
-    const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you \
-                        run Kafka yourself, list its brokers, and write `kafka: {create: false}` \
-                        in values.yaml\n\
-                        Kafka also needs a system channel: `fabkube init DIR --consensus kafka` \
-                        writes a complete example";
     let invalid_broker = |reason: String| InvalidBroker {
         reason,
-        help: HELP.to_owned(),
+        help: advice!(
+            "to let fabkube run Kafka, write `Kafka: {{Brokers: [kafka:9092]}}`; if you run Kafka \
+             yourself, list its brokers, and write `kafka: {{create: false}}` in {}\n\
+             Kafka also needs a system channel: `fabkube init DIR --consensus kafka` writes a \
+             complete example",
+            ValuesFile
+        ),
     };
     let HostPort { host, port } = address.parse().map_err(invalid_broker)?;
     let host = addresses::normalize_host(&host);
@@ -358,7 +363,7 @@ fn default_namespace<'a>(
         )
     };
     let example_namespace = orderer_namespaces.first().unwrap_or(&"default");
-    let help = format!("add the namespace: `{host}.{example_namespace}:{port}`");
+    let help = advice!("add the namespace: `{host}.{example_namespace}:{port}`");
     Err(InvalidBroker { reason, help })
 }
 
@@ -467,8 +472,10 @@ fn warn_if_namespace_unknown(
         let message = format!(
             "`{address}` is treated as a pod, so Kafka is rendered in the namespace `{namespace}`"
         );
-        let help =
-            "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
+        let help = advice!(
+            "if someone else runs the brokers, write `kafka: {{create: false}}` in {}",
+            ValuesFile
+        );
         cx.report_at(Code::AmbiguousBrokers, &address.place, message, help);
     }
 }
