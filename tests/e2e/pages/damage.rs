@@ -119,9 +119,9 @@ pub fn long_deleted_claims() {
         kubectl delete pv $volume --wait=false",
     );
     project.follow([&retain]);
-    within(60, || {
-        project.try_sh("(kubectl create -f volumes.json || :) | grep created")
-    });
+    project.sh("kubectl wait --for delete pv/$volume --timeout 1m
+        (kubectl create -f volumes.json || :) | grep created
+        kubectl wait --for 'jsonpath={.status.phase}=Available' pv $volumes --timeout 1m");
     for node in ["orderer-orderer0", "org1-peer1"] {
         project.sh(&format!("kubectl -n $NS delete pod {node}-0"));
     }
