@@ -238,10 +238,11 @@ impl<'a> Planner<'a> {
                     .deferred_if(has_chosen_next_peer)
                     .with_wait_if_unset(unready_peer_wait.clone());
                 if step.wait.is_none() {
-                    // Two peers that are stuck in different channels would wait for each other.
+                    // A stuck sibling catches up only after its own restart, which comes later.
+                    let goes_first = is_stuck(node) || uses_revoked_key(node);
                     step.wait = org_peers
                         .iter()
-                        .filter(|sibling| !is_stuck(sibling))
+                        .filter(|sibling| !(goes_first && is_stuck(sibling)))
                         .find_map(|sibling| {
                             self.wait_unless_sibling_can_serve(node, sibling, views)
                         });
