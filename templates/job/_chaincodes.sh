@@ -110,12 +110,13 @@ check_chaincode() {
 
 # Waits for the servers of `chaincode`, and then until it is committed and initialized in `channel`.
 set_up_chaincode() {
-  local org=''
+  local org='' state=ready
   org=$(fact chaincode.orgs.0)
   [[ -n $org ]] || return 0
   await "the server did not start" reach_servers
   await "the definition was not committed or initialized" define
-  say "$channel: $chaincode $(fact chaincode.definition.version) is ready"
+  has chaincode.packages || state='approved, but these peers do not run it'
+  say "$channel: $chaincode $(fact chaincode.definition.version) is $state"
 }
 
 # Fails unless each server of the chaincode accepts connections. This comes first, because peers no

@@ -119,7 +119,7 @@ def definition_obstacle($record; $committed):
     + "`Init`: give the old code a new `version`, or run `fabkube apply --allow-destructive`"
   elif .sequence > 0 and .sequence <= $committed.sequence then
     "the channel already has sequence \($committed.sequence): "
-    + (.sequence_remedy | sub("NEXT"; "\($committed.sequence + 1)"))
+    + (.sequence_remedy | gsub("NEXT"; "\($committed.sequence + 1)"))
   else empty end;
 
 # Whether committing a chaincode makes Fabric call `Init` on the data of an earlier version. Fabric 1.4

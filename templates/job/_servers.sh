@@ -43,7 +43,7 @@ check_unlisted_channels() {
     for name in $joined; do
       if has_line "$(fact org.channels)" "$name"; then continue; fi
       readiness=$(peer_at "$address" lifecycle chaincode checkcommitreadiness --channelID "$name" --output json \
-        --name fabkube-members --version 1 --sequence 1)
+        --name fabkube-members --version 1 --sequence 1) || fail "its peers do not say who else is in $name"
       holds '($readiness.approvals | keys) - .msp_ids == []' --argjson readiness "$readiness" ||
         fail "its peers still share $name with another company"
     done

@@ -118,7 +118,8 @@ fn upgrade_and_switch_off(production: &Production) {
     production
         .deploy(&json!({"channels": {"trade": {"orgs": []}}}))
         .unwrap();
-    production.try_put("trade").unwrap_err();
+    let failure = production.try_put("trade").unwrap_err();
+    assert!(failure.contains("none of your peers runs it"), "{failure}");
     network.sh("fabkube status -e prod -o json | jq -e '.problems == []'");
     production.deploy(&json!({})).unwrap();
     within(90, || production.try_put("trade"));
@@ -146,7 +147,7 @@ pub fn long_a_partner_approves_only_the_upgraded_channel() {
 
     let upgrade = json!({"name": "ports", "version": "2.0", "image": "assets:2.0", "sequence": 2});
     host.files.chaincode["channels"][1] = upgrade.clone();
-    host.write();
+    host.pipe().unwrap_err();
     host.exits(3, "fabkube apply --yes");
     guest.files.chaincode["channels"][1] = upgrade;
     guest.write();
@@ -164,4 +165,19 @@ pub fn long_a_partner_approves_only_the_upgraded_channel() {
         let call = format!("fabkube chaincode invoke assets Create car Ada --channel {channel}");
         within(90, || guest.try_sh(&call));
     }
+
+    // The old server stays while the last channel waits for the partner.
+    for company in [&mut host, &mut guest] {
+        let upgrade =
+            json!({"name": "trade", "version": "2.0", "image": "assets:2.0", "sequence": 2});
+        company.files.chaincode["channels"][0] = upgrade;
+        company.files.chaincode["version"] = "2.0".into();
+    }
+    let old_server = "kubectl -n $NS get deployment/org1-cc-assets-1-0";
+    host.pipe().unwrap_err();
+    host.exits(3, "fabkube apply --yes");
+    host.sh(old_server);
+    guest.apply("").unwrap();
+    host.apply("").unwrap();
+    host.try_sh(old_server).unwrap_err();
 }

@@ -199,6 +199,13 @@ impl Call {
             .desired
             .chaincodes()
             .any(|chaincode| chaincode.name == self.name);
+        let is_switched_off = caller
+            .live
+            .desired
+            .channel(&caller.channel)
+            .into_iter()
+            .flat_map(|channel| &channel.chaincodes)
+            .any(|chaincode| chaincode.name == self.name && chaincode.orgs.is_empty());
         match &failure.error {
             _ if !caller.may_write() => {
                 project_args.reporter.print_diagnostic(advice!(
@@ -230,6 +237,16 @@ impl Call {
                     "error: the chaincode failed: {message}\n  \
                      help: {} shows the cause",
                     logs_command
+                ));
+                bail!(Stop::Reported)
+            }
+            Error::NotFound(_) | Error::NoEndorsers(_) if is_switched_off => {
+                project_args.reporter.print_diagnostic(advice!(
+                    "error: {}\n  \
+                     help: your files give `{}` no `orgs` in `{}`, so none of your peers runs it",
+                    one_line(&failure.to_string()),
+                    self.name,
+                    caller.channel
                 ));
                 bail!(Stop::Reported)
             }

@@ -292,8 +292,13 @@ impl<'a> Planner<'a> {
             if !has_approved {
                 steps.push(self.approval_step(rollout, msp_id, desired_approval));
             } else if may_have_other_package {
+                let reason = if chaincode.orgs.iter().any(|org| org == msp_id) {
+                    "its package has changed"
+                } else {
+                    "its peers stop running the chaincode in this channel"
+                };
                 let step = self.approval_step(rollout, msp_id, desired_approval);
-                steps.push(step.with_reason("its package has changed"));
+                steps.push(step.with_reason(reason));
             }
         }
 

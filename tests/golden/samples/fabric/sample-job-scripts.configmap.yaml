@@ -128,12 +128,13 @@ data:
 
     # Waits for the servers of `chaincode`, and then until it is committed and initialized in `channel`.
     set_up_chaincode() {
-      local org=''
+      local org='' state=ready
       org=$(fact chaincode.orgs.0)
       [[ -n $org ]] || return 0
       await "the server did not start" reach_servers
       await "the definition was not committed or initialized" define
-      say "$channel: $chaincode $(fact chaincode.definition.version) is ready"
+      has chaincode.packages || state='approved, but these peers do not run it'
+      say "$channel: $chaincode $(fact chaincode.definition.version) is $state"
     }
 
     # Fails unless each server of the chaincode accepts connections. This comes first, because peers no
@@ -943,7 +944,7 @@ data:
         + "`Init`: give the old code a new `version`, or run `fabkube apply --allow-destructive`"
       elif .sequence > 0 and .sequence <= $committed.sequence then
         "the channel already has sequence \($committed.sequence): "
-        + (.sequence_remedy | sub("NEXT"; "\($committed.sequence + 1)"))
+        + (.sequence_remedy | gsub("NEXT"; "\($committed.sequence + 1)"))
       else empty end;
 
     # Whether committing a chaincode makes Fabric call `Init` on the data of an earlier version. Fabric 1.4
@@ -2122,7 +2123,7 @@ data:
         for name in $joined; do
           if has_line "$(fact org.channels)" "$name"; then continue; fi
           readiness=$(peer_at "$address" lifecycle chaincode checkcommitreadiness --channelID "$name" --output json \
-            --name fabkube-members --version 1 --sequence 1)
+            --name fabkube-members --version 1 --sequence 1) || fail "its peers do not say who else is in $name"
           holds '($readiness.approvals | keys) - .msp_ids == []' --argjson readiness "$readiness" ||
             fail "its peers still share $name with another company"
         done

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-b392be272d
+  name: sample-job-fa835a4301
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e519756a7d6ef7816b93974fa17321c159befce617f160c20a65dea78695f193"
+            - "833ca3b43ca4577aebfd6ae4a89a86fb22a4e383cf6ee0c6bcdeb5af247432fc"
           env:
             - name: NAMESPACE
               value: fabric

@@ -260,6 +260,15 @@ fn a_value_is_replaced_only_if_it_has_the_recorded_digest_with_jq() {
 
 #[test]
 #[ignore = "needs jq"]
+fn the_help_for_a_used_sequence_has_the_next_one_also_for_environments_with_jq() {
+    let job = Job::deployed();
+    let obstacle = r#"chaincode=assets; get 'chaincode + {sequence: 1, sequence_remedy: "NEXT or NEXT"}
+        | definition_obstacle({}; .definition + {sequence: 3})'"#;
+    assert_contains!(job.prints(obstacle), "4 or 4");
+}
+
+#[test]
+#[ignore = "needs jq"]
 fn a_definition_is_replaced_only_if_it_is_recorded_and_needs_no_old_init_with_jq() {
     let job = Job::deployed();
     let compare = "check_record; chaincode=assets; compare_definition";

@@ -69,7 +69,7 @@ fn a_doubt_keeps_all_servers_and_does_not_fail_the_job_with_jq() {
             job.set_answer(
                 "checkcommitreadiness",
                 &json!({"approvals": {"PartnerMSP": false}}),
-            )
+            );
         },
         |job| job.set_answer("p-job", &json!({"data": {"current": "newer"}})),
         |job| {
