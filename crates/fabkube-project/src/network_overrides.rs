@@ -148,7 +148,7 @@ impl Merger<'_> {
                 let message = format!("`{entry_path}` must be a map");
                 let help = format!(
                     "write the keys to change, as `{name}: {{KEY: VALUE}}`; to remove the entry, \
-                     edit network.yaml"
+                     edit network.yaml, or a copy of it in the environment's folder"
                 );
                 self.problems
                     .report_at(Code::WrongType, &value.place, message, help);

@@ -17,7 +17,7 @@ pub(crate) fn check(tree: &YamlNode, problems: &mut Problems) -> Result<(), Stop
     }
 
     let channels = tree.get_by_dotted_path("network.channels");
-    let has_one_channel = channels.map(YamlNode::items).unwrap_or_default().len() <= 1;
+    let has_one_channel = channels.is_some_and(|list| list.items().len() == 1);
 
     let mut result = Ok(());
     for (name, entries) in entries_by_name {

@@ -27,8 +27,11 @@ pub(super) fn check(cx: &Context<'_>, entry: &ChaincodeEntry, items: &[Item]) {
         // Other environments need a key of network.yaml that only this one's values replace.
         let is_in_network_file = |place: &Place| place.source_name() == name.place.source_name();
         if is_in_network_file(place) && !replacements.into_iter().all(is_in_network_file) {
-            let unset = format!("network: {{chaincodes: {{{name}: {{{key}: null}}}}}}");
-            help = Advice::by_environment(help, advice!("write `{unset}` in {}", ValuesFile));
+            let own_edit = advice!(
+                "in {}, move what replaces it from one of the channels up to `{name}`",
+                ValuesFile
+            );
+            help = Advice::by_environment(help, own_edit);
         }
         cx.report_at(Code::IgnoredKey, place, message, help);
     }

@@ -85,12 +85,14 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel, all_channels: &[Channel]
         {
             advice!("other channels need this address, so {profile_edit}")
         } else {
+            let shared_edit = "in configtx.yaml, remove it from `OrdererEndpoints` and \
+                               `Addresses`, or add it to the consenters";
             Advice::by_environment(
+                shared_edit.into(),
                 advice!(
-                    "in configtx.yaml, remove it from `OrdererEndpoints` and `Addresses`, or add \
-                     it to the consenters"
+                    "if another environment needs this address, {profile_edit}\n\
+                     otherwise, {shared_edit}"
                 ),
-                advice!("other environments may need this address, so {profile_edit}"),
             )
         };
         cx.report_at(Code::AddressNotAConsenter, &channel.place, message, help);

@@ -69,21 +69,26 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
         };
         if !is_used {
             let message = "orderers that do not vote, because they are not consenters";
-            let file = Advice::by_environment(
-                "crypto-config.yaml".into(),
-                "this environment's own crypto-config.yaml (`fabkube explain environments`)".into(),
-            );
             let help = advice!(
                 "add them to the consenters of the profile `{}` in configtx.yaml (`fabkube explain \
                  orderers`), or remove them from {}",
                 suggested_channel.profile,
-                file
+                file_with_nodes()
             );
             let problem = Problem::new(Code::IdleNodes, message).at(&node.place);
             let idle_orderer = format!("`{}`", node.common_name);
             cx.report_grouped(problem.help(help), &idle_orderer);
         }
     }
+}
+
+/// The file from which advice removes nodes, because other environments may need those of the shared
+/// one.
+fn file_with_nodes() -> Advice {
+    Advice::by_environment(
+        "crypto-config.yaml".into(),
+        "this environment's own crypto-config.yaml (`fabkube explain environments`)".into(),
+    )
 }
 
 /// Whether an orderer orders a channel. Solo and Kafka have no list of consenters, so every orderer
@@ -114,9 +119,12 @@ fn check_peers(cx: &Context<'_>, network: &Network) {
             !is_redundant
         });
         let message = "organizations whose peers join no channel";
-        let help = "add them to `Application.Organizations` of a channel's profile in \
-                    configtx.yaml, and to its `orgs` if network.yaml lists them (`fabkube explain \
-                    changes`); or remove them from crypto-config.yaml";
+        let help = advice!(
+            "add them to `Application.Organizations` of a channel's profile in configtx.yaml, and \
+             to its `orgs` if network.yaml lists them (`fabkube explain changes`); or remove them \
+             from {}",
+            file_with_nodes()
+        );
         let problem = Problem::new(Code::IdleNodes, message).at(&org.place);
         cx.report_grouped(problem.help(help), &quoted_name);
     }
