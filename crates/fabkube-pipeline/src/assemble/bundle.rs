@@ -357,7 +357,7 @@ fn add_package_facts(
     packages: &[OrgPackage],
     facts: &mut PlanFacts,
 ) {
-    // Before Fabric 2.2, nobody could see that an org still has to withdraw its package.
+    // Before Fabric 2.2, peers cannot show that an org still has to withdraw its package.
     let can_switch_off = network.fabric_version.features().can_query_approved;
     for OrgPackage {
         chaincode: chaincode_name,

@@ -186,7 +186,7 @@ pub fn build_without_deploy_checks(
     })
 }
 
-/// Warns if every scheduled backup would be refused, which nobody might notice until they need one.
+/// Warns if every scheduled backup would be refused, which users might notice only in a restore.
 fn failing_schedule_warning(desired: &Desired) -> Option<Problem> {
     let obstacle = desired.obstacle_to_backups()?;
     let message = format!("every scheduled backup will fail: {obstacle}");

@@ -10,6 +10,7 @@ use fabric_proto::msp::{
     MspPrincipal, MspRole, OrganizationUnit, PRINCIPAL_IDENTITY, PRINCIPAL_ORGANIZATION_UNIT,
     PRINCIPAL_ROLE, SerializedIdentity,
 };
+use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::policies::{POLICY_SIGNATURE, Policy, SignaturePolicyEnvelope};
 use prost::Message;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,9 @@ use std::rc::Rc;
 
 /// How many identities of each kind [`Assumption::ManyOfEachKind`] gives an organization.
 const ASSUMED_IDENTITY_COUNT: usize = 8;
+
+/// The prefix, before its name, of the key of the requirement that a chaincode can be endorsed.
+pub(super) const CHAINCODE_KEY_PREFIX: &str = "chaincode ";
 
 /// The project's identities and endorsement policies, with which a channel's configuration is
 /// tried. It contains no secrets.
@@ -28,6 +32,16 @@ pub(crate) struct ValidationInputs {
     /// The encoded `ApplicationPolicy` of each chaincode, by its name.
     #[prost(btree_map = "string, bytes", tag = "2")]
     pub chaincodes: BTreeMap<String, Vec<u8>>,
+}
+
+impl ValidationInputs {
+    /// The chaincode that the requirement with this key is about, if it has a signature policy.
+    /// Other chaincodes endorse by a policy in configtx.yaml.
+    pub(super) fn chaincode_with_own_policy<'k>(&self, key: &'k str) -> Option<&'k str> {
+        let chaincode = key.strip_prefix(CHAINCODE_KEY_PREFIX)?;
+        let policy = ApplicationPolicy::decode(self.chaincodes.get(chaincode)?.as_slice()).ok()?;
+        policy.signature_policy.is_some().then_some(chaincode)
+    }
 }
 
 /// A node or a user of the project.

@@ -1,8 +1,8 @@
 //! What must be possible in a channel, and which policies and values decide that.
 
 use super::evaluator::{
-    Assumption, ChannelSigner, IdentityKind, PolicyEvaluator, ValidationInputs,
-    satisfies_signature_policy,
+    Assumption, CHAINCODE_KEY_PREFIX, ChannelSigner, IdentityKind, PolicyEvaluator,
+    ValidationInputs, satisfies_signature_policy,
 };
 use super::references::{absolute_policy_path, acl_policy, likely_mistakes};
 use super::undo::UpdateNeeds;
@@ -25,9 +25,6 @@ pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
 
 /// The prefix of the keys of doubts about the endorsement of future chaincodes.
 pub(crate) const DEFAULT_ENDORSEMENT_KEY_PREFIX: &str = "endorsers";
-
-/// The prefix, before its name, of the key of the requirement that a chaincode can be endorsed.
-const CHAINCODE_KEY_PREFIX: &str = "chaincode ";
 
 /// The key of the doubt that peers may find no orderer at the channel's endpoints.
 pub(crate) const ENDPOINTS_DOUBT_KEY: &str = "endpoints";
@@ -113,16 +110,6 @@ pub(super) fn evaluate(
         requirements.require(Importance::Useful, &key, &message, never_met);
     }
     requirements.list
-}
-
-impl ValidationInputs {
-    /// The chaincode that the requirement with this key is about, if it has a signature policy.
-    /// Other chaincodes endorse by a policy in configtx.yaml.
-    pub(super) fn chaincode_with_own_policy<'k>(&self, key: &'k str) -> Option<&'k str> {
-        let chaincode = key.strip_prefix(CHAINCODE_KEY_PREFIX)?;
-        let policy = ApplicationPolicy::decode(self.chaincodes.get(chaincode)?.as_slice()).ok()?;
-        policy.signature_policy.is_some().then_some(chaincode)
-    }
 }
 
 /// Collects the requirements of one configuration.
