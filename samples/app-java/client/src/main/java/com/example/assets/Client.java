@@ -11,6 +11,8 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.PrivateKey;
+import java.security.Signature;
 import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 import java.util.List;
@@ -24,6 +26,7 @@ import org.hyperledger.fabric.client.GatewayRuntimeException;
 import org.hyperledger.fabric.client.Hash;
 import org.hyperledger.fabric.client.Network;
 import org.hyperledger.fabric.client.identity.Identities;
+import org.hyperledger.fabric.client.identity.Signer;
 import org.hyperledger.fabric.client.identity.Signers;
 import org.hyperledger.fabric.client.identity.X509Identity;
 
@@ -61,9 +64,11 @@ public final class Client {
                 .build();
         var identity = new X509Identity(env("MSP_ID"), Identities.readX509Certificate(readFirst(env("CERT_DIRECTORY_PATH"))));
         var key = Identities.readPrivateKey(readFirst(env("KEY_DIRECTORY_PATH")));
-        var builder = Gateway.newInstance().identity(identity).signer(Signers.newPrivateKeySigner(key)).connection(connection)
+        var isEcdsa = key instanceof ECPrivateKey;
+        var builder = Gateway.newInstance().identity(identity).connection(connection)
+                .signer(isEcdsa ? Signers.newPrivateKeySigner(key) : ed25519Signer(key))
                 // ECDSA signs the hash of a message, and Ed25519 the whole message.
-                .hash(key instanceof ECPrivateKey ? Hash.SHA256 : Hash.NONE)
+                .hash(isEcdsa ? Hash.SHA256 : Hash.NONE)
                 .evaluateOptions(DEADLINE)
                 .endorseOptions(DEADLINE)
                 .submitOptions(DEADLINE)
@@ -91,6 +96,16 @@ public final class Client {
         } finally {
             connection.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
         }
+    }
+
+    /** Returns a signer for an Ed25519 key. `Signers` refuses such a key, because Java names its algorithm EdDSA. */
+    private static Signer ed25519Signer(PrivateKey key) {
+        return message -> {
+            var signature = Signature.getInstance("Ed25519");
+            signature.initSign(key);
+            signature.update(message);
+            return signature.sign();
+        };
     }
 
     /** Prints the chaincode's events until the program is stopped. After an interruption, it resumes from a checkpoint. */
