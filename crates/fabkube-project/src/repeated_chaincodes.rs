@@ -27,9 +27,17 @@ pub(crate) fn check(tree: &YamlNode, problems: &mut Problems) -> Result<(), Stop
                 .iter()
                 .rposition(|entry| has_one_channel && value_of(entry, "channels").is_none())
                 .unwrap_or(0);
+            // Without a list of channels, only configtx.yaml says whether the last entry does so.
+            let may_claim_channel = channels.is_none_or(|list| list.items().is_empty())
+                && value_of(entries[entries.len() - 1], "channels").is_none();
+            let alternative = if may_claim_channel {
+                "if the network has only one channel, keep only the last entry\notherwise, "
+            } else {
+                ""
+            };
             let help = format!(
-                "write one entry, in which a channel can have its own keys, and keep any \
-                 `language`, `runtime` and settings of pods:\n{}",
+                "{alternative}write one entry, in which a channel can have its own keys, and \
+                 keep any `language`, `runtime` and settings of pods:\n{}",
                 single_entry(name, &entries[first_visible..])
             );
             let places = entries.iter().rev().map(|entry| entry.place.clone());
