@@ -62,6 +62,9 @@ pub struct Inputs {
     /// They guide the guess of a name, and so are read only if network.yaml lists no channel.
     pub stored_channels: BTreeMap<String, String>,
     pub values: Values,
+    /// The paths of network.yaml and values.yaml that the selected environment shares with others;
+    /// empty without an environment. They need not exist.
+    pub shared_files: Vec<PathBuf>,
     /// The namespace given with `-n`, which overrides values.yaml.
     pub namespace: Option<String>,
     /// The version given with `--fabric-version`, which overrides values.yaml.

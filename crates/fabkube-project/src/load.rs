@@ -117,6 +117,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         configtx,
         network,
         values,
+        shared_files: project.files_shared_with_other_environments(),
         namespace: project.namespace.clone(),
         fabric_version: project.fabric_version.clone(),
         address_form: project.address_form,

@@ -128,6 +128,17 @@ impl Project {
             .unwrap_or_else(|| self.env_or_shared_path("network.yaml"))
     }
 
+    /// The project's own network.yaml and values.yaml, if an environment is selected.
+    pub(crate) fn files_shared_with_other_environments(&self) -> Vec<PathBuf> {
+        if self.environment.is_none() {
+            return Vec::new();
+        }
+        vec![
+            self.shared_path("network.yaml"),
+            self.shared_path("values.yaml"),
+        ]
+    }
+
     /// The values.yaml of the project, and then that of the environment. They need not exist.
     /// Values files that the user names override them, as in Helm.
     pub fn default_values_files(&self) -> Vec<PathBuf> {

@@ -2,9 +2,9 @@
 
 use super::versions::Item;
 use crate::resolve::context::Context;
-use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{Code, Place, ValuesFile, advice};
+use fabkube_diagnostics::{Code, Place};
 use fabkube_project::network_file::ChaincodeEntry;
+use std::path::Path;
 
 /// Reports the keys that all `items` replace, and arguments of `Init` that no channel sends.
 pub(super) fn check(cx: &Context<'_>, entry: &ChaincodeEntry, items: &[Item]) {
@@ -12,27 +12,26 @@ pub(super) fn check(cx: &Context<'_>, entry: &ChaincodeEntry, items: &[Item]) {
         return;
     }
 
+    let is_shared = |place: &Place| {
+        let file = Path::new(place.source_name());
+        cx.inputs.shared_files.iter().any(|shared| shared == file)
+    };
     for (key, place) in entry.channel_keys() {
         let replacements: Option<Vec<_>> =
             items.iter().map(|item| replacement(item, key)).collect();
         let Some(replacements) = replacements else {
             continue;
         };
-
-        let name = &entry.name;
-        let message = format!(
-            "`{key}` of the chaincode `{name}` has no effect: each of its channels replaces it"
-        );
-        let mut help = advice!("remove this `{key}`, or what replaces it in `channels`");
-        // Other environments need a key of network.yaml that only this one's values replace.
-        let is_in_network_file = |place: &Place| place.source_name() == name.place.source_name();
-        if is_in_network_file(place) && !replacements.into_iter().all(is_in_network_file) {
-            let own_edit = advice!(
-                "in {}, move what replaces it from one of the channels up to `{name}`",
-                ValuesFile
-            );
-            help = Advice::by_environment(help, own_edit);
+        // Other environments may use a shared key that only this one replaces.
+        if is_shared(place) && !replacements.into_iter().all(is_shared) {
+            continue;
         }
+
+        let message = format!(
+            "`{key}` of the chaincode `{}` has no effect: each of its channels replaces it",
+            entry.name
+        );
+        let help = format!("remove this `{key}`, or what replaces it in `channels`");
         cx.report_at(Code::IgnoredKey, place, message, help);
     }
 
