@@ -17,19 +17,20 @@ pub(crate) fn check(tree: &YamlNode, problems: &mut Problems) -> Result<(), Stop
     }
 
     let channels = tree.get_by_dotted_path("network.channels");
-    let has_one_channel = channels.is_some_and(|list| list.items().len() == 1);
+    let channel_count = channels.map_or(0, |list| list.items().len());
+    let claims_only_channel = |entry: &&YamlNode| value_of(entry, "channels").is_none();
 
     let mut result = Ok(());
     for (name, entries) in entries_by_name {
         if entries.len() > 1 {
-            // An entry without `channels` claims the only channel, and so hides the earlier ones.
+            // An entry that claims the only channel hides the earlier ones.
             let first_visible = entries
                 .iter()
-                .rposition(|entry| has_one_channel && value_of(entry, "channels").is_none())
+                .rposition(|entry| channel_count == 1 && claims_only_channel(entry))
                 .unwrap_or(0);
-            // Without a list of channels, only configtx.yaml says whether the last entry does so.
-            let may_claim_channel = channels.is_none_or(|list| list.items().is_empty())
-                && value_of(entries[entries.len() - 1], "channels").is_none();
+            // Without a list of channels, only configtx.yaml says whether there is only one.
+            let may_claim_channel =
+                channel_count == 0 && entries.last().is_some_and(claims_only_channel);
             let alternative = if may_claim_channel {
                 "if the network has only one channel, keep only the last entry\notherwise, "
             } else {
