@@ -301,7 +301,8 @@ impl Observed {
         let warning = |volume: &desired::DesiredVolume| {
             let key = volume.workload.claim_for_template(volume.name);
             let claim = self.inventory.claims.get(&key)?;
-            let (capacity, size) = (claim.capacity.as_ref()?, &claim.size);
+            let capacity = claim.capacity.as_ref()?;
+            let size = &claim.size;
             if parse_quantity(capacity)? >= parse_quantity(size)? {
                 return None;
             }

@@ -27,10 +27,10 @@ impl Planner<'_> {
         let config = observed
             .channels
             .get(channel)
-            .and_then(|it| it.config.as_ref());
+            .and_then(|channel| channel.config.as_ref());
         let members = observed
             .membership(channel)
-            .map(|it| &it.anchor_peer_counts);
+            .map(|membership| &membership.anchor_peer_counts);
         let is_removed = is_refused
             || matches!(config, Some(Err(Error::Denied(_))))
             || members.is_some_and(|members| !members.contains_key(msp_id));

@@ -58,7 +58,9 @@ impl PrivateDataPlan {
 impl ChannelView<'_> {
     /// The height when the wait for private data began. Later blocks do not prolong it.
     fn private_data_height(&self) -> u64 {
-        let wait = self.stored_record.and_then(|it| it.private_data_wait);
+        let wait = self
+            .stored_record
+            .and_then(|record| record.private_data_wait);
         wait.map_or(self.height, |wait| wait.height)
     }
 }
