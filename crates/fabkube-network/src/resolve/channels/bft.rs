@@ -161,22 +161,28 @@ fn default_options() -> BftOptions {
 /// Reads the values of a `SmartBFT` section, and collects the missing keys that orderers require.
 struct RequiredOptions<'a> {
     cx: &'a Context<'a>,
-    missing_keys: Vec<&'static str>,
+    /// Each missing key with its default, as YAML.
+    missing_lines: Vec<String>,
 }
 
 impl RequiredOptions<'_> {
-    fn read_duration(&mut self, key: &'static str, text: Option<&Spanned<String>>) -> String {
+    fn read_duration(
+        &mut self,
+        key: &str,
+        text: Option<&Spanned<String>>,
+        default: &str,
+    ) -> String {
         let Some(text) = text.filter(|text| !text.is_empty()) else {
-            self.missing_keys.push(key);
+            self.missing_lines.push(format!("{key}: {default}"));
             return String::new();
         };
         read_duration(self.cx, key, text, "`2s` or `500ms`")
     }
 
-    fn read_number(&mut self, key: &'static str, text: Option<&Spanned<String>>) -> u64 {
+    fn read_number(&mut self, key: &str, text: Option<&Spanned<String>>, default: u64) -> u64 {
         let amount = read_number_or_zero(self.cx, text);
         if amount == 0 {
-            self.missing_keys.push(key);
+            self.missing_lines.push(format!("{key}: {default}"));
         }
         amount
     }
@@ -188,8 +194,9 @@ impl RequiredOptions<'_> {
 fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
     let mut required_options = RequiredOptions {
         cx,
-        missing_keys: Vec::new(),
+        missing_lines: Vec::new(),
     };
+    let defaults = default_options();
     let is_enabled = |flag: Option<&Spanned<bool>>| flag.is_some_and(|flag| flag.value);
     let options = BftOptions {
         request_batch_max_count: read_number_or_zero(cx, section.request_batch_max_count.as_ref()),
@@ -197,42 +204,59 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
         request_batch_max_interval: required_options.read_duration(
             "RequestBatchMaxInterval",
             section.request_batch_max_interval.as_ref(),
+            &defaults.request_batch_max_interval,
         ),
         incoming_message_buffer_size: required_options.read_number(
             "IncomingMessageBufferSize",
             section.incoming_message_buffer_size.as_ref(),
+            defaults.incoming_message_buffer_size,
         ),
-        request_pool_size: required_options
-            .read_number("RequestPoolSize", section.request_pool_size.as_ref()),
+        request_pool_size: required_options.read_number(
+            "RequestPoolSize",
+            section.request_pool_size.as_ref(),
+            defaults.request_pool_size,
+        ),
         request_forward_timeout: required_options.read_duration(
             "RequestForwardTimeout",
             section.request_forward_timeout.as_ref(),
+            &defaults.request_forward_timeout,
         ),
         request_complain_timeout: required_options.read_duration(
             "RequestComplainTimeout",
             section.request_complain_timeout.as_ref(),
+            &defaults.request_complain_timeout,
         ),
         request_auto_remove_timeout: required_options.read_duration(
             "RequestAutoRemoveTimeout",
             section.request_auto_remove_timeout.as_ref(),
+            &defaults.request_auto_remove_timeout,
         ),
         request_max_bytes: read_number_or_zero(cx, section.request_max_bytes.as_ref()),
         view_change_resend_interval: required_options.read_duration(
             "ViewChangeResendInterval",
             section.view_change_resend_interval.as_ref(),
+            &defaults.view_change_resend_interval,
         ),
-        view_change_timeout: required_options
-            .read_duration("ViewChangeTimeout", section.view_change_timeout.as_ref()),
+        view_change_timeout: required_options.read_duration(
+            "ViewChangeTimeout",
+            section.view_change_timeout.as_ref(),
+            &defaults.view_change_timeout,
+        ),
         leader_heartbeat_timeout: required_options.read_duration(
             "LeaderHeartbeatTimeout",
             section.leader_heartbeat_timeout.as_ref(),
+            &defaults.leader_heartbeat_timeout,
         ),
         leader_heartbeat_count: required_options.read_number(
             "LeaderHeartbeatCount",
             section.leader_heartbeat_count.as_ref(),
+            defaults.leader_heartbeat_count,
         ),
-        collect_timeout: required_options
-            .read_duration("CollectTimeout", section.collect_timeout.as_ref()),
+        collect_timeout: required_options.read_duration(
+            "CollectTimeout",
+            section.collect_timeout.as_ref(),
+            &defaults.collect_timeout,
+        ),
         sync_on_start: is_enabled(section.sync_on_start.as_ref()),
         speed_up_view_change: is_enabled(section.speed_up_view_change.as_ref()),
         leader_rotation: read_leader_rotation(cx, section.leader_rotation.as_ref()),
@@ -240,12 +264,12 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
     };
 
     let place = &section.place;
-    let missing_keys = required_options.missing_keys;
-    if !missing_keys.is_empty() {
+    let missing_lines = required_options.missing_lines;
+    if !missing_lines.is_empty() {
         let message = "the `SmartBFT` section is incomplete: orderers refuse it";
         let help = format!(
-            "remove the whole section to use the defaults, or add {}",
-            missing_keys.join(", ")
+            "remove the whole section to use the defaults, or add the missing ones:\n{}",
+            missing_lines.join("\n")
         );
         cx.report_at(Code::IncompleteBftOptions, place, message, help);
     }
