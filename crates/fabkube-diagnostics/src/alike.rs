@@ -1,22 +1,25 @@
 //! MSP IDs that a reviewer could take for each other. Policies compare them exactly.
 
 use crate::{Code, Problem};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 /// A warning for each of the `new_ids` that looks like another one, new or in `known_ids`.
 pub fn lookalike_msp_id_warnings<'a>(
     new_ids: impl IntoIterator<Item = &'a str>,
     known_ids: impl IntoIterator<Item = &'a str>,
 ) -> Vec<Problem> {
-    let mut seen_ids: BTreeSet<&str> = known_ids.into_iter().collect();
+    let mut seen_ids: BTreeMap<&str, Shapes> = known_ids
+        .into_iter()
+        .map(|id| (id, Shapes::of(id)))
+        .collect();
     let mut warnings = Vec::new();
     for id in new_ids {
-        let is_first_occurrence = seen_ids.insert(id);
-        if !is_first_occurrence {
+        if seen_ids.contains_key(id) {
             continue;
         }
 
-        if let Some(other_id) = seen_ids.iter().find(|other_id| look_alike(id, other_id)) {
+        let shapes = Shapes::of(id);
+        if let Some((other_id, _)) = seen_ids.iter().find(|(_, other)| shapes.look_alike(other)) {
             let id = id.escape_default();
             let other_id = other_id.escape_default();
             let message = format!("the MSP ID `{id}` looks like `{other_id}`, but is another one");
@@ -24,16 +27,36 @@ pub fn lookalike_msp_id_warnings<'a>(
                 "make sure that it is not an impostor, and ask its company to choose a distinct ID";
             warnings.push(Problem::new(Code::AlikeMspIds, message).help(help));
         }
+        seen_ids.insert(id, shapes);
     }
     warnings
 }
 
-/// Whether two different names differ only in case, in punctuation, or in similar characters.
-fn look_alike(left: &str, right: &str) -> bool {
-    left != right
-        && (without_punctuation(left).eq_ignore_ascii_case(&without_punctuation(right))
-            || differ_only_in_script(&visual_shape(left), &visual_shape(right))
-            || ((left.is_ascii() || right.is_ascii()) && ascii_shape(left) == ascii_shape(right)))
+/// The forms in which a name is compared with each of the others.
+struct Shapes {
+    is_ascii: bool,
+    unpunctuated: String,
+    visual: String,
+    /// The visual shape without the non-ASCII characters, which can be invisible.
+    ascii: String,
+}
+
+impl Shapes {
+    fn of(name: &str) -> Self {
+        Self {
+            is_ascii: name.is_ascii(),
+            unpunctuated: without_punctuation(name),
+            visual: visual_shape(name),
+            ascii: visual_shape(&name.replace(|c: char| !c.is_ascii(), "")),
+        }
+    }
+
+    /// Whether two names differ at most in case, in punctuation, or in similar characters.
+    fn look_alike(&self, other: &Self) -> bool {
+        self.unpunctuated.eq_ignore_ascii_case(&other.unpunctuated)
+            || differ_only_in_script(&self.visual, &other.visual)
+            || ((self.is_ascii || other.is_ascii) && self.ascii == other.ascii)
+    }
 }
 
 /// Whether two names differ only where one has an ASCII character and the other does not. A
@@ -60,14 +83,13 @@ fn visual_shape(name: &str) -> String {
         .replace("vv", "w")
 }
 
-/// The [`visual_shape`] of a name without its non-ASCII characters, which can be invisible.
-fn ascii_shape(name: &str) -> String {
-    visual_shape(&name.replace(|c: char| !c.is_ascii(), ""))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn look_alike(new_id: &str, known_id: &str) -> bool {
+        !lookalike_msp_id_warnings([new_id], [known_id]).is_empty()
+    }
 
     #[test]
     fn only_ids_that_can_be_confused_look_alike() {

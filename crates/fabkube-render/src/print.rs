@@ -50,7 +50,8 @@ pub fn into_manifests(
     network: &Network,
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
-    check_sizes(&objects, problems);
+    let size_problems: Vec<_> = objects.par_iter().filter_map(size_problem).collect();
+    problems.extend(size_problems);
     objects.retain(|object| match secrets_mode {
         SecretsMode::Include | SecretsMode::Redact | SecretsMode::External => true,
         SecretsMode::Omit => !object.manifest.is_secret(),
@@ -108,15 +109,15 @@ fn fits_last_applied_annotation(object: &Object, size: usize) -> bool {
     json.len() + object.secret_data.size + 1024 <= MAX_ANNOTATIONS_SIZE
 }
 
-fn check_sizes(objects: &[Object], problems: &mut Problems) {
-    for object in objects {
-        let text_size = object.manifest.text_with_placeholders().len();
-        let size = text_size + object.manifest.binary_size() + object.secret_data.size;
-        if size > MAX_OBJECT_SIZE {
-            problems.push(too_large_problem(&object.manifest, size));
-        } else if !fits_last_applied_annotation(object, size) {
-            problems.push(needs_server_side_apply_problem(&object.manifest, size));
-        }
+fn size_problem(object: &Object) -> Option<Problem> {
+    let text_size = object.manifest.text_with_placeholders().len();
+    let size = text_size + object.manifest.binary_size() + object.secret_data.size;
+    if size > MAX_OBJECT_SIZE {
+        Some(too_large_problem(&object.manifest, size))
+    } else if fits_last_applied_annotation(object, size) {
+        None
+    } else {
+        Some(needs_server_side_apply_problem(&object.manifest, size))
     }
 }
 

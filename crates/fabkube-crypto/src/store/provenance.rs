@@ -42,6 +42,10 @@ fn find_original_certificate(
     matches: impl Fn(&Node, &Certificate) -> bool,
 ) -> Result<Option<PathBuf>, Stop> {
     for org in &network.orgs {
+        // A new org may have thousands of nodes, but no certificates.
+        if !store.exists(&org.dir())? {
+            continue;
+        }
         for node in &org.nodes {
             let path = original_certificate_path(org, node, store)?;
             if let Some(bytes) = store.read(&path)?

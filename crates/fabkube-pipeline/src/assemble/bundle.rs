@@ -3,8 +3,8 @@
 
 use crate::Generated;
 use crate::desired::{
-    AgentBundle, Bundle, Desired, ManifestChecksums, NamespacedName, OrgCertificates, Payload,
-    PlanFacts, VolumeProtection, digest,
+    AgentBundle, Bundle, Desired, Digests, ManifestChecksums, NamespacedName, OrgCertificates,
+    Payload, PlanFacts, VolumeProtection, digest,
 };
 use fabkube_chaincode::Package;
 use fabkube_channel::{
@@ -16,12 +16,15 @@ use fabkube_fs::key_detection;
 use fabkube_network::agent::{Agent, AgentKind};
 use fabkube_network::{CreatedBy, Network, OrgId};
 use fabkube_render::{BundleText, Object};
+use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The channels and chaincodes of a network, in Fabric's formats.
 pub(crate) struct BundleContent {
     /// The bundle that follows from public files only.
     pub public_bundle: Bundle,
+    /// The digests of each of its channels, in their order.
+    pub digests: Vec<Digests>,
     /// The chaincode packages that the orgs install, except those that could not be packed.
     pub packages: Vec<OrgPackage>,
     /// The problems of packing chaincodes. Each error says why a package is missing.
@@ -54,12 +57,20 @@ impl BundleContent {
 
         let desired = build_desired(generated, &public_wallets(generated));
         let facts = plan_facts(generated, &desired, &packages);
+        let public_bundle = Bundle {
+            desired,
+            facts,
+            payload,
+        };
+        let digests = public_bundle
+            .desired
+            .channels
+            .par_iter()
+            .map(|channel| Digests::new(channel, &public_bundle))
+            .collect();
         Ok(Self {
-            public_bundle: Bundle {
-                desired,
-                facts,
-                payload,
-            },
+            public_bundle,
+            digests,
             packages,
             packing_problems,
         })

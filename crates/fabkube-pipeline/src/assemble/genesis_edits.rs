@@ -52,7 +52,7 @@ pub(crate) fn find_edits_by_channel(
         let mut edits = combine_by_part(
             &prepared_channel
                 .edits
-                .refused_edits(&prepared_channel.digests),
+                .refused_edits(prepared_channel.digests),
         );
         let has_corrected_fault = prepared_channel
             .edits

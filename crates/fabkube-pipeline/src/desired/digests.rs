@@ -337,7 +337,7 @@ impl Digests {
             {
                 let both_sides: BTreeSet<_> =
                     old_digests.split(',').chain([digests.as_str()]).collect();
-                *digests = Vec::from_iter(both_sides).join(",");
+                *digests = both_sides.into_iter().collect::<Vec<_>>().join(",");
             }
         }
 

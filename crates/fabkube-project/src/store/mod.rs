@@ -239,22 +239,29 @@ impl Store {
         relative_path: &Path,
         files: &[NewFile<'_>],
     ) -> Result<Added, fabkube_fs::Error> {
-        if !self.exists(relative_path)? {
-            if let Some(mut staged) = self.staged_mut() {
-                staged.add_folder(relative_path, files);
-                return Ok(Added::NewFolder);
-            }
-            self.needs_scratch_cleanup.store(true, Ordering::Relaxed);
-            let was_created = self.dir.try_write_new_dir(relative_path, files)?;
-            if was_created {
-                return Ok(Added::NewFolder);
-            }
-            // The folder has appeared in the meantime, or cannot be created atomically, so fall
-            // back to adding the files one by one.
+        if self.exists(relative_path)? {
+            return self.add_each(relative_path, files);
         }
+        if let Some(mut staged) = self.staged_mut() {
+            staged.add_folder(relative_path, files);
+            return Ok(Added::NewFolder);
+        }
+        self.write_folder(relative_path, files)
+    }
 
+    /// Writes a folder that did not exist when it was last checked.
+    fn write_folder(&self, dir: &Path, files: &[NewFile<'_>]) -> Result<Added, fabkube_fs::Error> {
+        self.needs_scratch_cleanup.store(true, Ordering::Relaxed);
+        if self.dir.try_write_new_dir(dir, files)? {
+            return Ok(Added::NewFolder);
+        }
+        // The folder has appeared in the meantime, or cannot be created atomically.
+        self.add_each(dir, files)
+    }
+
+    fn add_each(&self, dir: &Path, files: &[NewFile<'_>]) -> Result<Added, fabkube_fs::Error> {
         for file in files {
-            self.add(&relative_path.join(file.path), file.bytes, file.mode)?;
+            self.add(&dir.join(file.path), file.bytes, file.mode)?;
         }
         Ok(Added::ToExistingFolder)
     }

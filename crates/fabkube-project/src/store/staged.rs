@@ -66,6 +66,18 @@ impl Change {
         };
         fabkube_fs::is_in_key_tree(path).then(|| path.iter().take(2).collect())
     }
+
+    /// The folder to which it adds a node or a user; `None` for any other change.
+    fn members_dir(&self) -> Option<&Path> {
+        let Self::AddFolder(path, _) = self else {
+            return None;
+        };
+        path.parent().filter(|dir| {
+            ["peers", "orderers", "users"]
+                .iter()
+                .any(|name| dir.ends_with(name))
+        })
+    }
 }
 
 impl Staged {
@@ -226,7 +238,8 @@ impl Store {
         };
 
         self.dir.check_can_create_files()?;
-        for (path, original_content) in &staged.original_contents {
+        let contents: Vec<_> = staged.original_contents.iter().collect();
+        let conflict = |path: &Path, original_content: Option<&SecretBytes>| {
             // Fail now, before anything is written, if this path cannot be written.
             self.dir.writable_path(path)?;
             let is_unchanged = match original_content {
@@ -236,15 +249,16 @@ impl Store {
                     .read_secret_from_disk(path)?
                     .is_some_and(|content| content.expose() == original_content.expose()),
             };
-            if !is_unchanged {
-                return Ok(Some(self.path(path)));
-            }
-        }
-        Ok(None)
+            Ok((!is_unchanged).then(|| self.path(path)))
+        };
+        contents
+            .into_par_iter()
+            .find_map_first(|(path, content)| conflict(path, content.as_ref()).transpose())
+            .transpose()
     }
 
-    /// Writes the staged changes in their order, those of different orgs in parallel, and flushes
-    /// them to the disk.
+    /// Writes the staged changes in their order, and flushes them to the disk. Different orgs are
+    /// written in parallel, and so are the new members in one folder.
     pub fn commit(&mut self) -> Result<(), fabkube_fs::Error> {
         let Some(staged) = self.staged.take() else {
             return Ok(());
@@ -264,15 +278,30 @@ impl Store {
             }
             changes_by_org
                 .into_par_iter()
-                .try_for_each(|(_, org_changes)| {
-                    org_changes.iter().try_for_each(|change| self.apply(change))
-                })?;
+                .try_for_each(|(_, org_changes)| self.apply_in_order(&org_changes))?;
         }
 
         if !changes.is_empty() {
             self.dir.remove_empty_scratch();
             *self.needs_scratch_cleanup.get_mut() = false;
             self.sync_to_disk()?;
+        }
+        Ok(())
+    }
+
+    /// Of the new members in one folder, only the first must precede the others: it may be the
+    /// administrator, whose certificate they copy.
+    fn apply_in_order(&self, changes: &[&Change]) -> Result<(), fabkube_fs::Error> {
+        let are_siblings = |change: &&Change, next: &&Change| {
+            change
+                .members_dir()
+                .is_some_and(|dir| next.members_dir() == Some(dir))
+        };
+        for siblings in changes.chunk_by(are_siblings) {
+            self.apply(siblings[0])?;
+            siblings[1..]
+                .par_iter()
+                .try_for_each(|change| self.apply(change))?;
         }
         Ok(())
     }
@@ -286,7 +315,7 @@ impl Store {
             Change::Write(file, if_exists) => self.write(file.as_new_file(), *if_exists),
             Change::AddFolder(dir, files) => {
                 let files: Vec<_> = files.iter().map(|file| file.as_new_file()).collect();
-                self.add_all(dir, &files).map(drop)
+                self.write_folder(dir, &files).map(drop)
             }
             Change::Remove(path) => self.remove(path),
         }

@@ -203,7 +203,7 @@ impl OrgGenerator<'_> {
             .collect::<Result<_, _>>()?;
 
         // Write `Admin` first, so that an interrupted run cannot leave copies of its certificate in
-        // other folders while its key is lost.
+        // other folders while its key is lost. `Store::commit` keeps it first.
         pairs_by_member.sort_by_key(|new_pairs| {
             let member = self.members[new_pairs.incomplete_member.index];
             std::cmp::Reverse(member.is_org_admin())
