@@ -42,7 +42,11 @@ impl<'a> LateRemoval<'a> {
         let orgs = target.network.orgs.iter();
         let mut former_members: Vec<_> = orgs
             .clone()
-            .filter(|org| digests.iter().any(|it| it.has_peers_of(&org.msp_id)))
+            .filter(|org| {
+                digests
+                    .iter()
+                    .any(|stored| stored.has_peers_of(&org.msp_id))
+            })
             .collect();
         if former_members.is_empty() && record.is_some() {
             // No run has ever finished the channel.

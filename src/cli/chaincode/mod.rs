@@ -24,7 +24,7 @@ pub(super) enum Command {
     /// Follow the events of a chaincode's valid transactions, as one JSON object per line
     #[command(after_help = "Examples:\n  fabkube chaincode events assets --from 0")]
     Events(live::Events),
-    /// Show the approvals that nobody has committed, and how they differ from your files
+    /// Show the approvals that wait for a commit, and how they differ from your files
     ///
     /// Prints each organization's last approval, with the lines for network.yaml that match it.
     /// Approves nothing. The first run reads all blocks.

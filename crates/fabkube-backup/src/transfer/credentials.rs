@@ -118,7 +118,9 @@ fn value(values: &BTreeMap<String, Vec<u8>>, key: &str) -> Result<String, Error>
     match values.get(key) {
         Some(value) => match fabkube_fs::text::decode(key.as_ref(), value) {
             Ok(text) => Ok(text.trim().to_owned()),
-            Err(_) => Err(Error::Store(format!("`{key}` in its Secret is no text"))),
+            Err(_) => Err(Error::Store(format!(
+                "`{key}` in its Secret is not valid UTF-8"
+            ))),
         },
         None => Err(Error::Store(format!("its Secret has no key `{key}`"))),
     }

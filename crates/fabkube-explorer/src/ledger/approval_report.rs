@@ -11,7 +11,7 @@ use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 use serde_json::json;
 
-/// An approval that nobody has committed, and how the files would match it.
+/// An approval of a definition that is not committed yet, and how the files would match it.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ApprovalReport {

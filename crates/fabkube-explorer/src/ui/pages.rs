@@ -407,8 +407,10 @@ impl<S: BlockSource> Pages<'_, S> {
                     })
                 })
                 .collect();
-            let mut collection_names =
-                BTreeSet::from_iter(index.collections(&selection.chaincode)?);
+            let mut collection_names: BTreeSet<_> = index
+                .collections(&selection.chaincode)?
+                .into_iter()
+                .collect();
             collection_names.extend(definition.collections.into_iter().map(|config| config.name));
             if let Some(name) = &selection.collection {
                 // A snapshot can hide a collection.

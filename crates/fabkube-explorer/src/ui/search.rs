@@ -129,7 +129,11 @@ impl<S: BlockSource> Pages<'_, S> {
                 continue;
             };
             let outline = Outline::from_config(&config);
-            let msp_ids = BTreeSet::from_iter([outline.members, outline.orderer_orgs].concat());
+            let msp_ids: BTreeSet<_> = outline
+                .members
+                .into_iter()
+                .chain(outline.orderer_orgs)
+                .collect();
             let unlisted_msp_ids = msp_ids
                 .into_iter()
                 .filter(|msp_id| listed_orgs.iter().all(|org| org.msp_id != *msp_id))

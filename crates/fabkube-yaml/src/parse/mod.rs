@@ -149,7 +149,8 @@ impl<'a> TreeBuilder<'a> {
                     return Err(self.syntax_problem(&error).into());
                 }
             };
-            let (start, end) = (span.start, span.end);
+            let start = span.start;
+            let end = span.end;
             last_line = end.line();
             let is_one_line = start.line() == last_line;
             let columns = start.col()..if is_one_line { end.col() } else { END_OF_LINE };
@@ -317,7 +318,8 @@ impl<'a> TreeBuilder<'a> {
     }
 
     fn syntax_problem(&self, error: &ScanError) -> Problem {
-        let (line, column) = (error.marker().line(), error.marker().col());
+        let line = error.marker().line();
+        let column = error.marker().col();
         // An error at the end of a file is reported at its last line.
         let mut place = match self.lines.len() {
             last_line if line > last_line => self.line_place(last_line.max(1)),

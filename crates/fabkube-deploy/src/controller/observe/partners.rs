@@ -9,7 +9,8 @@ use fabric_client::peer::{EndorserGroup, PeerClient};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// How long the status waits for the peers of another company. No answer is no failure.
+/// How long the status waits for the peers of another company. A peer that is slower does not
+/// count as absent.
 const PARTNER_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The MSP IDs of the orgs that each chaincode lacks, by channel and chaincode.
@@ -48,7 +49,7 @@ impl NetworkClient {
         let mut chaincodes: Vec<_> = channel
             .chaincodes
             .iter()
-            .map(|it| it.name.clone())
+            .map(|chaincode| chaincode.name.clone())
             .collect();
         for gateway in gateways {
             let gateway = gateway.with_timeout(PARTNER_TIMEOUT);

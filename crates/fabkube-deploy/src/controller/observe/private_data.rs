@@ -50,11 +50,10 @@ impl NetworkClient {
     /// Fills [`Observed::private_data`] with what a plan of the rest of `observed` needs.
     pub(super) async fn add_private_data(&self, observed: &mut Observed) -> Result<(), Error> {
         // Agents may not run programs in pods.
-        let Some(input) = self
-            .plan_input
-            .as_ref()
-            .filter(|_| !self.scope().is_agent())
-        else {
+        if self.scope().is_agent() {
+            return Ok(());
+        }
+        let Some(input) = &self.plan_input else {
             return Ok(());
         };
         observed.private_data.time = self.cluster.now().unix_timestamp();

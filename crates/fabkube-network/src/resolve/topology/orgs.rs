@@ -44,9 +44,9 @@ fn check_totals(cx: &Context<'_>) -> Result<(), Stop> {
     for org in config.orderer_orgs.iter().chain(&config.peer_orgs) {
         let settings = cx.inputs.values.settings.orgs.get(&org.domain.value);
         let named_users = settings.map_or(0, |org| org.users.0.len());
-        let (template, specs) = (&org.template, &org.specs);
+        let named_nodes = org.specs.len();
         for (noun, limit, total, count, listed) in [
-            ("nodes", 5000, &mut nodes, &template.count, specs.len()),
+            ("nodes", 5000, &mut nodes, &org.template.count, named_nodes),
             ("users", 20_000, &mut users, &org.users.count, named_users),
         ] {
             *total += count.value.max(0).unsigned_abs() + listed as u64;
