@@ -44,7 +44,8 @@ fn settings(project: &mut Project) {
 fn troubleshoot(project: &mut Project) {
     let mut page = Page::open("troubleshoot");
     let rules = page.example("pods/portforward").to_owned()
-        + "- {apiGroups: [batch, rbac.authorization.k8s.io], resources: [jobs, roles, rolebindings], verbs: *all}";
+        + "- {apiGroups: [batch, rbac.authorization.k8s.io], resources: [jobs, roles, rolebindings], verbs: *all}\n"
+        + "- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: *all}";
     project.create(&json!({
         "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "ci"},
         "rules": serde_yaml::from_str::<Value>(&rules).unwrap(),
