@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct BundleContent {
     /// The bundle that follows from public files only.
     pub public_bundle: Bundle,
-    /// The digests of each of its channels, in their order.
+    /// The digests of each channel of `public_bundle`, in the order of its channels.
     pub digests: Vec<Digests>,
     /// The chaincode packages that the orgs install, except those that could not be packed.
     pub packages: Vec<OrgPackage>,

@@ -67,7 +67,8 @@ impl Change {
         fabkube_fs::is_in_key_tree(path).then(|| path.iter().take(2).collect())
     }
 
-    /// The folder to which it adds a node or a user; `None` for any other change.
+    /// The folder, such as an org's `peers`, to which this change adds a node or a user. `None` for
+    /// any other change.
     fn members_dir(&self) -> Option<&Path> {
         let Self::AddFolder(path, _) = self else {
             return None;
@@ -289,8 +290,9 @@ impl Store {
         Ok(())
     }
 
-    /// Of the new members in one folder, only the first must precede the others: it may be the
-    /// administrator, whose certificate they copy.
+    /// Writes the changes of one org in their order. If several new nodes or users follow each other
+    /// in one folder, all but the first are written in parallel. The first may be the
+    /// administrator, whose key must be saved before the others get copies of its certificate.
     fn apply_in_order(&self, changes: &[&Change]) -> Result<(), fabkube_fs::Error> {
         let are_siblings = |change: &&Change, next: &&Change| {
             change
