@@ -130,7 +130,6 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::NeedsSeveralAdmins, "needs a running network"),
     (Code::KeyInPublicText, "needs a private key"),
     (Code::ForbiddenRedirect, "needs two projects"),
-    (Code::AlikeMspIds, "needs two projects"),
     (Code::BlockWithoutOwnOrg, "needs two projects"),
     (Code::ClockSkew, "needs a cluster"),
     (Code::HelmRelease, "needs a cluster"),

@@ -23,8 +23,9 @@ pub fn lookalike_msp_id_warnings<'a>(
             let id = id.escape_default();
             let other_id = other_id.escape_default();
             let message = format!("the MSP ID `{id}` looks like `{other_id}`, but is another one");
-            let help =
-                "make sure that it is not an impostor, and ask its company to choose a distinct ID";
+            let help = "if the ID is another company's, make sure that the company is not an \
+                        impostor, and ask it to choose a distinct ID; if it is yours, change it \
+                        in `ID` and in the rules";
             warnings.push(Problem::new(Code::AlikeMspIds, message).help(help));
         }
         seen_ids.insert(id, shapes);

@@ -315,6 +315,8 @@ pub struct MemberOrg {
     #[serde(skip)]
     pub skip_as_foreign: Option<Place>,
     #[serde(skip)]
+    pub msp_id_place: Place,
+    #[serde(skip)]
     pub place: Place,
 }
 

@@ -290,8 +290,8 @@ impl Store {
         Ok(())
     }
 
-    /// Writes the changes of one org in their order. If several new nodes or users follow each other
-    /// in one folder, all but the first are written in parallel. The first may be the
+    /// Writes the changes of one org in their order. If several new nodes or users follow each
+    /// other in one folder, all but the first are written in parallel. The first may be the
     /// administrator, whose key must be saved before the others get copies of its certificate.
     fn apply_in_order(&self, changes: &[&Change]) -> Result<(), fabkube_fs::Error> {
         let are_siblings = |change: &&Change, next: &&Change| {

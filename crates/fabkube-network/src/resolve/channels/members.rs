@@ -108,6 +108,7 @@ impl ProfileReader<'_> {
             orderer_endpoints,
             anchor_peers,
             skip_as_foreign: skip_as_foreign_place,
+            msp_id_place: place_or_fallback(&org.id, place).clone(),
             place: place.clone(),
         })
     }

@@ -51,6 +51,16 @@ impl PolicyOwner<'_> {
         format!("`{name}: {{Type: ImplicitMeta, Rule: \"{rule}\"}}`")
     }
 
+    fn invalid_policy_help(self, name: &str) -> String {
+        match self {
+            PolicyOwner::Org { msp_id, .. } if !Principal::can_name(msp_id) => format!(
+                "no rule can name the ID `{msp_id}`: change it in `ID` and in the rules; if the \
+                 organization is already deployed, see `fabkube explain FK0240`"
+            ),
+            _ => format!("write, for example, {}", self.example_policy(name)),
+        }
+    }
+
     /// The policies that configtxgen 1.4 adds to a group without policies (fabric 1.4
     /// `common/tools/configtxgen/encoder/encoder.go`).
     fn default_policies(self) -> Vec<(String, Policy)> {
@@ -126,7 +136,7 @@ impl ProfileReader<'_> {
                 Err(reason) => {
                     let message =
                         format!("invalid policy `{name}` of {group_description}: {reason}");
-                    let help = format!("write, for example, {}", group.example_policy(&name.value));
+                    let help = group.invalid_policy_help(&name.value);
                     self.cx.report_at(
                         Code::InvalidPolicy,
                         place_or_fallback(&spec.rule, &name.place),

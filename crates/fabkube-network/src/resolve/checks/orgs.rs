@@ -136,7 +136,7 @@ pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]
             continue;
         }
         for problem in lookalike_msp_id_warnings([msp_id], seen_ids.iter().copied()) {
-            cx.report(problem.at(&member.place));
+            cx.report(problem.at(&member.msp_id_place));
         }
         seen_ids.insert(msp_id);
     }

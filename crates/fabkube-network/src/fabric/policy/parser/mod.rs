@@ -335,10 +335,9 @@ fn parse_principal(text: &str) -> Result<Principal, String> {
             )
         })?;
 
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
-    if msp_id.is_empty() || !msp_id.chars().all(is_allowed) {
+    if !Principal::can_name(msp_id) {
         return Err(format!(
-            "the MSP ID in `{text}` may contain only letters, digits, `.` and `-`"
+            "the MSP ID in `{text}` may contain only ASCII letters, digits, `.` and `-`"
         ));
     }
     Ok(Principal::new(msp_id, role))
