@@ -12,7 +12,7 @@ use crate::{
 };
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, lookalike_msp_id_warnings};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, SeenMspIds, Stop};
 use fabkube_fs::{FileMode, key_detection};
 use fabkube_network::Channel;
 use fabkube_project::lock::{self, ChannelLock, Lock};
@@ -245,25 +245,23 @@ impl Import {
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
-        let mut known_msp_ids: Vec<&str> = local.network.msp_ids().collect();
+        let mut known_msp_ids: SeenMspIds<'_> = local.network.msp_ids().collect();
         for organization in &self.organizations {
-            let msp_id = organization.msp_id.as_str();
-            for warning in lookalike_msp_id_warnings([msp_id], known_msp_ids.iter().copied()) {
+            if let Some(warning) = known_msp_ids.add(&organization.msp_id) {
                 problems.push(warning.at(&organization.place));
             }
-            known_msp_ids.push(msp_id);
         }
 
         for block in genesis_blocks {
             let content = &block.received.content;
             let block_msp_ids = content.org_roots.iter().map(|org| org.msp_id.as_str());
             let at_block = |problem: Problem| problem.at(&block.place);
-            let lookalike_warnings =
-                lookalike_msp_id_warnings(block_msp_ids, known_msp_ids.iter().copied());
+            let mut seen_msp_ids = known_msp_ids.clone();
+            let lookalike_warnings = block_msp_ids.filter_map(|id| seen_msp_ids.add(id));
             // Another company's orderers may have the same MSP ID as ours, such as `OrdererMSP`.
             let disambiguated = first_blocks::disambiguate_orderer_msp_ids(content, local)?;
 
-            problems.extend(lookalike_warnings.into_iter().map(at_block));
+            problems.extend(lookalike_warnings.map(at_block));
             if let Some(problem) = first_blocks::missing_own_orgs_problem(&disambiguated, local) {
                 problems.push(at_block(problem));
             }

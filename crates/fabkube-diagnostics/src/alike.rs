@@ -8,32 +8,49 @@ pub fn lookalike_msp_id_warnings<'a>(
     new_ids: impl IntoIterator<Item = &'a str>,
     known_ids: impl IntoIterator<Item = &'a str>,
 ) -> Vec<Problem> {
-    let mut seen_ids: BTreeMap<&str, Shapes> = known_ids
+    let mut seen_ids: SeenMspIds<'_> = known_ids.into_iter().collect();
+    new_ids
         .into_iter()
-        .map(|id| (id, Shapes::of(id)))
-        .collect();
-    let mut warnings = Vec::new();
-    for id in new_ids {
-        if seen_ids.contains_key(id) {
-            continue;
+        .filter_map(|id| seen_ids.add(id))
+        .collect()
+}
+
+/// The MSP IDs with which a new one is compared.
+#[derive(Clone, Debug, Default)]
+pub struct SeenMspIds<'a>(BTreeMap<&'a str, Shapes>);
+
+impl<'a> SeenMspIds<'a> {
+    /// Adds an ID, and returns a warning if it is new and looks like another one.
+    pub fn add(&mut self, id: &'a str) -> Option<Problem> {
+        if self.0.contains_key(id) {
+            return None;
         }
 
         let shapes = Shapes::of(id);
-        if let Some((other_id, _)) = seen_ids.iter().find(|(_, other)| shapes.look_alike(other)) {
-            let id = id.escape_default();
-            let other_id = other_id.escape_default();
-            let message = format!("the MSP ID `{id}` looks like `{other_id}`, but is another one");
-            let help = "if the ID is another company's, make sure that the company is not an \
-                        impostor, and ask it to choose a distinct ID; if it is yours, change it \
-                        in `ID` and in the rules";
-            warnings.push(Problem::new(Code::AlikeMspIds, message).help(help));
-        }
-        seen_ids.insert(id, shapes);
+        let lookalike = self.0.iter().find(|(_, other)| shapes.look_alike(other));
+        let warning = lookalike.map(|(other_id, _)| lookalike_warning(id, other_id));
+        self.0.insert(id, shapes);
+        warning
     }
-    warnings
+}
+
+impl<'a> FromIterator<&'a str> for SeenMspIds<'a> {
+    fn from_iter<I: IntoIterator<Item = &'a str>>(ids: I) -> Self {
+        Self(ids.into_iter().map(|id| (id, Shapes::of(id))).collect())
+    }
+}
+
+fn lookalike_warning(id: &str, other_id: &str) -> Problem {
+    let id = id.escape_default();
+    let other_id = other_id.escape_default();
+    let message = format!("the MSP ID `{id}` looks like `{other_id}`, but is another one");
+    let help = "if the ID is another company's, make sure that the company is not an impostor, and \
+                ask it to choose a distinct ID; if it is yours, change it in `ID` and in the rules";
+    Problem::new(Code::AlikeMspIds, message).help(help)
 }
 
 /// The forms in which a name is compared with each of the others.
+#[derive(Clone, Debug)]
 struct Shapes {
     is_ascii: bool,
     unpunctuated: String,

@@ -14,7 +14,7 @@ pub mod command;
 pub mod words;
 
 pub use advice::ValuesFile;
-pub use alike::lookalike_msp_id_warnings;
+pub use alike::{SeenMspIds, lookalike_msp_id_warnings};
 pub use codes::{Code, Exemption, Shown};
 pub use excerpt::SourceText;
 pub use near::{closest_match, edit_distance, resembles};

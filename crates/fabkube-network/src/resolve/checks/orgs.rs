@@ -4,7 +4,7 @@ use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
 use crate::{Channel, MspSource, Org, OrgKind};
 use fabkube_diagnostics::words::list_names_or_fallback;
-use fabkube_diagnostics::{Code, Place, lookalike_msp_id_warnings};
+use fabkube_diagnostics::{Code, Place, SeenMspIds};
 use fabkube_project::values::OrgSettings;
 use std::collections::BTreeSet;
 
@@ -129,16 +129,11 @@ pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]
         .map(|(_group_path, member)| member)
         .collect();
 
-    let mut seen_ids = BTreeSet::new();
+    let mut seen_ids = SeenMspIds::default();
     for member in &members {
-        let msp_id = member.msp_id.as_str();
-        if seen_ids.contains(msp_id) {
-            continue;
-        }
-        for problem in lookalike_msp_id_warnings([msp_id], seen_ids.iter().copied()) {
+        if let Some(problem) = seen_ids.add(&member.msp_id) {
             cx.report(problem.at(&member.msp_id_place));
         }
-        seen_ids.insert(msp_id);
     }
 
     for org in orgs {
