@@ -105,7 +105,7 @@ impl Problem {
             // same side of the merge.
             let path_to_restore = file
                 .ancestors()
-                .find(|dir| is_identity_dir(dir))
+                .find(|dir| fabkube_fs::is_identity_dir(dir))
                 .unwrap_or(file);
             &format!(
                 "keep the side that is deployed: run `git restore -SW --source BRANCH {}` with \
@@ -134,12 +134,4 @@ impl Problem {
              others may have seen it, read `fabkube explain leak`",
         )
     }
-}
-
-/// Whether a folder is that of a node or a user in cryptogen's tree.
-fn is_identity_dir(dir: &std::path::Path) -> bool {
-    ["peers", "orderers", "users"]
-        .iter()
-        .any(|kind| fabkube_fs::parent(dir).ends_with(kind))
-        && fabkube_fs::is_in_key_tree(dir)
 }

@@ -10,6 +10,14 @@ pub fn is_in_key_tree(path: &Path) -> bool {
         .any(|name| name == "ordererOrganizations" || name == "peerOrganizations")
 }
 
+/// Whether a folder is that of a node or a user in cryptogen's tree.
+pub fn is_identity_dir(dir: &Path) -> bool {
+    ["peers", "orderers", "users"]
+        .iter()
+        .any(|kind| parent(dir).ends_with(kind))
+        && is_in_key_tree(dir)
+}
+
 /// Whether a real path is one at which fabkube or Fabric's tools keep a private key, in any project
 /// or environment. A pull request cannot move a key, because git does not have it.
 pub fn is_key_file(path: &Path) -> bool {

@@ -73,11 +73,7 @@ impl Change {
         let Self::AddFolder(path, _) = self else {
             return None;
         };
-        path.parent().filter(|dir| {
-            ["peers", "orderers", "users"]
-                .iter()
-                .any(|name| dir.ends_with(name))
-        })
+        fabkube_fs::is_identity_dir(path).then(|| fabkube_fs::parent(path))
     }
 }
 
