@@ -76,6 +76,8 @@ impl ArgoCd {
                 format!("{programs}:{}", std::env::var("PATH").unwrap()),
             )
             .env("TMPDIR", self.scratch.path())
+            // By default, all repo servers of a machine share one socket.
+            .env("ARGOCD_ASK_PASS_SOCK", self.scratch.path().join("ask-pass"))
             .env("ARGOCD_BINARY_NAME", name)
             .env("ARGOCD_FAKE_IN_CLUSTER", "true")
             .env("ARGOCD_GPG_ENABLED", "false")
