@@ -37,7 +37,7 @@ clusterDomain: cluster.local
 # Whether peers and orderers accept only clients with a TLS certificate from a member of their channels (`fabkube explain security`).
 mutualTls: false
 
-# The errors that you accept. Only `FK1160` is possible: peers of one channel with different state databases, which can fork.
+# The codes of the warnings and errors that you accept in each run, such as `[FK1160]`. They work like `--allow`.
 allow: []
 
 # The certificates that fabkube issues (`fabkube explain keys`).

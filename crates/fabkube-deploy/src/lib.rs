@@ -29,7 +29,7 @@ pub use target::DeployTarget;
 use crate::controller::{RunEvent, StepError};
 use fabkube_channel::{Review, SignableUpdate};
 use fabkube_diagnostics::advice::Advice;
-use fabkube_diagnostics::{Code, Exemption, Problem, Problems, Severity, Stop, WarningPolicy};
+use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, WarningPolicy};
 use fabkube_network::ChaincodeServer;
 use fabkube_pipeline::Additions;
 use fabkube_project::Project;
@@ -191,7 +191,7 @@ pub fn discarding_warnings<T>(
     let allowable_codes = Code::ALL
         .iter()
         .copied()
-        .filter(|code| code.has(Exemption::Allowable));
+        .filter(|code| code.is_allowable_error());
     let mut problems = Problems::with_policy(WarningPolicy {
         allowed_codes: allowable_codes.collect(),
         is_strict: false,

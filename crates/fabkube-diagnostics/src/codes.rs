@@ -24,6 +24,9 @@ pub enum Exemption {
     OnlyDeployments,
     /// Users may allow it like a warning, because the files do not show whether it does harm.
     Allowable,
+    /// `--allow` accepts it for one run. `allow` in values.yaml does not, because that would also
+    /// accept each later mistake of this kind.
+    AllowableOnce,
 }
 
 macro_rules! codes {
@@ -445,7 +448,7 @@ codes! {
     FK1119 Note UnusedGenesisBlock
     FK1120 Warning RemovedOrgIsMember
     FK1121 Warning LeftoverObject
-    FK1122 Error HarmfulEdit [Always, ByEveryRender] {OnlyDeployments, Allowable}
+    FK1122 Error HarmfulEdit [Always, ByEveryRender] {OnlyDeployments, AllowableOnce}
     FK1123 Note OrgKeepsName [ByEveryRender]
     FK1124 Warning KeptBlockMissing
     FK1125 Error MemberLacksPolicy
@@ -473,6 +476,13 @@ codes! {
     FK1190 Error MisreadAmazonUrl {OnlyDeployments}
     FK1191 Note FaultyPatchRelease [ByEveryRender]
     FK1192 Warning VolumeNotGrown
+}
+
+impl Code {
+    /// Whether `--allow` accepts an error with this code.
+    pub fn is_allowable_error(self) -> bool {
+        self.has(Exemption::Allowable) || self.has(Exemption::AllowableOnce)
+    }
 }
 
 impl fmt::Display for Code {

@@ -153,6 +153,8 @@ pub struct WarningPolicy {
 pub struct Problems {
     list: Vec<Problem>,
     policy: WarningPolicy,
+    /// The codes of `allow` in values.yaml, which count like those of `policy`.
+    allowed_by_values: Vec<Code>,
     /// Whether [`Self::guard_deployment`] was called.
     guards_deployment: bool,
     /// The errors that wait for that call. Until then, they are neither listed nor counted.
@@ -172,6 +174,17 @@ impl Problems {
             policy,
             ..Self::default()
         }
+    }
+
+    /// Treats these codes of `allow` in values.yaml like those of `--allow`, from now on. They
+    /// replace those of an earlier call, which may have been for another environment.
+    pub fn set_allowed_by_values(&mut self, codes: Vec<Code>) {
+        self.allowed_by_values = codes;
+    }
+
+    /// Whether `--allow` or `allow` in values.yaml names this code.
+    pub fn is_allowed(&self, code: Code) -> bool {
+        self.policy.allowed_codes.contains(&code) || self.allowed_by_values.contains(&code)
     }
 
     /// Lets the problems that are added from now on show their line of this file. See
@@ -205,8 +218,8 @@ impl Problems {
 
     fn add_to_list(&mut self, mut problem: Problem) {
         let can_be_allowed =
-            problem.severity != Severity::Error || problem.code.has(Exemption::Allowable);
-        if can_be_allowed && self.policy.allowed_codes.contains(&problem.code) {
+            problem.severity != Severity::Error || problem.code.is_allowable_error();
+        if can_be_allowed && self.is_allowed(problem.code) {
             return;
         }
 

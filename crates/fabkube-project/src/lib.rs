@@ -4,6 +4,7 @@
 //! Start reading at [`Project`], which has the paths, and at [`load()`], which merges the files
 //! into [`Inputs`]: structs with the same keys. `fabkube-network` interprets them.
 
+mod allow;
 pub mod choices;
 mod collections;
 mod sdk_policy;
@@ -30,6 +31,7 @@ pub mod store;
 pub mod test_sampling;
 mod project;
 
+pub use allow::allowed_codes;
 pub use load::{load, load_values};
 pub(crate) use project::ENVIRONMENTS;
 pub use project::{AddressForm, ChannelChoice, Project, SetOption};

@@ -8,7 +8,7 @@ use crate::network_overrides::{NetworkOverrides, NetworkValues};
 use crate::pivt::UnsupportedKey;
 use crate::values::{self, Sources, Values};
 use crate::{
-    ConfigTxFile, Inputs, NetworkInput, Project, SetOption, find, org_names, pivt, unread,
+    ConfigTxFile, Inputs, NetworkInput, Project, SetOption, allow, find, org_names, pivt, unread,
 };
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use fabkube_fs::UserPath;
@@ -347,7 +347,21 @@ struct LoadedValues {
     unsupported_keys: Vec<UnsupportedKey>,
 }
 
+/// Merges the values, and applies their `allow` to `problems`, including those of the values.
 fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
+    let mut values_problems = Problems::new();
+    let result = read_and_merge_values(project, &mut values_problems);
+    let values = result
+        .as_ref()
+        .ok()
+        .and_then(|loaded| loaded.values.as_ref());
+    let codes = values.map(|values| allow::parse(values, &mut values_problems));
+    problems.set_allowed_by_values(codes.unwrap_or_default());
+    problems.append(values_problems);
+    result
+}
+
+fn read_and_merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
     let mut network_overrides = NetworkOverrides::default();
     let mut unsupported_keys = Vec::new();
     let mut sources = Sources {

@@ -123,6 +123,8 @@ impl UserInterface for Terminal<'_> {
             Message::Advice(advice) => report::line(one_line(&reporter.format_advice(advice))),
             Message::Warnings(warnings) => {
                 let mut problems = self.project_args.new_problems();
+                let project = self.project_args.project();
+                problems.set_allowed_by_values(fabkube_project::allowed_codes(&project));
                 problems.extend(warnings.iter().cloned());
                 reporter.print_problems(&problems);
             }

@@ -28,6 +28,30 @@ fn warnings_can_be_denied_and_allowed() {
 }
 
 #[test]
+fn values_allow_the_same_codes_as_the_option() {
+    let project = project_with_a_warning();
+    project.write("values.yaml", "allow: [FK0105]\n");
+    project.ok("check --deny-warnings");
+
+    project.write(
+        "environments/staging/values.yaml",
+        "namespaces: {name: fabric-staging}\n",
+    );
+    project.write("environments/prod/values.yaml", "allow: []\n");
+    assert_contains!(project.stdout("check -e prod"), "warning[FK0105]");
+    project.ok("render --deny-warnings -e staging");
+}
+
+#[test]
+fn values_cannot_allow_an_error_that_is_accepted_for_one_run() {
+    let project = Project::sample();
+    project.write("values.yaml", "allow: [FK1122, FK9999]\n");
+    let refusal = project.refusal("render");
+    assert_contains!(refusal, "add `--allow FK1122` to the one command");
+    assert_contains!(refusal, "unknown code `FK9999`");
+}
+
+#[test]
 fn quiet_prints_only_warnings() {
     let project = project_with_a_warning();
     let ran = project.ok("render --quiet");

@@ -81,8 +81,5 @@ fn databases_may_differ_only_between_channels() {
     );
     assert_contains!(mixed.refusal("render"), "error[FK1160]");
     assert_lacks!(mixed.stderr("images"), "FK1160");
-    assert_contains!(
-        mixed.refusal("render --set allow={FK1122}"),
-        "accepts only `FK1160`"
-    );
+    mixed.ok("render --allow FK1160");
 }

@@ -71,7 +71,7 @@ values:
 # The settings that are not tried, as `PATH` or `PATH in MODE`, each with its reason.
 exceptions:
   custom: only the user's own templates read it
-  allow: It is a permission, which only peers with different state databases need.
+  allow: It is a permission, which changes only the messages.
   kubeContext: Only commands that connect to a cluster read it.
   backup.folder: Only `fabkube backup` reads it.
   certificates.lifetime: It applies to new certificates, and saved ones stay.

@@ -7,12 +7,8 @@ use crate::{Network, Node, Org, StateDatabase};
 use fabkube_diagnostics::{Code, ValuesFile, advice};
 use std::collections::BTreeSet;
 
-/// Reports each channel that has peers with LevelDB and with CouchDB, unless `allow` lists the code.
+/// Reports each channel that has peers with LevelDB and with CouchDB.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
-    if is_allowed(cx) {
-        return;
-    }
-
     let uses_leveldb =
         |(_, peer): &(&Org, &Node)| matches!(peer.state_database, Some(StateDatabase::LevelDb));
     let mut reported_peers = BTreeSet::new();
@@ -55,23 +51,4 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             help,
         );
     }
-}
-
-/// Whether `allow` lists the code. Reports all other entries.
-fn is_allowed(cx: &Context<'_>) -> bool {
-    let mut is_allowed = false;
-    for entry in &cx.inputs.values.settings.allow {
-        if entry.parse() == Ok(Code::MixedStateDatabases) {
-            is_allowed = true;
-        } else {
-            let message = format!(
-                "`allow` accepts only `{}`, not `{entry}`",
-                Code::MixedStateDatabases
-            );
-            let help = "remove it; `--allow CODE` hides a warning, and `operator.allow` takes the \
-                        IDs of destructive changes";
-            cx.report_at(Code::InvalidSetting, &entry.place, message, help);
-        }
-    }
-    is_allowed
 }
