@@ -15,10 +15,7 @@ impl Controller for NoController {
 
 /// The objects in a file of `tests/released`.
 fn frozen(file: &str) -> Vec<Value> {
-    let path = format!(
-        "{}/../../tests/released/e23d8c803/cluster/{file}",
-        env!("CARGO_MANIFEST_DIR")
-    );
+    let path = format!("{}/../../tests/released/{file}", env!("CARGO_MANIFEST_DIR"));
     #[expect(clippy::disallowed_methods, reason = "a test reads its own files")]
     serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
@@ -54,7 +51,7 @@ fn assert_whole(today: &Value, stored: &Value) {
 #[tokio::test]
 async fn marks_digests_and_hosts_of_both_engines_are_read() {
     for file in ["after-job.json", "after-apply.json"] {
-        let objects = frozen(file);
+        let objects = frozen(&format!("e23d8c803/cluster/{file}"));
         let cluster = cluster_with(&objects);
         let claims = cluster.claims(NAME).await.unwrap();
         let (_, claim) = claims.first_key_value().unwrap();
@@ -75,7 +72,7 @@ async fn marks_digests_and_hosts_of_both_engines_are_read() {
 
 #[tokio::test]
 async fn the_record_and_the_history_are_read() {
-    let objects = frozen("after-apply.json");
+    let objects = frozen("e23d8c803/cluster/after-apply.json");
     let cluster = cluster_with(&objects);
     let records = cluster.read_bookkeeping(NAME).await.unwrap().records;
     assert_whole(&json!(records[0].1), &stored(&objects, "/data/record.json"));
@@ -95,7 +92,7 @@ async fn the_record_and_the_history_are_read() {
 
 #[tokio::test]
 async fn the_markers_of_a_backup_and_a_restore_are_read() {
-    let objects = frozen("markers.json");
+    let objects = frozen("e23d8c803/cluster/markers.json");
     let cluster = cluster_with(&objects);
     let stopped = cluster
         .read_bookkeeping(NAME)
@@ -128,4 +125,11 @@ async fn an_unreadable_mark_differs_from_none() {
         .map(|claim| claim.has_unreadable_mark)
         .collect();
     assert_eq!(unreadable, [true, false]);
+}
+
+#[tokio::test]
+async fn a_claim_keeps_its_protection() {
+    let cluster = cluster_with(&frozen("60c87f4c0/claim.json"));
+    let claims = cluster.claims(NAME).await.unwrap();
+    assert!(claims.values().next().unwrap().is_protected);
 }

@@ -10,7 +10,11 @@ use serde_json::Value;
 use std::path::PathBuf;
 
 fn frozen(name: &str) -> PathBuf {
-    root().join("tests/released/e23d8c803").join(name)
+    frozen_by("e23d8c803", name)
+}
+
+fn frozen_by(commit: &str, name: &str) -> PathBuf {
+    root().join("tests/released").join(commit).join(name)
 }
 
 fn frozen_json(name: &str) -> Value {

@@ -1,6 +1,6 @@
 //! Frozen backups, exports, proposals, digests and bundles open, and lose nothing.
 
-use super::{assert_whole, frozen, frozen_json, network, steps};
+use super::{assert_whole, frozen, frozen_by, frozen_json, network, steps};
 use crate::support::cluster::{Cluster, entries};
 use crate::support::{OWN_IMAGE, Project, read};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -114,11 +114,51 @@ fn the_recorded_digests_are_those_of_the_files() {
 
 #[test]
 fn a_bundle_opens_whole() {
-    let bundle = AgentBundle::from_text(&read(&frozen("cluster/bundle.json"))).unwrap();
-    let today: Value = serde_json::from_str(&bundle.into_text()).unwrap();
-    let mut stored = frozen_json("cluster/bundle.json");
-    stored["format"] = today["format"].clone();
-    assert_whole(&today, &stored, "");
+    for file in [
+        frozen("cluster/bundle.json"),
+        frozen_by("60c87f4c0", "bundle.json"),
+    ] {
+        let text = read(&file);
+        let bundle = AgentBundle::from_text(&text).unwrap();
+        let today: Value = serde_json::from_str(&bundle.into_text()).unwrap();
+        let mut stored: Value = serde_json::from_str(&text).unwrap();
+        stored["format"] = today["format"].clone();
+
+        // Up to format 3, a Secret has only the digest of its certificate.
+        for secrets in stored["facts"]["secrets"]
+            .as_object_mut()
+            .unwrap()
+            .values_mut()
+        {
+            for (name, files) in secrets.as_object_mut().unwrap() {
+                if files.is_string() {
+                    let key = if name.ends_with("-msp") {
+                        "cert.pem"
+                    } else {
+                        "tls.crt"
+                    };
+                    *files = json!({key: files});
+                }
+            }
+        }
+        assert_whole(&today, &stored, "");
+    }
+}
+
+#[test]
+fn prometheus_keeps_its_derived_keys() {
+    let project = Project::copy_of(&frozen("bft"));
+    let stream = project.stdout("render --set monitoring.serviceMonitor.enabled=true");
+    let cluster = Cluster::read(&stream);
+    let stored: Value =
+        serde_json::from_str(&read(&frozen_by("60c87f4c0", "prometheus.json"))).unwrap();
+    for (name, data) in stored.as_object().unwrap() {
+        assert_whole(
+            &cluster.find_in("bft", "Secret", name).unwrap()["data"],
+            data,
+            name,
+        );
+    }
 }
 
 /// Adds a line for each value that `shape` can have, such as `lock/channels/*/draft Bool`.
@@ -148,7 +188,8 @@ fn no_stored_key_is_renamed_however_rare() {
     ] {
         add_fields(&mut today, name, &shape.unwrap());
     }
-    for line in read(&frozen("fields.txt")).lines() {
+    let stored = read(&frozen("fields.txt")) + &read(&frozen_by("60c87f4c0", "fields.txt"));
+    for line in stored.lines() {
         assert!(today.contains(line), "`{line}` is no longer read");
     }
 }
