@@ -176,6 +176,76 @@ const tests = {
     assert.equal(await field.inputValue(), "half typed");
   },
 
+  async "clicks and paging work while blocks arrive"(browser) {
+    const page = await open(browser, LARGE);
+    const newest = page.locator("table").last().locator("td a").first();
+    const awaitBlock = async () => {
+      const before = await newest.innerText();
+      console.log("add a key");
+      await page.waitForFunction((text) => [...document.querySelectorAll("table")].at(-1).querySelector("td a").innerText !== text, before);
+    };
+
+    for (let round = 0; round < 3; round++) {
+      await page.goto(page.root + channel);
+      const block = await newest.innerText();
+      await newest.hover();
+      await page.mouse.down();
+      const fetched = page.waitForResponse(page.url());
+      console.log("add a key");
+      await (await fetched).finished();
+      await page.waitForTimeout(200);
+      await page.mouse.up();
+      await page.getByRole("heading", { name: `Block ${block}` }).waitFor();
+    }
+
+    await page.goto(page.root + channel);
+    const older = await page.locator("[rel=next]").elementHandle();
+    const row = await newest.elementHandle();
+    const block = await row.innerText();
+    await older.focus();
+    await awaitBlock();
+    await awaitBlock();
+    assert.deepEqual(await row.evaluate((link) => [link.isConnected, link.innerText]), [true, block]);
+    assert.ok(await older.evaluate((link) => link === document.activeElement));
+    const updated = await page.locator("main").innerText();
+    const fresh = await page.context().newPage();
+    await fresh.goto(page.url());
+    assert.equal(updated, await fresh.locator("main").innerText());
+
+    const last = await page.locator("table").last().locator("td:first-child").last().innerText();
+    await Promise.all([page.waitForEvent("load"), page.keyboard.press("Enter")]);
+    assert.equal(Number(await newest.innerText()), last - 1);
+  },
+
+  async "after Back, the filter names what the page shows, and fits a phone"(browser) {
+    const page = await open(browser, SMALL, { viewport: { width: 320, height: 640 } });
+    await page.goto(`${page.root}${channel}/state?chaincode=store`);
+    const collection = page.getByLabel("Collection");
+    const width = () => collection.evaluate((select) => select.offsetWidth);
+    const shown = await width();
+    await collection.evaluate((select) => (select.style.flex = "none"));
+    assert.equal(shown, await width());
+
+    await collection.selectOption("deals");
+    await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: "Filter" }).click()]);
+    await page.goBack();
+    await sees(page, "boat");
+    assert.equal(await collection.inputValue(), "");
+  },
+
+  async "a chaincode's page has its problems, and private writes are labelled"(browser) {
+    const large = await open(browser, LARGE);
+    await large.goto(`${large.root}${channel}/state?chaincode=store`);
+    await sees(large, "Transactions fail");
+    assert.equal(await large.getByText("Its blocks are damaged").count(), 0);
+
+    const page = await open(browser, SMALL);
+    await search(page, "price");
+    await page.locator("main a.id").first().click();
+    await sees(page, "send secrets as transient data");
+    assert.match(await page.locator(".write h3", { hasText: "deals" }).first().innerText(), /^Private/);
+  },
+
   async "paging shows each block and key once"(browser) {
     const page = await open(browser, SMALL);
     for (const [path, last] of [[channel, /^0$/], [`${channel}/state?chaincode=store&prefix=box`, /^box29$/]]) {

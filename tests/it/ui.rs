@@ -100,7 +100,7 @@ impl NetworkMonitor for Invented {
     async fn status(&self) -> Result<Status, String> {
         let nodes = self.nodes();
         let failing = nodes.iter().filter(|node| node.ready == Some(false));
-        let problems: Vec<_> = failing
+        let mut problems: Vec<_> = failing
             .map(|node| Finding {
                 severity: FindingSeverity::Error,
                 cause: Cause::Damaged,
@@ -110,6 +110,15 @@ impl NetworkMonitor for Invented {
                 help: "run `fabkube repair`".into(),
             })
             .collect();
+        if let Some(damage) = problems.first().cloned() {
+            problems.push(Finding {
+                cause: Cause::NoEndorsers,
+                subjects: vec!["store".into()],
+                message: "transactions fail".into(),
+                help: "start the peer".into(),
+                ..damage
+            });
+        }
         let ledgers = nodes.iter().map(|node| LedgerStatus {
             name: node.name.clone(),
             height: Some(35),
@@ -294,8 +303,7 @@ async fn other_pages_answer_while_a_huge_transaction_is_read() {
     assert!(answers > 20, "{answers}");
 }
 
-/// Commits keys that are easy to misread. The last two blocks, with `odd4` and `odd5`, are not
-/// served yet.
+/// Commits keys that are easy to misread. The blocks from `odd4` on are not served yet.
 fn add_odd_keys(source: &mut Recorded, project: &Project) {
     let sender = peer(project, 2);
     for (key, value) in [
@@ -304,7 +312,10 @@ fn add_odd_keys(source: &mut Recorded, project: &Project) {
         ("odd a ", "a last space"),
         ("odd4", "new"),
         ("odd5", "newer"),
-    ] {
+    ]
+    .into_iter()
+    .chain([("busy", "again"); 5])
+    {
         let forgery = Forgery {
             sender: &sender,
             endorsers: vec![&sender],
@@ -312,7 +323,7 @@ fn add_odd_keys(source: &mut Recorded, project: &Project) {
         };
         source.commit(&forgery.envelope(|_| Vec::new()), 0);
     }
-    source.height.set(source.height.get() - 2);
+    source.height.set(source.height.get() - 7);
 }
 
 /// The script prints what the peer should do. With `FABKUBE_SCREENSHOTS=FOLDER`, it also saves

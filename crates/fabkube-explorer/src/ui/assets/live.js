@@ -1,4 +1,4 @@
-// Replaces the content of the page whenever the server announces a new version.
+// Updates the content of the page whenever the server announces a new version.
 "use strict";
 
 const main = document.querySelector("main");
@@ -8,46 +8,62 @@ const eventsUrl = new URL("events", document.currentScript.src);
 let events;
 let newest;
 let isLoading = false;
+let isPressed = false;
 
-// The page's filter. It is never replaced, so it keeps its text, its cursor and the focus.
-let filter = main.querySelector(":scope > form");
+// The page's filter. It keeps its text even if an error takes its place for a while.
+let filter = main.querySelector("form");
 
-// A replacement would discard the selection. One in a field is safe.
+// An update could discard the selection. One in a field is safe.
 function hasSelectedText() {
   const selection = getSelection();
   return !selection.isCollapsed && selection.getRangeAt(0).intersectsNode(main);
 }
 
-function updateChoices(newFilter) {
-  const choices = filter.querySelector("select");
-  const newChoices = newFilter.querySelector("select");
-  if (!newChoices || choices?.innerHTML === newChoices.innerHTML) return;
-  if (!choices) return filter.querySelector("button").before(newChoices);
-  const { value } = choices;
-  choices.replaceChildren(...newChoices.childNodes);
-  choices.value = value;
+// What identifies a node among its siblings. A link never becomes another one, except for paging.
+function keyOf(node) {
+  if (node.nodeType !== Node.ELEMENT_NODE) return node.nodeName;
+  if (node.matches("option")) return `option ${node.value}`;
+  const link = node.matches("a") ? node : node.matches("tr, li, .write") && node.querySelector("a");
+  const target = link && (link.rel || link.getAttribute("href"));
+  return [node.nodeName, node.id, node.classList[0], target].join(" ");
 }
 
-function replaceContent(content) {
-  const nodes = [...content.childNodes];
-  const newFilter = content.querySelector(":scope > form");
-  if (!newFilter) return main.replaceChildren(...nodes);
-
-  filter ??= newFilter;
-  updateChoices(newFilter);
-  for (const node of [...main.childNodes]) if (node !== filter) node.remove();
-  if (!main.contains(filter)) main.append(filter);
-  const position = nodes.indexOf(newFilter);
-  filter.before(...nodes.slice(0, position));
-  filter.after(...nodes.slice(position + 1));
+// Changes `node` until it equals `wanted`. What stays is not moved, so it keeps its focus and its state.
+function update(node, wanted) {
+  if (node.isEqualNode(wanted)) return;
+  if (node.nodeType !== Node.ELEMENT_NODE) return void (node.nodeValue = wanted.nodeValue);
+  for (const name of node.getAttributeNames()) if (!wanted.hasAttribute(name)) node.removeAttribute(name);
+  for (const { name, value } of wanted.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+  updateChildren(node, wanted);
 }
 
-function replaceContentAndKeepFocus(content) {
-  const focused = document.activeElement;
-  const equalLinks = () => [...main.querySelectorAll("a")].filter((link) => link.href === focused.href);
-  const position = equalLinks().indexOf(focused);
-  replaceContent(content);
-  if (position >= 0) (equalLinks()[position] ?? equalLinks()[0])?.focus({ preventScroll: true });
+function updateChildren(parent, wantedParent) {
+  // For each key, how many more nodes the rest of the page has than it should have.
+  const surplus = new Map();
+  const count = (node, number) => surplus.set(keyOf(node), (surplus.get(keyOf(node)) ?? 0) + number);
+  for (const node of parent.childNodes) count(node, 1);
+  for (const node of wantedParent.childNodes) count(node, -1);
+
+  let next = parent.firstChild;
+  const removeNext = () => {
+    const removed = next;
+    next = next.nextSibling;
+    count(removed, -1);
+    removed.remove();
+  };
+  for (const wanted of [...wantedParent.childNodes]) {
+    const matches = () => keyOf(next) === keyOf(wanted);
+    while (next && !matches() && (next.nodeType === Node.TEXT_NODE || surplus.get(keyOf(next)) > 0)) removeNext();
+    if (next && matches()) {
+      update(next, wanted);
+      next = next.nextSibling;
+    } else {
+      count(wanted, 1);
+      if (wanted.nodeName === "FORM") update((filter ??= wanted), wanted);
+      parent.insertBefore(wanted.nodeName === "FORM" ? filter : wanted, next);
+    }
+  }
+  while (next) removeNext();
 }
 
 async function refresh() {
@@ -60,12 +76,10 @@ async function refresh() {
     const response = await fetch(location.href);
     if (response.redirected) return location.replace(response.url);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
-    if (hasSelectedText()) return;
-    const content = page.querySelector("main");
-    if (content.innerHTML !== main.innerHTML) {
-      replaceContentAndKeepFocus(content);
-      document.title = page.title;
-    }
+    // A new row would move the link away from under the pointer.
+    if (hasSelectedText() || isPressed) return;
+    updateChildren(main, page.querySelector("main"));
+    document.title = page.title;
     main.dataset.version = version;
   } catch {
     // The event stream reports that the server has gone.
@@ -90,6 +104,10 @@ function connect() {
   };
 }
 
+addEventListener("pointerdown", (event) => (isPressed = event.button === 0));
+for (const type of ["pointerup", "pointercancel", "blur"]) addEventListener(type, () => (isPressed = false));
+// After Back, the filter must name what the page shows, and not what led away from it.
+addEventListener("pageshow", (event) => event.persisted && filter?.reset());
 document.addEventListener("visibilitychange", connect);
 setInterval(refresh, 1000);
 connect();
