@@ -4,9 +4,7 @@ use fabkube_fs::{Dir, FileMode, UserPath};
 use fabkube_network::addresses::port;
 use fabkube_network::{ChaincodeServer, ImageBuild};
 use fabkube_project::sources;
-use serde_json::Value;
 use std::collections::BTreeMap;
-use std::env;
 use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -36,6 +34,11 @@ pub enum Error {
         image: String,
         builder: &'static str,
     },
+    /// The registry has answered neither that it has this image, nor that it lacks it.
+    #[error("cannot find out whether the registry has `{0}`, so it was not pushed")]
+    UnansweredRegistry(String),
+    #[error("the registry has `{image}`, but not for `{platform}`")]
+    OtherPlatform { image: String, platform: String },
     /// This program failed to save the image, or to load it into the cluster.
     #[error("`{0}` cannot load the image into the cluster")]
     Load(&'static str),
@@ -68,6 +71,16 @@ impl Error {
             Self::Build(_) => "correct the error above; nothing has changed in the cluster".into(),
             Self::Push { builder, .. } => {
                 format!("run `{builder} login`, or correct `chaincode.registry` in values.yaml")
+            }
+            Self::UnansweredRegistry(_) => "correct the error above, and run the command again; \
+                 with `--force`, `chaincode build` pushes without asking, and can replace an image \
+                 that other environments run"
+                .into(),
+            Self::OtherPlatform { .. } => {
+                "set `chaincode.platform` in values.yaml to the platform \
+                 of your cluster; if it is right, `chaincode build` with `--force` replaces the \
+                 image, also for other environments that run it"
+                    .into()
             }
             Self::Load(_) | Self::Start { .. } => {
                 format!("make sure that it works; or use a registry: {REGISTRY_HELP}")
@@ -129,65 +142,7 @@ pub fn is_local_cluster(context: &str) -> bool {
 
 /// The installed program that builds chaincode images: Docker, Podman or Buildah.
 pub struct ImageBuilder {
-    program: &'static str,
-}
-
-/// An image that a registry has.
-pub struct PushedImage {
-    /// The digest, such as `sha256:…`; `None` if the builder has not shown it.
-    pub digest: Option<String>,
-    /// Its platforms, such as `linux/arm64/v8`; empty if the builder has not shown them.
-    platforms: Vec<String>,
-}
-
-impl PushedImage {
-    /// Reads the JSON that one of the builders prints about an image.
-    fn parse(output: &[u8]) -> Self {
-        let json: Value = serde_json::from_slice(output).unwrap_or_default();
-        let (docker, podman, buildah) = (&json["image"], &json[0], &json["OCIv1"]);
-        let digest = [
-            &json["manifest"]["digest"],
-            &podman["Digest"],
-            &json["FromImageDigest"],
-        ]
-        .into_iter()
-        .find_map(Value::as_str)
-        .map(str::to_owned);
-
-        // For several platforms, Docker prints a map of configurations.
-        let docker_configs = docker
-            .as_object()
-            .into_iter()
-            .flat_map(serde_json::Map::values);
-        let platforms = [docker, podman, buildah]
-            .into_iter()
-            .chain(docker_configs)
-            .filter_map(platform_of)
-            .collect();
-        Self { digest, platforms }
-    }
-
-    /// Whether the image has each platform in a list with commas. A missing variant matches any.
-    fn has_platforms(&self, list: &str) -> bool {
-        list.split(',').all(|wanted| {
-            self.platforms.iter().any(|platform| {
-                let mut parts = platform.split('/').zip(wanted.trim().split('/'));
-                parts.all(|(part, wanted_part)| part == wanted_part)
-            })
-        })
-    }
-}
-
-/// The platform in an image's configuration. Podman capitalizes its keys.
-fn platform_of(config: &Value) -> Option<String> {
-    let os = config["os"].as_str().or(config["Os"].as_str())?;
-    let architecture = config["architecture"]
-        .as_str()
-        .or(config["Architecture"].as_str())?;
-    Some(match config["variant"].as_str() {
-        Some(variant) => format!("{os}/{architecture}/{variant}"),
-        None => format!("{os}/{architecture}"),
-    })
+    pub(crate) program: &'static str,
 }
 
 fn command_succeeds(program: &str, arguments: &[&str]) -> bool {
@@ -217,62 +172,6 @@ impl ImageBuilder {
             }
         }
         Err(Error::NoBuilder.into())
-    }
-
-    /// The image that the registry already has for this build, whose tag is a hash of the sources.
-    /// `None` if it has none, has one for another platform, or cannot be asked.
-    pub fn find_pushed(&self, image: &str, build: &ImageBuild) -> Option<PushedImage> {
-        if !build.pushes_to_registry {
-            return None;
-        }
-        let pushed_image = PushedImage::parse(&self.inspect_remote(image, build)?);
-        let fits = match &build.platform {
-            Some(platform) => pushed_image.has_platforms(platform),
-            None => {
-                pushed_image.platforms.is_empty()
-                    || pushed_image.has_platforms(&self.default_platform())
-            }
-        };
-        fits.then_some(pushed_image)
-    }
-
-    /// What the builder prints about an image in its registry; `None` if it fails.
-    fn inspect_remote(&self, image: &str, build: &ImageBuild) -> Option<Vec<u8>> {
-        let (mut pull, inspect) = match self.program {
-            "docker" => (
-                Vec::new(),
-                vec!["buildx", "imagetools", "inspect", "--format", "{{json .}}"],
-            ),
-            // These two show the platform only of a local image.
-            "podman" => (vec!["pull"], vec!["image", "inspect"]),
-            _ => (
-                vec!["pull", "--policy", "always"],
-                vec!["inspect", "--type", "image"],
-            ),
-        };
-        if !pull.is_empty() {
-            if let Some(platform) = &build.platform {
-                pull.extend(["--platform", platform.as_str()]);
-            }
-            pull.push(image);
-            if !command_succeeds(self.program, &pull) {
-                return None;
-            }
-        }
-
-        let mut command = Command::new(self.program);
-        let output = command.args(inspect).arg(image).output().ok()?;
-        output.status.success().then_some(output.stdout)
-    }
-
-    /// The platform of a build that names none.
-    fn default_platform(&self) -> String {
-        match (env::var("DOCKER_DEFAULT_PLATFORM"), env::consts::ARCH) {
-            (Ok(platform), _) if self.program == "docker" && !platform.is_empty() => platform,
-            (_, "x86_64") => "linux/amd64".to_owned(),
-            (_, "aarch64") => "linux/arm64".to_owned(),
-            (_, architecture) => format!("linux/{architecture}"),
-        }
     }
 
     /// Builds a server's image, and pushes it or loads it into the cluster of a kubeconfig context.

@@ -7,7 +7,9 @@ mod archive;
 mod ids;
 pub mod image;
 mod package;
+mod registry;
 mod source;
 
 pub use ids::{PackageIds, check_indexes, compute_package_ids};
 pub use package::{Package, pack_all};
+pub use registry::PushedImage;

@@ -88,9 +88,10 @@ pub(crate) fn build_images<'a>(
     for (image, (server, build)) in &builds_by_image {
         let find_pushed = || match if_pushed {
             IfPushed::Keep => builder.find_pushed(image, build),
-            IfPushed::Replace => None,
+            IfPushed::Replace => Ok(None),
         };
-        if let Some(digest) = find_pushed().and_then(|pushed_image| pushed_image.digest) {
+        if let Some(pushed_image) = find_pushed().map_err(report_failure)? {
+            let digest = pushed_image.digest.as_deref().unwrap_or("unknown digest");
             report::line(format!("the registry already has `{image}` ({digest})"));
             continue;
         }
@@ -117,7 +118,7 @@ pub(crate) fn build_images<'a>(
         let is_push_refused = result
             .as_ref()
             .is_err_and(|failure| matches!(failure.error, Error::Push { .. }));
-        if is_push_refused && find_pushed().is_some() {
+        if is_push_refused && matches!(find_pushed(), Ok(Some(_))) {
             report::line(format!(
                 "the registry keeps the `{image}` that it already has"
             ));

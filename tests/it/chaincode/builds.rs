@@ -136,17 +136,55 @@ fn other_clusters_need_a_registry() {
         "values.yaml",
         "chaincode: {registry: registry.example.com/team}",
     );
-    let ran = build(&project, "cloud", "");
+    let missing = "case $2 in imagetools) [ -e tag ] || { echo 'not found' >&2; exit 1; } ;; esac";
+    let ran = build(&project, "cloud", missing);
     assert_contains!(ran, "docker push registry.example.com/team/assets:");
 
-    let refusing = r#"[ "$1" != push ] && [ "$2" != imagetools ]"#;
-    assert_contains!(build(&project, "cloud", refusing), "cannot push");
-    let outrun = r#"case "$*" in push*) : >tag; exit 1 ;; *imagetools*) [ -e tag ] ;; esac"#;
-    assert!(build(&project, "cloud", outrun).starts_with('0'));
+    let refusing = format!(r#"{missing}; [ "$1" != push ]"#);
+    assert_contains!(build(&project, "cloud", &refusing), "cannot push");
+    let outrun = format!(r#"{missing}; [ "$1" != push ] || {{ : >tag; exit 1; }}"#);
+    assert_contains!(build(&project, "cloud", &outrun), "the registry keeps");
 }
 
 #[test]
-fn a_pushed_image_is_kept_unless_its_platform_differs_or_the_build_is_forced() {
+fn the_daemon_is_asked_if_buildx_cannot_reach_the_registry() {
+    let project = project();
+    let values = "chaincode: {registry: r.example, platform: linux/amd64}";
+    project.write("values.yaml", values);
+    let with_pull = |answer: &str| {
+        let docker = formatdoc! {r#"
+            case $* in
+              *imagetools*) echo 'tls: failed to verify certificate' >&2; exit 1 ;;
+              pull*) {answer} ;;
+              image*) echo '[{{"RepoDigests": ["a@sha256:12"], "Os": "linux", "Architecture": "amd64"}}]' ;;
+            esac
+        "#};
+        build(&project, "cloud", &docker)
+    };
+
+    assert_contains!(
+        with_pull("echo 'manifest unknown' >&2; exit 1"),
+        "docker push"
+    );
+    for (answer, expected) in [
+        ("true", "(sha256:12)"),
+        (
+            "echo 'status: 502 Bad Gateway' >&2; exit 1",
+            "cannot find out",
+        ),
+        (
+            "echo 'no matching manifest' >&2; exit 1",
+            "but not for `linux/amd64`",
+        ),
+    ] {
+        let ran = with_pull(answer);
+        assert_contains!(ran, expected);
+        assert_lacks!(ran, "docker push");
+    }
+}
+
+#[test]
+fn a_pushed_image_is_kept_unless_the_build_is_forced() {
     let project = project();
     project.write(
         "values.yaml",
@@ -167,8 +205,10 @@ fn a_pushed_image_is_kept_unless_its_platform_differs_or_the_build_is_forced() {
     }
     let forced = run(arm, &["--force"]);
     assert_contains!(forced, " --pull");
-    for ran in [run(x86, &[]), run("null", &[]), forced] {
-        assert_contains!(ran, "docker push");
+    assert_contains!(forced, "docker push");
+    for ran in [run(x86, &[]), run("null", &[])] {
+        assert!(ran.starts_with('1') && ran.contains("--force"), "{ran}");
+        assert_lacks!(ran, "docker push");
     }
 }
 
