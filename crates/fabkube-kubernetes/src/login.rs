@@ -213,6 +213,17 @@ fn read_token(path: &str) -> Result<String, Error> {
     }
 }
 
+/// How long a login may take. `interactiveMode` says nothing about that: kubelogin needs no stdin
+/// while it waits for the user in a browser.
+fn login_time_limit() -> Duration {
+    let has_terminal = std::io::stdin().is_terminal() || std::io::stderr().is_terminal();
+    if has_terminal {
+        INTERACTIVE_LOGIN_TIMEOUT
+    } else {
+        LOGIN_TIMEOUT
+    }
+}
+
 /// Runs an exec plug-in. Its errors quote neither its arguments nor its output, which are secret.
 async fn run_plug_in(plug_in: &ExecConfig) -> Result<Credentials, Error> {
     #[derive(Deserialize)]
@@ -222,11 +233,12 @@ async fn run_plug_in(plug_in: &ExecConfig) -> Result<Credentials, Error> {
 
     let is_interactive = std::io::stdin().is_terminal()
         && plug_in.interactive_mode != Some(ExecInteractiveMode::Never);
-    let (stdin, time_limit) = if is_interactive {
-        (Stdio::inherit(), INTERACTIVE_LOGIN_TIMEOUT)
+    let stdin = if is_interactive {
+        Stdio::inherit()
     } else {
-        (Stdio::null(), LOGIN_TIMEOUT)
+        Stdio::null()
     };
+    let time_limit = login_time_limit();
     let mut spec = json!({"interactive": is_interactive});
     if plug_in.provide_cluster_info {
         spec["cluster"] = json!(plug_in.cluster);
