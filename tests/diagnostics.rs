@@ -35,6 +35,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::SignerLeftFiles, "needs a running channel"),
     (Code::DeletedClaim, "needs a running pod"),
     (Code::VolumeNotGrown, "needs a running network"),
+    (Code::ClashingBudget, "needs a running network"),
     (Code::UnloadedLedger, "needs a running peer"),
     (Code::CollectionChangesHands, "needs a running peer"),
     (Code::UncheckedPrivateData, "needs a running peer"),

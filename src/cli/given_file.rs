@@ -31,7 +31,7 @@ pub(super) fn read(
         });
     }
 
-    let Some(bytes) = fabkube_fs::named::read(file)? else {
+    let Some(bytes) = fabkube_fs::named::read_within(file, fabkube_fs::SizeLimit::MESSAGE)? else {
         let problem = Problem::not_found(file);
         problems.push(problem.help(format!(
             "check the path; {creating_command} creates the file"

@@ -312,6 +312,7 @@ fn set_up_and_run(
     matches: &ArgMatches,
 ) -> anyhow::Result<()> {
     override_clock_for_tests()?;
+    fabkube_pipeline::start_threads()?;
 
     if !matches!(command, Command::Init(_)) {
         project_args.check_dir(|| has_channel_option(&Cli::command(), matches))?;

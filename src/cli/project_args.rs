@@ -9,7 +9,7 @@ use fabkube_fs::{UserPath, key_detection};
 use fabkube_project::{ChannelChoice, Project, SetOption, environments, find};
 use fabkube_yaml::SetKind;
 use std::collections::BTreeMap;
-use std::io::{self, IsTerminal, Read};
+use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -79,9 +79,7 @@ pub(super) fn project_selection_for_dir(dir: &Path) -> ProjectSelection {
 fn read_values_from_stdin() -> Result<Vec<u8>, Stop> {
     let mut bytes = Vec::new();
     if !io::stdin().is_terminal() {
-        io::stdin()
-            .read_to_end(&mut bytes)
-            .map_err(|error| Stop::Internal(format!("cannot read stdin: {error}")))?;
+        bytes = fabkube_fs::SizeLimit::TEXT.read("stdin".as_ref(), io::stdin())?;
     }
 
     if bytes.is_empty() {

@@ -5,7 +5,7 @@ use anstyle::AnsiColor;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::command::ProjectSelection;
 use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::{Code, Problem, Problems, Severity, Shown, Stop, advice};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Severity, Shown, Stop, advice};
 use fabkube_pipeline::Additions;
 use fabkube_project::Project;
 use std::cell::RefCell;
@@ -152,13 +152,30 @@ pub(super) fn format_problem(problem: &Problem, reporter: &Reporter) -> Text {
 /// `--quiet` or an error hides. Empty if there is nothing to show.
 pub(super) fn format_problems(problems: &Problems, reporter: &Reporter) -> Text {
     let mut text = Text::default();
+    let error_places: BTreeSet<&Place> = problems
+        .iter()
+        .filter(|problem| problem.severity == Severity::Error)
+        .flat_map(|error| &error.places)
+        .collect();
+    let has_errors = problems.has_errors();
     let mut visible_problems: Vec<&Problem> = problems
         .iter()
-        .filter(|problem| problem.severity != Severity::Note || should_show_note(problem, problems))
+        .filter(|problem| {
+            // After an error, only a note about the same line helps the reader.
+            let is_relevant = !has_errors
+                || problem
+                    .places
+                    .iter()
+                    .any(|place| error_places.contains(place));
+            let is_silenced = is_quiet() && !problem.code.is_shown(Shown::WhenQuiet);
+            problem.severity != Severity::Note
+                || problem.code.is_shown(Shown::Always)
+                || (is_relevant && !is_silenced)
+        })
         .collect();
     // Ignored YAML documents come before the errors that they cause.
     visible_problems.sort_by_key(|problem| {
-        let comes_first = problem.code == Code::SeveralDocuments;
+        let comes_first = matches!(problem.code, Code::SeveralDocuments | Code::UnreadText);
         (!comes_first, problem.severity)
     });
 
@@ -168,14 +185,21 @@ pub(super) fn format_problems(problems: &Problems, reporter: &Reporter) -> Text 
     }
 
     // Problems with the same code and help usually have one cause, so they share that help.
-    while let Some(&first) = visible_problems.first() {
-        let group: Vec<_> = visible_problems
-            .extract_if(.., |other| {
-                other.code == first.code
-                    && other.severity == first.severity
-                    && other.help == first.help
-            })
-            .collect();
+    let mut groups: Vec<Vec<&Problem>> = Vec::new();
+    let mut group_by_cause = BTreeMap::new();
+    for problem in visible_problems {
+        let help = problem
+            .help
+            .as_ref()
+            .map(|help| reporter.format_advice(help));
+        let cause = (problem.code, problem.severity, help);
+        let index = *group_by_cause.entry(cause).or_insert(groups.len());
+        match groups.get_mut(index) {
+            Some(group) => group.push(problem),
+            None => groups.push(vec![problem]),
+        }
+    }
+    for group in groups {
         for (index, &problem) in group.iter().enumerate() {
             let mut problem = problem.clone();
             if index + 1 < group.len() {
@@ -212,17 +236,6 @@ fn explain_command_hint(problems: &Problems) -> Option<String> {
     } else {
         Some("`fabkube explain CODE` says more about each\n".to_owned())
     }
-}
-
-/// Whether a note is printed. After an error, only one about the same line helps the reader.
-fn should_show_note(note: &Problem, problems: &Problems) -> bool {
-    let shares_place_with_error = problems
-        .iter()
-        .filter(|problem| problem.severity == Severity::Error)
-        .any(|error| error.places.iter().any(|place| note.places.contains(place)));
-    let is_relevant = !problems.has_errors() || shares_place_with_error;
-    let is_silenced = is_quiet() && !note.code.is_shown(Shown::WhenQuiet);
-    note.code.is_shown(Shown::Always) || (is_relevant && !is_silenced)
 }
 
 /// The maximum number of lines in a printed list, such as that of generated files.

@@ -19,7 +19,10 @@ pub(crate) fn read_required_file(
     path: &UserPath,
     problems: &mut Problems,
 ) -> Result<Vec<u8>, Stop> {
-    if let Some(bytes) = none_if_folder(fabkube_fs::named::read(path))? {
+    if let Some(bytes) = none_if_folder(fabkube_fs::named::read_within(
+        path,
+        fabkube_fs::SizeLimit::MESSAGE,
+    ))? {
         return Ok(bytes);
     }
     let message = format!("`{}` was not found", path.display());

@@ -518,8 +518,17 @@ fn read_configtxgen_org(
 }
 
 fn read_export(file: &Path, text: &str, problems: &mut Problems) -> Option<ImportedFile> {
-    let tree = fabkube_yaml::parse(file, text, problems)?;
-    let merged_tree = tree.apply_merges(Dialect::Strict, problems);
+    // The text that an import skips would be missing from every later deployment.
+    let mut parse_problems = Problems::new();
+    parse_problems.guard_deployment();
+    let tree = fabkube_yaml::parse(file, text, &mut parse_problems);
+    let is_complete = !parse_problems.has_errors();
+    problems.append(parse_problems);
+    if !is_complete {
+        return None;
+    }
+
+    let merged_tree = tree?.apply_merges(Dialect::Strict, problems);
     let export: ImportedFile = fabkube_yaml::read(&merged_tree, STRICT, problems)?;
 
     let version = &export.api_version;

@@ -476,6 +476,10 @@ codes! {
     FK1190 Error MisreadAmazonUrl {OnlyDeployments}
     FK1191 Note FaultyPatchRelease [ByEveryRender]
     FK1192 Warning VolumeNotGrown
+    FK1200 Error UnreadText {OnlyDeployments}
+    FK1201 Note SkippedTemplate
+    FK1202 Warning GuessedSystemProfile
+    FK1203 Warning ClashingBudget
 }
 
 impl Code {

@@ -49,6 +49,9 @@ impl fmt::Display for Severity {
 /// The most places in a problem; nobody reads more.
 const MAX_PLACES: usize = 20;
 
+/// The most problems that show their line. Finding a line takes as long as reading its file.
+const MAX_EXCERPTS: usize = 100;
+
 /// One thing that is wrong in the user's input. The message is lower case without a full stop,
 /// literals in backticks.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -152,6 +155,9 @@ pub struct WarningPolicy {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Problems {
     list: Vec<Problem>,
+    /// The indexes in `list` of the problems with one message and first place, to find a duplicate
+    /// among thousands.
+    indexes_by_key: BTreeMap<(String, Option<Place>), Vec<usize>>,
     policy: WarningPolicy,
     /// The codes of `allow` in values.yaml, which count like those of `policy`.
     allowed_by_values: Vec<Code>,
@@ -227,16 +233,32 @@ impl Problems {
             problem.severity = Severity::Error;
         }
         // The line of a variable can contain its value, which may be a secret.
-        if !matches!(
-            problem.code,
-            Code::InvalidFabricValue | Code::UnknownFabricVariable
-        ) && let Some(place) = problem.places.first()
+        if self.list.len() < MAX_EXCERPTS
+            && !matches!(
+                problem.code,
+                Code::InvalidFabricValue | Code::UnknownFabricVariable
+            )
+            && let Some(place) = problem.places.first()
             && let Some(source) = self.sources.get(place.source_name())
         {
             problem = problem.with_excerpt(source);
         }
 
-        if !self.list.contains(&problem) {
+        self.push_unless_listed(problem);
+    }
+
+    fn push_unless_listed(&mut self, problem: Problem) {
+        let key = (problem.message.clone(), problem.places.first().cloned());
+        let indexes = self.indexes_by_key.entry(key).or_default();
+        let is_listed = indexes.iter().any(|index| {
+            let listed = &self.list[*index];
+            listed.code == problem.code
+                && listed.severity == problem.severity
+                && listed.places == problem.places
+                && listed.help == problem.help
+        });
+        if !is_listed {
+            indexes.push(self.list.len());
             self.list.push(problem);
         }
     }
@@ -295,7 +317,10 @@ impl Problems {
 
     /// Removes the problems that `is_kept` rejects, such as those that another problem explains.
     pub fn retain(&mut self, is_kept: impl Fn(&Problem) -> bool) {
-        self.list.retain(&is_kept);
+        self.indexes_by_key.clear();
+        for problem in std::mem::take(&mut self.list).into_iter().filter(&is_kept) {
+            self.push_unless_listed(problem);
+        }
         self.deployment_errors.retain(is_kept);
     }
 

@@ -71,6 +71,9 @@ impl From<PathRefusal> for Problem {
             RefusalReason::NotText { line } => Problem::new(Code::NotText, refusal.to_string())
                 .at(&Place::new(&refusal.path, *line))
                 .help("save it as UTF-8"),
+            RefusalReason::TooLarge { .. } => Problem::new(Code::InvalidYaml, refusal.to_string())
+                .at(&place)
+                .help("check that it is the right file"),
             RefusalReason::UnsupportedPattern { line } => {
                 let help = "write ranges in ascending order, such as `[a-z]`, and `**` only \
                             between slashes";

@@ -1,6 +1,7 @@
 //! A folder that code may use, and cannot leave: neither by `..`, nor by an absolute path, nor by a
 //! link. Links within it are followed for reading, but never for writing.
 
+use crate::SizeLimit;
 use crate::UserPath;
 use crate::error::{
     Error, RefusalReason, Result, check_no_merge_conflict, io_context, is_missing, none_if_missing,
@@ -150,6 +151,14 @@ impl Dir {
         bytes
             .map(|bytes| self.decoded(relative_path, bytes))
             .transpose()
+    }
+
+    /// Like [`Dir::read`], but refuses a file above [`SizeLimit::TEXT`] without reading it.
+    pub fn read_text(&self, relative_path: &Path) -> Result<Option<Vec<u8>>> {
+        if let Some(metadata) = self.metadata(relative_path)? {
+            SizeLimit::TEXT.check(&self.display_path(relative_path), metadata.len())?;
+        }
+        self.read(relative_path)
     }
 
     pub(crate) fn decoded(&self, relative_path: &Path, bytes: Vec<u8>) -> Result<Vec<u8>> {

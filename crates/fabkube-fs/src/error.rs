@@ -68,6 +68,9 @@ pub enum RefusalReason {
     /// The file has bytes that are not text, beginning at this line.
     #[error("is neither UTF-8 text, nor UTF-16 with a byte order mark (BOM)")]
     NotText { line: u32 },
+    /// The file is larger than any file of its kind may be.
+    #[error("is larger than {mebibytes} MiB")]
+    TooLarge { mebibytes: u64 },
 }
 
 impl RefusalReason {

@@ -23,6 +23,7 @@ mod named_path;
 mod new_dir;
 mod redirected;
 mod secret_bytes;
+mod size_limit;
 #[doc(hidden)]
 pub mod testing;
 #[cfg(test)]
@@ -43,6 +44,7 @@ pub use links::path_to_enclosing_project;
 pub use named_path::UserPath;
 pub use redirected::RedirectedFile;
 pub use secret_bytes::SecretBytes;
+pub use size_limit::SizeLimit;
 pub use write::{FileMode, IfExists, NewFile, Staging};
 
 use std::path::Path;

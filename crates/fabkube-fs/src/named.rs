@@ -2,12 +2,17 @@
 //! anywhere, but not through a link that leaves its repository.
 
 use crate::error::{Error, RefusalReason, Result, none_if_missing};
-use crate::{Dir, FileMode, UserPath};
+use crate::{Dir, FileMode, SizeLimit, UserPath};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The bytes of a file, or `None` if it does not exist. Outside of projects, it can be a pipe.
+/// The bytes of a text file, or `None` if it does not exist. Outside of projects, it can be a pipe.
 pub fn read(path: &UserPath) -> Result<Option<Vec<u8>>> {
+    read_within(path, SizeLimit::TEXT)
+}
+
+/// Like [`read`], for a file with another limit.
+pub fn read_within(path: &UserPath, limit: SizeLimit) -> Result<Option<Vec<u8>>> {
     let resolved_path = path.resolve()?;
     if resolved_path.untrusted_link.is_some() && crate::is_key_file(&resolved_path.real_path) {
         return Err(RefusalReason::KeyFile.into_error_at(path));
@@ -19,7 +24,9 @@ pub fn read(path: &UserPath) -> Result<Option<Vec<u8>>> {
     {
         return Err(RefusalReason::SpecialFile.into_error_at(path));
     }
-    none_if_missing(path, "read", fs::read(path))
+    none_if_missing(path, "read", fs::File::open(path))?
+        .map(|file| limit.read(path, file))
+        .transpose()
 }
 
 /// Whether a file or folder exists. Fails like [`Dir::exists`].

@@ -47,6 +47,7 @@ pub(crate) mod assemble;
 pub(crate) mod save;
 pub mod desired;
 pub mod commands;
+mod threads;
 
 pub use assemble::{Build, build, build_without_deploy_checks};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
@@ -57,3 +58,4 @@ pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_gitignored_files};
 pub use save::lock_file::{load as load_lock, pin_blocks, save_ca_rotations};
 pub use save::{Additions, Saved, Stores};
+pub use threads::start_threads;

@@ -50,7 +50,7 @@ fn read_collections_file(
         .map_err(|error| outside_repository_error(error, place))?;
     let display_path = project_dir.display_path(file);
 
-    let Some(bytes) = parent_dir.read(Path::new(file_name))? else {
+    let Some(bytes) = parent_dir.read_text(Path::new(file_name))? else {
         let message = format!("`{}` was not found", display_path.display());
         problems.report_at(Code::FileNotFound, place, message, help);
         return Ok(None);

@@ -219,7 +219,8 @@ fn scan_yaml_for_key(file: &UserPath, key: &str) -> Vec<String> {
 }
 
 fn values_in_text(text: &str, key: &str) -> Vec<String> {
-    let parse = |text: &str| fabkube_yaml::parse(Path::new(""), text, &mut Problems::new());
+    let parse =
+        |text: &str| fabkube_yaml::parse_fabric_file(Path::new(""), text, &mut Problems::new());
     match parse(text) {
         Some(root) => find_values_of_key(&root, key),
         // A mistake elsewhere in the file must not hide the keys, or new ones would be generated.

@@ -163,7 +163,7 @@ fn load_crypto_config(
             ));
             continue;
         };
-        let Some(tree) = parse_with_excerpts(project, file, &bytes, problems) else {
+        let Some(tree) = parse_fabric_file(project, file, &bytes, problems) else {
             continue;
         };
 
@@ -210,7 +210,7 @@ fn load_configtx_tree(
 ) -> Result<Option<ConfigTxTree>, Stop> {
     for file in project.configtx_candidates() {
         if let Some(bytes) = fabkube_fs::named::read(&project.user_path(&file))? {
-            return Ok(parse_with_excerpts(project, &file, &bytes, problems)
+            return Ok(parse_fabric_file(project, &file, &bytes, problems)
                 .map(|tree| ConfigTxTree { tree, file }));
         }
     }
@@ -224,7 +224,7 @@ fn load_configtx_tree(
         return Ok(None);
     };
     let tree = fabkube_fs::named::read(&project.user_path(&file))?
-        .and_then(|bytes| parse_with_excerpts(project, &file, &bytes, problems));
+        .and_then(|bytes| parse_fabric_file(project, &file, &bytes, problems));
     Ok(tree.map(|tree| ConfigTxTree { tree, file }))
 }
 
@@ -266,7 +266,9 @@ fn load_network(
 
     let mut tree = YamlNode::empty_map(Place::file(&file));
     if let Some(bytes) = bytes {
-        let Some(file_tree) = parse_with_excerpts(project, &file, &bytes, problems) else {
+        let file_tree = decode_with_excerpts(project, &file, &bytes, problems)
+            .and_then(|text| fabkube_yaml::parse(&file, &text, problems));
+        let Some(file_tree) = file_tree else {
             return Ok(None);
         };
         tree.overlay(apply_network_merges(file_tree, problems));
@@ -375,15 +377,14 @@ fn read_and_merge_values(project: &Project, problems: &mut Problems) -> Result<L
         assignments: Vec::new(),
     };
 
+    let mut assignments = Vec::new();
     for option in &project.set_options {
-        for assignment in assignments_of_option(project, option, problems)? {
-            if pivt::is_network_key(&assignment.path) {
-                network_overrides.assignments.push(assignment);
-            } else {
-                sources.assignments.push(assignment);
-            }
-        }
+        assignments.extend(assignments_of_option(project, option, problems)?);
     }
+    fabkube_yaml::check_list_sizes(&assignments)?;
+    (network_overrides.assignments, sources.assignments) = assignments
+        .into_iter()
+        .partition(|assignment| pivt::is_network_key(&assignment.path));
 
     // Fabric's files have the other names of orgs, but reading those files needs these values.
     Ok(LoadedValues {
@@ -522,18 +523,28 @@ fn assignments_of_option(
     Ok(assignments)
 }
 
-/// Parses a file, and lets problems quote its lines if that is safe.
-fn parse_with_excerpts(
+fn parse_fabric_file(
     project: &Project,
     file: &Path,
     bytes: &[u8],
     problems: &mut Problems,
 ) -> Option<YamlNode> {
+    let text = decode_with_excerpts(project, file, bytes, problems)?;
+    fabkube_yaml::parse_fabric_file(file, &text, problems)
+}
+
+/// Decodes a file, and lets problems quote its lines if that is safe.
+fn decode_with_excerpts(
+    project: &Project,
+    file: &Path,
+    bytes: &[u8],
+    problems: &mut Problems,
+) -> Option<String> {
     let text = problems.decode(file, bytes)?;
     if may_quote_lines(project, file) {
         problems.add_excerpt_source(file, &text);
     }
-    fabkube_yaml::parse(file, &text, problems)
+    Some(text)
 }
 
 /// Whether problems may quote the lines of a file. Links are not quoted, because a pull request can

@@ -6,7 +6,8 @@ use crate::overlay::overlay;
 use crate::{Template, Templates};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_network::EnvVar;
-use minijinja::value::{Kwargs, StringInput, Value};
+use fabkube_yaml::{BYTES_PER_VALUE, MAX_DEPTH, MAX_EXPANDED_BYTES};
+use minijinja::value::{Kwargs, StringInput, Value, ValueKind};
 use minijinja::{Error, ErrorKind, State};
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -23,12 +24,49 @@ pub(crate) fn is_none(value: &Value) -> Result<bool, Error> {
 
 /// A value as data whose keys are all text. Fails for an undefined value.
 pub(crate) fn to_data(value: &Value) -> Result<fabkube_yaml::Value, Error> {
+    to_measured_data(value).map(|(data, _size)| data)
+}
+
+/// Like [`to_data`], with the size that the data would have in a file of values.
+pub(crate) fn to_measured_data(value: &Value) -> Result<(fabkube_yaml::Value, usize), Error> {
     if value.is_undefined() {
         return Err(Error::from(ErrorKind::UndefinedError));
     }
-    let mut data = fabkube_yaml::to_value(value).map_err(invalid_operation)?;
+    let mut size = 0;
+    let mut data = copy_within_limits(value, &mut size, 0)?;
     fabkube_yaml::normalize(&mut data).map_err(invalid_operation)?;
-    Ok(data)
+    Ok((data, size))
+}
+
+/// Copies a value, and adds its bytes to `size`. A template's lists can share their items, so a
+/// small value can have a huge copy.
+fn copy_within_limits(
+    value: &Value,
+    size: &mut usize,
+    depth: usize,
+) -> Result<fabkube_yaml::Value, Error> {
+    *size += BYTES_PER_VALUE + value.as_str().map_or(0, str::len);
+    if *size > MAX_EXPANDED_BYTES || depth > MAX_DEPTH {
+        return Err(ErrorKind::WriteFailure.into());
+    }
+    let mut copy = |child: &Value| copy_within_limits(child, size, depth + 1);
+    match value.kind() {
+        ValueKind::Seq | ValueKind::Iterable => {
+            let items = value.try_iter()?.map(|item| copy(&item));
+            items
+                .collect::<Result<_, _>>()
+                .map(fabkube_yaml::Value::Sequence)
+        }
+        ValueKind::Map => {
+            let entries = value
+                .try_iter()?
+                .map(|key| Ok((copy(&key)?, copy(&value.get_item(&key)?)?)));
+            entries
+                .collect::<Result<_, _>>()
+                .map(fabkube_yaml::Value::Mapping)
+        }
+        _ => fabkube_yaml::to_value(value).map_err(invalid_operation),
+    }
 }
 
 /// `value | string`: a text as it is, and any other value as JSON.

@@ -96,15 +96,15 @@ fn is_plain_manifest(name: &str) -> bool {
         .is_some_and(|extension| extension == "yaml" || extension == "yml" || extension == "json")
 }
 
-/// Whether a text has objects for Kubernetes, and is neither a kustomization nor fabkube's own
-/// output. Helm's output begins alike, but names no `.j2` file.
-fn has_kubernetes_objects(text: &str) -> bool {
+/// Whether a text is a kustomization, or fabkube's own output. Helm's output begins alike, but names
+/// no `.j2` file.
+fn is_kustomization_or_output(text: &str) -> bool {
     let source = text
         .strip_prefix(SOURCE_HEADER)
         .and_then(|rest| rest.lines().next());
-    text.to_ascii_lowercase().contains("apiversion")
-        && !text.contains("apiVersion: kustomize.config.k8s.io/")
-        && !source.is_some_and(|source| source.ends_with(TEMPLATE_EXTENSION))
+    text.lines()
+        .any(|line| line.starts_with("apiVersion: kustomize.config.k8s.io/"))
+        || source.is_some_and(|source| source.ends_with(TEMPLATE_EXTENSION))
 }
 
 fn is_partial(name: &str) -> bool {
@@ -240,8 +240,14 @@ impl Templates {
                 origin: TemplateOrigin::User(path.clone()),
                 is_behind_symlink: dir.is_linked(&relative_path),
             };
-            if is_for_other_tool(&template, folder_use) {
-                continue;
+            if may_be_for_other_tool(&template, folder_use) {
+                if is_kustomization_or_output(&template.text) {
+                    continue;
+                }
+                if !may_have_objects(&template) {
+                    problems.push_grouped(skipped_note(), &format!("`{}`", path.display()));
+                    continue;
+                }
             }
             // A pull request could link to files that git ignores, such as a kubeconfig.
             if template.is_plain_manifest() && template.is_behind_symlink {
@@ -362,15 +368,36 @@ fn read_template_text(
     }
 
     dir.check_not_disguised_by_link(relative_path)?;
-    let bytes = dir.read(relative_path)?.unwrap_or_default();
+    let bytes = dir.read_text(relative_path)?.unwrap_or_default();
     Ok(problems.decode(&dir.display_path(relative_path), &bytes))
 }
 
-fn is_for_other_tool(template: &Template, folder_use: FolderUse) -> bool {
+fn may_be_for_other_tool(template: &Template, folder_use: FolderUse) -> bool {
     let is_unscoped = ScopeKind::for_template(&template.name).is_none() && !template.is_partial();
-    let may_be_for_other_tool =
-        template.is_plain_manifest() || (folder_use == FolderUse::Shared && is_unscoped);
-    may_be_for_other_tool && !has_kubernetes_objects(&template.text)
+    template.is_plain_manifest() || (folder_use == FolderUse::Shared && is_unscoped)
+}
+
+/// Whether a file has a Kubernetes object, or can get one from another template or from `custom`.
+fn may_have_objects(template: &Template) -> bool {
+    let text = &template.text;
+    let renders_yaml = template
+        .name
+        .strip_suffix(TEMPLATE_EXTENSION)
+        .is_some_and(|name| is_plain_manifest(name) || !name.contains('.'));
+    let uses_other_template = text.split("{%").skip(1).any(|tag| {
+        let keyword = tag.trim_start_matches(['-', '+']).split_whitespace().next();
+        matches!(keyword, Some("include" | "import" | "from" | "extends"))
+    });
+    let uses_custom = text.contains("custom.") || text.contains("custom[");
+    text.to_ascii_lowercase().contains("apiversion")
+        || (renders_yaml && (uses_other_template || uses_custom))
+}
+
+fn skipped_note() -> Problem {
+    let message = "these files are not deployed, because they have no `apiVersion`";
+    let help = "if such a file is a manifest, add its `apiVersion`; if it belongs to another tool, \
+                you need not act";
+    Problem::new(Code::SkippedTemplate, message).help(help)
 }
 
 fn misnamed_problem(path: &Path, intended_path: &Path) -> Problem {

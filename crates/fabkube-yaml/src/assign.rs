@@ -2,7 +2,9 @@
 
 use crate::edit::PathStep;
 use crate::node::{YamlContent, YamlNode};
-use fabkube_diagnostics::{Code, Place, Problems};
+use crate::parse::{BYTES_PER_VALUE, MAX_EXPANDED_BYTES};
+use fabkube_diagnostics::{Code, Place, Problem, Problems};
+use std::collections::BTreeMap;
 use std::iter::Peekable;
 use std::str::Chars;
 
@@ -64,6 +66,31 @@ pub fn parse_assignments(
             None
         }
     }
+}
+
+/// Fails if the lists that these assignments fill up would have more values than a file may have.
+pub fn check_list_sizes(assignments: &[Assignment]) -> Result<(), Problem> {
+    let mut length_by_list = BTreeMap::new();
+    let mut total_length = 0;
+    for Assignment { path, value } in assignments {
+        for (position, step) in path.iter().enumerate() {
+            let PathStep::Index(index) = step else {
+                continue;
+            };
+            let length = length_by_list.entry(&path[..position]).or_insert(0);
+            let added_items = (index + 1).saturating_sub(*length);
+            *length += added_items;
+            total_length += added_items;
+        }
+        if total_length * BYTES_PER_VALUE > MAX_EXPANDED_BYTES {
+            let message = "the indexes in the options fill lists with over a million values";
+            let help = "number the items of each list from 0, without gaps";
+            return Err(Problem::new(Code::InvalidSet, message)
+                .at(&value.place)
+                .help(help));
+        }
+    }
+    Ok(())
 }
 
 struct Reader<'a> {

@@ -56,8 +56,9 @@ pub fn parse_handwritten_documents(text: &str) -> Result<Vec<Value>, LineAndMess
 /// the line (0 if it is unknown) and the message of the first problem.
 pub fn parse_handwritten_document(text: &str) -> Result<Value, LineAndMessage> {
     let mut problems = Problems::new();
-    let unnamed_file = Path::new("");
-    let document = crate::parse(unnamed_file, text, &mut problems)
+    problems.guard_deployment();
+    // A problem keeps its line only if its file has a name.
+    let document = crate::parse(Path::new("document"), text, &mut problems)
         .map(|tree| tree.apply_merges(Dialect::Strict, &mut problems))
         .and_then(|tree| crate::read::<FreeForm>(&tree, Rules::STRICT, &mut problems));
     match problems.iter().next() {

@@ -1,9 +1,10 @@
 //! Merges values files and sets single values by their path.
 
 use crate::node::{Scalar, Style, YamlContent, YamlNode};
+use std::collections::BTreeMap;
 
 /// One step in the path of a value.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PathStep {
     Key(String),
     /// An index into a list, counted from 0.
@@ -32,31 +33,40 @@ impl YamlNode {
         if let YamlContent::Mapping(entries) = &mut self.content
             && let YamlContent::Mapping(new_entries) = overrides.content
         {
-            for (key, value) in new_entries {
-                Self::overlay_entry(entries, key, value);
-            }
+            Self::overlay_entries(entries, new_entries);
             self.place = overrides.place;
         } else if !overrides.is_blank() {
             *self = overrides;
         }
     }
 
-    fn overlay_entry(entries: &mut Vec<(YamlNode, YamlNode)>, key: YamlNode, value: YamlNode) {
-        let old_entry = key.text().and_then(|name| {
-            entries
-                .iter_mut()
-                .find(|(old_key, _)| old_key.text() == Some(name))
-        });
-        let Some((old_key, old_value)) = old_entry else {
-            entries.push((key, value));
-            return;
-        };
+    fn overlay_entries(
+        entries: &mut Vec<(YamlNode, YamlNode)>,
+        new_entries: Vec<(YamlNode, YamlNode)>,
+    ) {
+        // A search for each key would take quadratic time in a map with thousands of them.
+        let position_by_key: BTreeMap<&str, usize> = entries
+            .iter()
+            .enumerate()
+            .filter_map(|(position, (key, _))| Some((key.text()?, position)))
+            .collect();
+        let positions: Vec<Option<usize>> = new_entries
+            .iter()
+            .map(|(key, _)| position_by_key.get(key.text()?).copied())
+            .collect();
 
-        if !value.is_blank() {
-            // Take the new key for its place, so that messages point to where the value is set.
-            *old_key = key;
+        for ((key, value), position) in new_entries.into_iter().zip(positions) {
+            let Some(position) = position else {
+                entries.push((key, value));
+                continue;
+            };
+            let (old_key, old_value) = &mut entries[position];
+            if !value.is_blank() {
+                // Take the new key for its place, so that messages point to where the value is set.
+                *old_key = key;
+            }
+            old_value.overlay(value);
         }
-        old_value.overlay(value);
     }
 
     /// Removes keys with the value null, also in nested maps.

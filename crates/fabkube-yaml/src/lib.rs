@@ -30,7 +30,7 @@ mod shape;
 mod spanned;
 mod text;
 
-pub use assign::{Assignment, SetKind, parse_assignments};
+pub use assign::{Assignment, SetKind, check_list_sizes, parse_assignments};
 pub use choice::{VariantName, Variants};
 pub use documents::{
     normalize, parse_documents, parse_handwritten_document, parse_handwritten_documents,
@@ -40,7 +40,9 @@ pub use free::{FreeForm, FreeMap};
 pub use literal::is_printable;
 pub use merge::Dialect;
 pub use node::{Scalar, Style, YamlContent, YamlNode};
-pub use parse::{parse, parse_bytes};
+pub use parse::{
+    BYTES_PER_VALUE, MAX_DEPTH, MAX_EXPANDED_BYTES, parse, parse_bytes, parse_fabric_file,
+};
 pub use read::{KeyMatching, OnUnknownKey, Rules, Typing, read, read_ignoring_problems};
 pub use shape::{Shape, shape_of, shape_with_examples};
 pub use spanned::{OrderedMap, Spanned};

@@ -74,7 +74,10 @@ impl Transient {
             return Ok((key.to_owned(), value.into()));
         };
 
-        match fabkube_fs::named::read(&project_args.user_path(file)) {
+        match fabkube_fs::named::read_within(
+            &project_args.user_path(file),
+            fabkube_fs::SizeLimit::MESSAGE,
+        ) {
             Ok(Some(content)) => Ok((key.to_owned(), content)),
             // Drop the error, which quotes the file name: it may be a secret that begins with `@`.
             Ok(None) | Err(_) => Err(report_invalid(&format!(

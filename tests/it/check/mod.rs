@@ -4,3 +4,4 @@ mod excerpts;
 mod formats;
 mod no_effect;
 mod quiet;
+mod slips;

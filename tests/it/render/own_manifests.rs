@@ -45,6 +45,10 @@ fn the_files_of_a_chart_and_of_other_tools_are_not_deployed() {
         &before[..before.find("\n---").unwrap()],
     );
     assert_eq!(project.stdout("render --deny-warnings"), before);
+    assert_contains!(
+        project.stdout("check"),
+        "no `apiVersion`: `templates/playbook.yaml`\n"
+    );
 
     project.write("Chart.yaml", "name: other\n");
     project.write("templates/mine.yaml", &object("ConfigMap", ""));
@@ -159,4 +163,39 @@ fn templates_have_each_variable_that_the_guide_promises() {
     }
     assert!(project.tree("templates").len() > 10);
     project.ok("render --deny-warnings");
+}
+
+#[test]
+fn each_object_of_a_json_stream_is_deployed() {
+    let project = Project::sample_with_stores();
+    let json = |name| {
+        format!(r#"{{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {{"name": "{name}"}}}}"#)
+    };
+    let stream = format!("{}\n{}{}\n", json("own-a"), json("own-b"), json("own-c"));
+    project.write("templates/own.json", &stream);
+    assert_count!(
+        project.stdout("render -s ConfigMap/own-*"),
+        "kind: ConfigMap",
+        3
+    );
+
+    project.append("templates/own.json", "}\n");
+    assert_contains!(project.refusal("render"), "own.json:3");
+}
+
+#[test]
+fn a_template_may_get_its_objects_from_a_partial_or_from_values() {
+    let project = Project::sample_with_stores();
+    project.write("templates/_team.j2", &object("ConfigMap", ""));
+    let objects = "{apiVersion: v1, kind: Service, metadata: {name: extra}}";
+    project.write("values.yaml", &format!("custom: {{objects: [{objects}]}}"));
+    project.write("templates/team.yaml.j2", "{% include '_team.j2' %}");
+    project.write(
+        "templates/extra.yaml.j2",
+        "{% for one in custom.objects %}\n---\n{{ one }}\n{% endfor %}",
+    );
+    let stream = project.stdout("render");
+    for name in ["team", "extra"] {
+        assert_contains!(stream, &format!("# Source: {name}.yaml.j2"));
+    }
 }

@@ -145,7 +145,8 @@ impl OuConfig {
 }
 
 fn parse_config(file: &Path, bytes: &[u8], problems: &mut Problems) -> Option<OuConfig> {
-    let tree = fabkube_yaml::parse_bytes(file, bytes, problems)?;
+    let text = problems.decode(file, bytes)?;
+    let tree = fabkube_yaml::parse_fabric_file(file, &text, problems)?;
     let tree = tree.apply_merges(Dialect::GoYamlV2Structs, problems);
     fabkube_yaml::read(&tree, FABRIC_YAML_RULES, problems)
 }

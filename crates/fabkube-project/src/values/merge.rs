@@ -2,6 +2,7 @@
 //! replaced.
 
 use fabkube_yaml::{PathStep, YamlContent, YamlNode};
+use std::collections::BTreeMap;
 
 /// Overrides `base` with a later file or a more specific level.
 pub(crate) fn merge(base: &mut YamlNode, mut overrides: YamlNode) {
@@ -25,12 +26,16 @@ fn add_inherited_items(base: &YamlNode, overrides: &mut YamlNode) {
     let YamlContent::Mapping(entries) = &mut overrides.content else {
         return;
     };
+    let inherited_by_key: BTreeMap<_, _> = base
+        .entries()
+        .iter()
+        .map(|(key, value)| (key.text(), value))
+        .collect();
     for (key, value) in entries {
-        let key = key.text().unwrap_or_default();
-        let Some(inherited) = base.get(key) else {
+        let Some(&inherited) = inherited_by_key.get(&key.text()) else {
             continue;
         };
-        match (key, &mut value.content) {
+        match (key.text().unwrap_or_default(), &mut value.content) {
             // The keys in these maps are not fabkube's, whatever they are called.
             ("custom" | "config", _) => {}
             // `[]` adds nothing, so it does not bring back what an earlier `null` has cleared.

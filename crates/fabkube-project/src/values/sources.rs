@@ -4,6 +4,7 @@ use super::{Values, assign, check, defaults, merge, reset_null_settings};
 use crate::pivt;
 use fabkube_diagnostics::{Place, Problems, Stop};
 use fabkube_yaml::{Assignment, PathStep, YamlContent, YamlNode};
+use std::collections::BTreeMap;
 
 /// The values files and `--set` options of a command, each overriding those before it.
 pub(crate) struct Sources {
@@ -56,14 +57,14 @@ fn rename_keys(map: &mut YamlNode, new_name_for: &dyn Fn(&str) -> Option<String>
     let YamlContent::Mapping(entries) = &mut map.content else {
         return;
     };
+    let mut position_by_key = BTreeMap::new();
     for (mut key, value) in std::mem::take(entries) {
         if let Some(name) = key.text().and_then(new_name_for) {
             key = YamlNode::string(name, key.place.clone());
         }
-        match entries
-            .iter_mut()
-            .find(|(earlier, _)| earlier.text() == key.text())
-        {
+        let name = key.text().map(str::to_owned);
+        let position = *position_by_key.entry(name).or_insert(entries.len());
+        match entries.get_mut(position) {
             Some((_, earlier_value)) => merge(earlier_value, value),
             None => entries.push((key, value)),
         }

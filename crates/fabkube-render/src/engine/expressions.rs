@@ -4,9 +4,9 @@
 //! position of a document. The values replace their tokens after parsing. So none needs quotes, and
 //! none can change the structure. Macros and blocks capture real text, so no template sees a token.
 
-use crate::filters::{escape_for_yaml, to_data, to_text};
+use crate::filters::{escape_for_yaml, to_measured_data, to_text};
 use fabkube_diagnostics::{Code, Problem};
-use fabkube_yaml::{Mapping, Value};
+use fabkube_yaml::{BYTES_PER_VALUE, MAX_EXPANDED_BYTES, Mapping, Value};
 use minijinja::{Error, Output, State};
 use std::cell::Cell;
 use std::hash::{BuildHasher, RandomState};
@@ -33,8 +33,8 @@ thread_local! {
 pub(crate) struct Rendering {
     pub text: String,
     expressions: Vec<Expression>,
-    /// The bytes of the strings among the `expressions`.
-    string_bytes: usize,
+    /// The sum of the sizes of the `expressions`.
+    expression_bytes: usize,
 }
 
 /// The last text that one template has rendered, with its documents. Only tokens stand for values,
@@ -71,6 +71,8 @@ struct Expression {
     value: Value,
     /// The form that the value has inside text, if it went through `tojson`.
     json: Option<String>,
+    /// The bytes that count towards the limit of a template's output.
+    size: usize,
 }
 
 impl Expression {
@@ -85,6 +87,7 @@ impl Expression {
             .filter(|json| json.starts_with(['"', '[', '{']))?;
         Some(Self {
             value: fabkube_yaml::to_value(&data).ok()?,
+            size: json.len() + json.matches(',').count() * BYTES_PER_VALUE,
             json: Some(json),
         })
     }
@@ -105,10 +108,14 @@ pub(crate) fn write_value(
             Some(expression) => expression,
             None => return Ok(out.write_str(yaml)?),
         },
-        _ => Expression {
-            value: to_data(value)?,
-            json: None,
-        },
+        _ => {
+            let (value, size) = to_measured_data(value)?;
+            Expression {
+                value,
+                json: None,
+                size,
+            }
+        }
     };
 
     OFFERED.set(Some(expression));
@@ -124,7 +131,7 @@ impl io::Write for Rendering {
     // The default implementation would skip the empty text with which a value is offered.
     fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         if let Some(expression) = OFFERED.take() {
-            self.string_bytes += expression.value.as_str().map_or(0, str::len);
+            self.expression_bytes += expression.size;
             // The parser does not report the style of a scalar, but `"{{ port }}"` must be a
             // string.
             let is_text = self.text.ends_with(['"', '\'']) || ends_with_block_header(&self.text);
@@ -132,7 +139,7 @@ impl io::Write for Rendering {
             self.text += &token;
         }
         self.text += str::from_utf8(bytes).map_err(io::Error::other)?;
-        if self.text.len() + self.string_bytes > 64 << 20 {
+        if self.text.len() + self.expression_bytes > MAX_EXPANDED_BYTES {
             return Err(io::ErrorKind::FileTooLarge.into());
         }
         Ok(())
@@ -158,7 +165,14 @@ impl Rendering {
     pub(crate) fn parse(mut self, last_parsed: &LastParsed) -> Result<Vec<Value>, Problem> {
         // A `<<` in quotes is an ordinary key, so a token hides it from the merges.
         let value = "<<".into();
-        let token = self.add(Expression { value, json: None }, TEXT);
+        let token = self.add(
+            Expression {
+                value,
+                json: None,
+                size: 0,
+            },
+            TEXT,
+        );
         let mut documents = last_parsed.get_or_parse(&self.text, || {
             let mut text = self.text.replace("<<\"", &format!("{token}\""));
             text = text.replace("<<'", &format!("{token}'"));

@@ -3,6 +3,7 @@
 
 pub(crate) mod expressions;
 mod helm;
+mod nesting;
 #[cfg(test)]
 mod tests;
 
@@ -16,6 +17,7 @@ use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
 use minijinja_contrib::pycompat;
+use serde::de::IgnoredAny;
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
@@ -74,10 +76,11 @@ impl<'a> Engine<'a> {
         let loader_templates = templates.clone();
         // A plain manifest may be a Secret that git ignores, so no template can include one.
         environment.set_loader(move |name| {
-            Ok(loader_templates
+            loader_templates
                 .get(name)
                 .filter(|file| !file.is_plain_manifest())
-                .map(|file| file.text.clone()))
+                .map(|file| nesting::check(file).map(|()| file.text.clone()))
+                .transpose()
         });
 
         Ok(Self {
@@ -109,7 +112,7 @@ impl<'a> Engine<'a> {
         variables: &Value,
     ) -> Result<Vec<fabkube_yaml::Value>, Problem> {
         let documents = if template.is_plain_manifest() {
-            fabkube_yaml::parse_handwritten_documents(&template.text).map_err(|(line, reason)| {
+            parse_manifest(&template.text).map_err(|(line, reason)| {
                 let help = "correct it; to use variables, write Jinja in a file that ends with \
                             `.yaml.j2` (`fabkube explain templates`)";
                 Problem::new(Code::InvalidRenderedYaml, reason)
@@ -147,6 +150,31 @@ impl<'a> Engine<'a> {
             ..problem
         })
     }
+}
+
+/// The documents of a plain manifest. Like kubectl, it reads each object of a stream of JSON.
+fn parse_manifest(text: &str) -> Result<Vec<fabkube_yaml::Value>, (u32, String)> {
+    let mut objects = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
+    let mut documents = Vec::new();
+    let mut rest = text;
+    let mut lines_before = 0;
+    while !rest.is_empty() {
+        // The text after the last value of JSON is YAML, as is all of an ordinary manifest.
+        let is_json = rest.trim_start().starts_with('{') && matches!(objects.next(), Some(Ok(_)));
+        let end = if is_json {
+            objects.byte_offset()
+        } else {
+            text.len()
+        };
+        let (part, after) = rest.split_at(end - (text.len() - rest.len()));
+        documents.extend(
+            fabkube_yaml::parse_handwritten_documents(part)
+                .map_err(|(line, reason)| (line.saturating_add(lines_before), reason))?,
+        );
+        lines_before += u32::try_from(part.matches('\n').count()).unwrap_or(0);
+        rest = after;
+    }
+    Ok(documents)
 }
 
 fn is_past_limit(error: &Error) -> bool {
@@ -207,6 +235,9 @@ fn template_problem(error: &Error, template: &Template, templates: &Templates) -
 fn template_error_help(error: &Error, reason: &str, line: &str) -> Advice {
     if is_past_limit(error) {
         return advice!("shorten its loops: it may take {MAX_STEPS} steps, and write 64 MiB");
+    }
+    if reason.contains(nesting::REASON) {
+        return advice!("look the value up in a map, or split the expression with `{{% set %}}`");
     }
     if let Some(equivalent) = helm::equivalent(line) {
         return advice!("templates are Jinja, not Helm's: {equivalent}");

@@ -10,6 +10,11 @@ use fabkube_fs::conflict::MergeConflict;
 use fabkube_fs::{Dir, key_detection};
 use similar::TextDiff;
 use std::path::Path;
+use std::time::Duration;
+
+/// How long to search for the shortest diff of a file, which takes quadratic time for thousands of
+/// changed lines. After that, the diff is still right, but it can repeat unchanged lines.
+const DIFF_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// How a folder differs from what would be rendered.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -127,7 +132,9 @@ impl Differences {
             DiffVisibility::Hidden => {
                 format!("--- {old_name}\n+++ {new_name}\n# a Secret: its content is not shown\n")
             }
-            DiffVisibility::Shown => TextDiff::from_lines(old_text, new_text)
+            DiffVisibility::Shown => TextDiff::configure()
+                .timeout(DIFF_TIMEOUT)
+                .diff_lines(old_text, new_text)
                 .unified_diff()
                 .context_radius(3)
                 .header(old_name, new_name)

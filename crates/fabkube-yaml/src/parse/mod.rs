@@ -1,24 +1,29 @@
 //! Parses the first document of a file into a tree. It expands aliases, and limits the size of the
 //! result.
 
+mod line_ends;
 #[cfg(test)]
 mod tests;
+mod unread;
 
 use crate::node::{Scalar, Style, YamlContent, YamlNode};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_diagnostics::{Code, Place, Problem, Problems};
 use fabkube_fs::conflict::MergeConflict;
 use granit_parser::{ErrorKind, Event, Options, Parser, ScalarStyle, ScanError, Span};
+use line_ends::UnusualLineEnds;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::path::Path;
 
-const MAX_FILE_MEBIBYTES: usize = 16;
 /// The size of a file with expanded aliases, which can grow exponentially (go-yaml limits it, too).
 const MAX_EXPANDED_MEBIBYTES: usize = 64;
+/// The same size in bytes. It also limits `--set`, and the output of a template.
+pub const MAX_EXPANDED_BYTES: usize = MAX_EXPANDED_MEBIBYTES << 20;
 /// What each value adds to that size besides its text, so that there are at most a million.
-const BYTES_PER_VALUE: usize = 64;
+pub const BYTES_PER_VALUE: usize = 64;
 /// The most levels of nested values. It also limits the recursion of all functions on trees.
-const MAX_DEPTH: usize = 100;
+pub const MAX_DEPTH: usize = 100;
 /// The anchor ID that the parser gives a value without an anchor.
 const NO_ANCHOR: usize = 0;
 const END_OF_LINE: usize = usize::MAX;
@@ -30,17 +35,31 @@ pub fn parse_bytes(file: &Path, bytes: &[u8], problems: &mut Problems) -> Option
 }
 
 /// Parses the first document of a file; an empty one is null. Returns `None` for invalid YAML
-/// (FK0101) and unknown anchors (FK0111). Warns of further documents, which Fabric ignores
-/// (FK0109).
+/// (FK0101) and unknown anchors (FK0111). Any text that the tree lacks, such as a second document,
+/// is an error of deployments (FK1200).
 pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<YamlNode> {
-    let result = if text.len() > MAX_FILE_MEBIBYTES << 20 {
-        let message = format!("the file is larger than {MAX_FILE_MEBIBYTES} MiB");
-        let problem = Problem::new(Code::InvalidYaml, message).at(&Place::file(file));
-        Err(problem.help("check that it is the right file").into())
-    } else if let Some(conflict) = MergeConflict::find(text.as_bytes()) {
+    parse_as(FileKind::Own, file, text, problems)
+}
+
+/// Parses a file that Fabric's programs read too. Unlike [`parse`], it accepts what they skip, and
+/// only warns of text after the first document (FK0109).
+pub fn parse_fabric_file(file: &Path, text: &str, problems: &mut Problems) -> Option<YamlNode> {
+    parse_as(FileKind::Fabric, file, text, problems)
+}
+
+/// Whose format a file has, which decides how strictly it is read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum FileKind {
+    Own,
+    Fabric,
+}
+
+fn parse_as(kind: FileKind, file: &Path, text: &str, problems: &mut Problems) -> Option<YamlNode> {
+    let result = if let Some(conflict) = MergeConflict::find(text.as_bytes()) {
         Err(Problem::merge_conflict(file, conflict.line).into())
     } else {
-        TreeBuilder::new(file, text).build(text, problems)
+        let text = line_ends::without_trailing(text);
+        TreeBuilder::new(kind, file, &text).build(&text, problems)
     };
     result.map_err(|problem| problems.push(*problem)).ok()
 }
@@ -74,6 +93,11 @@ struct OpenCollection {
 }
 
 impl OpenCollection {
+    /// Whether the next child is the key of a map.
+    fn expects_key(&self) -> bool {
+        self.pending_key.is_none() && matches!(self.measured.node.content, YamlContent::Mapping(_))
+    }
+
     /// Adds the next item of a list, or the next key or value of a map.
     fn add_child(&mut self, child: MeasuredNode) {
         self.measured.size += child.size;
@@ -102,6 +126,7 @@ impl OpenCollection {
 }
 
 struct TreeBuilder<'a> {
+    kind: FileKind,
     lines: Vec<&'a str>,
     file_place: Place,
     open_collections: Vec<OpenCollection>,
@@ -110,8 +135,9 @@ struct TreeBuilder<'a> {
 }
 
 impl<'a> TreeBuilder<'a> {
-    fn new(file: &Path, text: &'a str) -> Self {
+    fn new(kind: FileKind, file: &Path, text: &'a str) -> Self {
         Self {
+            kind,
             lines: text.lines().collect(),
             file_place: Place::file(file),
             open_collections: Vec::new(),
@@ -137,41 +163,41 @@ impl<'a> TreeBuilder<'a> {
         options.emit_unresolved_aliases = true;
         let mut parser = Parser::new_from_str_with_options(text, options);
 
-        let mut root = None;
+        let mut line_ends = UnusualLineEnds::find(text, &self.file_place);
         let mut last_line = 1;
         while let Some(event_result) = parser.next_event() {
             let (event, span) = match event_result {
                 Ok(spanned_event) => spanned_event,
-                // Fabric does not read beyond the first document.
-                Err(_) if root.is_some() => break,
                 Err(error) => {
+                    line_ends.check_before(error.marker().index() + 1)?;
                     self.check_indentation(last_line..=error.marker().line())?;
                     return Err(self.syntax_problem(&error).into());
                 }
             };
-            let start = span.start;
-            let end = span.end;
-            last_line = end.line();
-            let is_one_line = start.line() == last_line;
-            let columns = start.col()..if is_one_line { end.col() } else { END_OF_LINE };
-            let place = self.line_place(start.line()).with_columns(columns);
+            line_ends.check_event(&event, span)?;
+            last_line = span.end.line();
 
-            if root.is_none() {
-                root = self.handle_event(event, span, place)?;
-            } else if matches!(event, Event::DocumentStart(..)) {
-                // A trailing `---` starts an empty document, which needs no warning.
-                if !matches!(parser.next_event(), Some(Ok((Event::Scalar(..), span))) if span.is_empty())
-                {
-                    let message = "everything after this line is ignored: only the first document \
-                                   of a file is read";
-                    let help = "remove this `---` to use the whole file, or move the rest into \
-                                another file";
-                    problems.report_at(Code::SeveralDocuments, &place, message, help);
+            let place = self.span_place(span);
+            if self.kind == FileKind::Own {
+                problems.extend(unread::problem_in_event(&event, span, &place));
+            }
+            if let Some(root) = self.handle_event(event, span, place)? {
+                let rest = self.problem_in_rest(std::iter::from_fn(|| parser.next_event()));
+                if rest.is_none() {
+                    line_ends.check_before(usize::MAX)?;
                 }
-                break;
+                problems.extend(rest);
+                return Ok(root);
             }
         }
-        Ok(root.unwrap_or_else(|| YamlNode::null(self.line_place(1))))
+        Ok(YamlNode::null(self.line_place(1)))
+    }
+
+    /// The place of an event, which ends with its first line.
+    fn span_place(&self, Span { start, end, .. }: Span) -> Place {
+        let is_one_line = start.line() == end.line();
+        let columns = start.col()..if is_one_line { end.col() } else { END_OF_LINE };
+        self.line_place(start.line()).with_columns(columns)
     }
 
     /// Adds an event to the tree. Returns the root if the event completes it.
@@ -192,7 +218,7 @@ impl<'a> TreeBuilder<'a> {
                 // The short form is that of go-yaml's `shortTag`.
                 let tag = tag.map(|tag| tag.to_string().replace("tag:yaml.org,2002:", "!!"));
                 let text_bytes = text.len() + tag.as_ref().map_or(0, String::len);
-                let scalar = Scalar { text, style, tag };
+                let scalar = decode_binary(Scalar { text, style, tag }, &place)?;
                 self.check_spaces(&scalar, span, &place)?;
 
                 let measured = MeasuredNode::new(YamlContent::Scalar(scalar), place, text_bytes);
@@ -267,12 +293,20 @@ impl<'a> TreeBuilder<'a> {
         let Some(parent) = self.open_collections.last_mut() else {
             return Ok(Some(measured.node));
         };
+        // Fabric's files may have such a key where nothing reads it; `read` reports the others.
+        if self.kind == FileKind::Own && parent.expects_key() && measured.node.text().is_none() {
+            let message = "a key is a map or a list, as in an unfilled `{{ placeholder }}`";
+            let help = "replace the placeholder with its value; if the braces are text, put the \
+                        whole value in quotes";
+            let problem = Problem::new(Code::InvalidYaml, message);
+            return Err(problem.at(&measured.node.place).help(help).into());
+        }
         parent.add_child(measured);
         Ok(None)
     }
 
     fn check_limits(&self, value: &MeasuredNode) -> Result<()> {
-        let message = if self.size > MAX_EXPANDED_MEBIBYTES << 20 {
+        let message = if self.size > MAX_EXPANDED_BYTES {
             format!("the file expands to over a million values or {MAX_EXPANDED_MEBIBYTES} MiB")
         } else if self.open_collections.len() + value.depth > MAX_DEPTH {
             format!("values are nested more than {MAX_DEPTH} levels deep")
@@ -289,10 +323,8 @@ impl<'a> TreeBuilder<'a> {
             return Ok(());
         }
         let is_plain = scalar.style == Style::Plain;
-        let is_key = self.open_collections.last().is_some_and(|parent| {
-            parent.pending_key.is_none()
-                && matches!(parent.measured.node.content, YamlContent::Mapping(_))
-        });
+        let parent = self.open_collections.last();
+        let is_key = parent.is_some_and(OpenCollection::expects_key);
         if is_plain {
             self.check_indentation(span.start.line()..=span.end.line())?;
         }
@@ -378,6 +410,22 @@ impl<'a> TreeBuilder<'a> {
         let heading = lines.rfind(|text| text.starts_with(|c: char| c.is_ascii_alphabetic()))?;
         Some(heading.split_once(':')?.0)
     }
+}
+
+/// Replaces a `!!binary` scalar with the text that it encodes, as Go's YAML libraries do.
+fn decode_binary(scalar: Scalar, place: &Place) -> Result<Scalar> {
+    if scalar.tag.as_deref() != Some("!!binary") {
+        return Ok(scalar);
+    }
+    let encoded: String = scalar.text.split_whitespace().collect();
+    let bytes = BASE64_STANDARD.decode(encoded).ok();
+    let Some(text) = bytes.and_then(|bytes| String::from_utf8(bytes).ok()) else {
+        let message = "this `!!binary` value is not UTF-8 text in base64";
+        let help = "remove `!!binary`, and write the text that the setting needs";
+        let problem = Problem::new(Code::InvalidYaml, message);
+        return Err(problem.at(place).help(help).into());
+    };
+    Ok(Scalar::untagged(text, Style::Quoted))
 }
 
 fn refuse_no_break<T>(place: &Place) -> Result<T> {

@@ -7,8 +7,13 @@ use indoc::indoc;
 use std::path::Path;
 
 fn parsed(text: &str) -> (Option<YamlNode>, Vec<String>) {
+    parsed_as(FileKind::Own, text)
+}
+
+fn parsed_as(kind: FileKind, text: &str) -> (Option<YamlNode>, Vec<String>) {
     let mut problems = Problems::new();
-    let node = parse(Path::new("a.yaml"), text, &mut problems);
+    problems.guard_deployment();
+    let node = parse_as(kind, Path::new("a.yaml"), text, &mut problems);
     (
         node,
         problems
@@ -83,11 +88,88 @@ fn an_empty_file_is_null() {
 }
 
 #[test]
-fn further_documents_are_ignored_with_a_warning() {
-    assert!(problem("a: 1\n---\nb: 2\n").starts_with("FK0109 a.yaml:2"));
-    assert!(parsed("a: 1\n---\n").1.is_empty());
-    assert!(parsed("a: 1\n...\n").1.is_empty());
-    assert!(parsed("a: 1\n---\nb: [\n").0.is_some());
+fn text_after_the_first_value_is_reported_with_its_line() {
+    for (text, line) in [
+        ("a: 1\n---\nb: 2\n", 2),
+        ("a: 1\n---\nb: [\n", 2),
+        ("a: 1\n---\n---\nb: 2\n", 3),
+        ("a: 1\n--- # remark\n# more\n''\n", 2),
+        ("---\n---\nb: 2\n", 2),
+        ("a: 1\n...\nb: 2\n", 3),
+        (" a: 1\nb: 2\n", 2),
+        ("{}\n\nb: 2\n", 3),
+        ("[1]\n[2]\n", 2),
+        ("{\"a\": 1}\nend\n", 2),
+    ] {
+        for (kind, code) in [(FileKind::Own, "FK1200"), (FileKind::Fabric, "FK0109")] {
+            let (node, problems) = parsed_as(kind, text);
+            assert!(node.is_some(), "{text:?}");
+            let expected = format!("{code} a.yaml:{line} ");
+            assert!(
+                problems.concat().starts_with(&expected),
+                "{text:?}: {problems:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn comments_and_empty_documents_at_the_end_need_no_message() {
+    for rest in [
+        "---\n",
+        "...\n",
+        "---\n# end\n",
+        "--- # end",
+        "---\n---\n...\n# end\n",
+    ] {
+        assert_eq!(parsed(&format!("a: 1\n{rest}")).1, [""; 0], "{rest:?}");
+    }
+}
+
+#[test]
+fn a_placeholder_is_refused_at_any_depth() {
+    for value in ["{{ x }}", "{c: {{ .Values.x }} }", "[{{x}}]", "{[x]: 1}"] {
+        assert!(problem(&format!("a: 1\nb: {value}\n")).starts_with("FK0101 a.yaml:2 a key is"));
+    }
+    assert!(parsed("a: '{{ x }}'").1.is_empty());
+}
+
+#[test]
+fn a_word_that_becomes_a_tag_or_an_anchor_is_reported() {
+    for value in ["!secret", "&secret", "!include other.yaml", "!merge [x]"] {
+        let text = format!("a: 1\nb: {value}\nc: 3\n");
+        assert!(problem(&text).starts_with("FK1200 a.yaml:2"), "{value}");
+        assert!(parsed_as(FileKind::Fabric, &text).1.is_empty());
+    }
+    assert!(parsed("a: !!str 1\nb: &b ''\nc: !!map {}\n").1.is_empty());
+}
+
+#[test]
+fn binary_values_are_decoded() {
+    let node = parsed("a: !!binary |\n  TcO8bmNo\n  ZW4=\n").0.unwrap();
+    assert_eq!(node.get("a").unwrap().text(), Some("München"));
+    for invalid in ["/w==", "a*b"] {
+        assert!(problem(&format!("a: !!binary {invalid}")).contains("`!!binary`"));
+    }
+}
+
+#[test]
+fn a_line_end_of_go_cannot_hide_a_key() {
+    for end in ["\u{85}", "\u{2028}", "\u{2029}"] {
+        for line in [
+            "# remark_b: 2",
+            "b: 2_c: 3",
+            "b: x_y",
+            "b: |\n  x",
+            "b: 'é' #_c: 3",
+        ] {
+            let text = format!("a: 'é_'\n{line}_d: 4\n").replace('_', end);
+            assert!(problem(&text).contains("invisible character"), "{text:?}");
+        }
+        let (node, problems) = parsed(&"# remark_\na: x_\nb: \"é_y\"\n".replace('_', end));
+        assert!(problems.is_empty(), "{problems:?}");
+        assert_eq!(node.unwrap().get("a").unwrap().text(), Some("x"));
+    }
 }
 
 #[test]
@@ -242,10 +324,7 @@ fn a_no_break_space_stays_in_comments_and_texts() {
 }
 
 #[test]
-fn the_bytes_of_a_file_and_of_its_aliases_are_limited() {
-    let file = "#".repeat((MAX_FILE_MEBIBYTES << 20) + 1);
-    assert!(problem(&file).ends_with("larger than 16 MiB"));
-
+fn the_bytes_of_aliases_are_limited() {
     // The value and the copy of its anchor count, too.
     let aliases = |count| format!("[&a {}{}]", "x".repeat(1 << 20), ", *a".repeat(count));
     assert!(parsed(&aliases(61)).1.is_empty());

@@ -65,6 +65,26 @@ pub(super) fn find_system_channel<'a>(
 
     candidates.sort_by_key(|(_, candidate)| !can_create_all_channels(candidate, configtx));
     let profile_name = choose_profile(&candidates, orderer_count, problems)?;
+
+    // Only the order of the keys decides against these, and a tool may sort them.
+    let is_any_complete = can_create_all_channels(&candidates.first()?.1, configtx);
+    let rival = candidates.iter().find(|(name, profile)| {
+        name.value != profile_name.value
+            && can_create_all_channels(profile, configtx) == is_any_complete
+            && !is_solo_with_several_orderers(profile, orderer_count)
+    });
+    if let Some((rival_name, _)) = rival {
+        let message = format!(
+            "the system channel uses the profile `{profile_name}`, but `{rival_name}` would fit \
+             too, so reordering the profiles can change the network"
+        );
+        let help = format!(
+            "to keep this profile, write `network: {{genesisProfile: {profile_name}}}` in \
+             network.yaml"
+        );
+        let places = [&profile_name.place, &rival_name.place];
+        problems.report_at_both(Code::GuessedSystemProfile, places, message, help);
+    }
     Some(SystemChannel { profile_name, name })
 }
 
@@ -117,9 +137,7 @@ fn choose_profile<'a>(
     problems: &mut Problems,
 ) -> Option<&'a Spanned<String>> {
     let (first_name, first_profile) = *candidates.first()?;
-    let is_solo_with_several_orderers =
-        orderer_count > 1 && orderer_type(first_profile) == Some("solo");
-    if !is_solo_with_several_orderers {
+    if !is_solo_with_several_orderers(first_profile, orderer_count) {
         return Some(first_name);
     }
 
@@ -142,6 +160,10 @@ fn choose_profile<'a>(
     let places = [&raft_name.place, &first_name.place];
     problems.report_at_both(Code::GuessedChannelName, places, message, help);
     Some(raft_name)
+}
+
+fn is_solo_with_several_orderers(profile: &Profile, orderer_count: usize) -> bool {
+    orderer_count > 1 && orderer_type(profile) == Some("solo")
 }
 
 fn count_orderers(crypto_config: &CryptoConfig) -> usize {
