@@ -179,6 +179,7 @@ pub fn rendered_files(
         checksums,
         objects,
         channel_digests: input.channels.digests,
+        secret_files: input.facts.secret_files,
         job_names,
     })
 }

@@ -121,13 +121,13 @@ impl Manifests {
         facts: &PlanFacts,
         retired_keys: &RetiredKeys,
     ) {
-        let digests_by_secret = facts.secret_digests_of(orderer);
+        let node_secrets = facts.secrets_of(orderer);
         for (object, manifest) in &mut self.by_key {
             if object.key.namespace != orderer.key.namespace {
                 continue;
             }
 
-            if object.kind == "Secret" && digests_by_secret.contains_key(&object.key.name) {
+            if object.kind == "Secret" && node_secrets.contains_key(&object.key.name) {
                 for (file, content) in retired_keys.files() {
                     if let Some(value) = manifest["data"].get_mut(file) {
                         *value = BASE64_STANDARD.encode(content).into();

@@ -1,5 +1,6 @@
 //! Reads the workloads of a namespace, and finds out why pods do not run.
 
+use crate::labels;
 use crate::labels::{MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL, name_of, network_selector};
 use crate::manifests::resource_api;
 use crate::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
@@ -113,6 +114,26 @@ impl Cluster {
             .flatten()
             .map(|item| name_of(item).to_owned())
             .collect())
+    }
+
+    /// The names of a network's PodDisruptionBudgets in which `apply` has set `maxUnavailable`.
+    pub async fn budgets_with_own_maximum(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Vec<String>, Error> {
+        let options = ListParams::default().labels(&labels::network_selector(network));
+        let request = resource_api("policy/v1", "PodDisruptionBudget", namespace).list(&options);
+        let list: serde_json::Value = self.send(request).await?;
+        let has_own_maximum = |budget: &&serde_json::Value| {
+            !budget["spec"]["maxUnavailable"].is_null()
+                && labels::field_managers(budget).any(|entry| {
+                    entry["manager"] == labels::MANAGER_NAME
+                        && entry["fieldsV1"]["f:spec"]["f:maxUnavailable"].is_object()
+                })
+        };
+        let budgets = labels::array_items(&list["items"]).filter(has_own_maximum);
+        Ok(budgets.map(|budget| name_of(budget).to_owned()).collect())
     }
 
     /// Describes a workload and its pods, which it selects from `namespace_pods`.

@@ -29,8 +29,8 @@ pub struct Ingress {
 pub enum AllowedClients {
     /// From within the cluster and from outside.
     Everywhere,
-    /// Only from the network's own `pods`, and from the sources that the user has `written` in
-    /// values.yaml, in Kubernetes' own structure.
+    /// Only from the network's own `pods`, and from the sources that are `written` in
+    /// Kubernetes' own structure, such as those of values.yaml.
     Only {
         pods: Vec<PodSource>,
         written: Vec<Value>,

@@ -7,6 +7,7 @@ use crate::{Manifest, Template, TemplateOrigin};
 use fabkube_network::PodSecurity;
 use fabkube_yaml::Value;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 
 /// A Kubernetes object before it is printed.
 #[derive(Clone)]
@@ -81,6 +82,11 @@ impl Object {
             omitted_when_redacted,
             required_pod_security: None,
         })
+    }
+
+    /// The files of a Secret that are no secret, by key, each with its content if that is known.
+    pub fn public_files(&self) -> BTreeMap<&str, Option<Vec<u8>>> {
+        self.secret_data.public_files()
     }
 
     /// Applies `change` to the object's fields, and updates its checksum.

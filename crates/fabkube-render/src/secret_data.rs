@@ -6,6 +6,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_yaml::{Mapping, Value};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 
 const DATA: &str = "data";
@@ -38,6 +39,8 @@ enum SecretValue {
         redacted: String,
         /// The real value, encoded as its field requires; `None` if a private key is unavailable.
         real: Option<Zeroizing<String>>,
+        /// Whether the value is exactly one that fabkube has supplied.
+        is_one_placeholder: bool,
     },
 }
 
@@ -78,6 +81,25 @@ impl SecretData {
             }
         }
         Ok(Self { entries, size })
+    }
+
+    /// The files that are no secret, by key. The content is `None` for a certificate that is derived
+    /// from a private key, because manifests must not depend on whether that key is available.
+    pub(crate) fn public_files(&self) -> BTreeMap<&str, Option<Vec<u8>>> {
+        let mut files = BTreeMap::new();
+        for Entry { key, value, .. } in &self.entries {
+            let content = match value {
+                SecretValue::Public(encoded) => BASE64_STANDARD.decode(encoded).ok(),
+                // A user's template could bundle a key with the certificate.
+                SecretValue::Private {
+                    is_one_placeholder: true,
+                    ..
+                } if key.rsplit('.').next() == Some("crt") => None,
+                SecretValue::Private { .. } => continue,
+            };
+            files.insert(key.as_str(), content);
+        }
+        files
     }
 
     /// Appends the entries with their real values to `secret`. Fails if a private key is
@@ -165,6 +187,7 @@ impl SecretValue {
         Ok(Self::Private {
             redacted,
             real: real_value.map(Zeroizing::new),
+            is_one_placeholder: used_placeholders == [plain_text],
         })
     }
 }

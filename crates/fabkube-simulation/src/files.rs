@@ -326,8 +326,15 @@ impl Files {
         facts.revocations.insert(String::new(), self.revoked());
         for name in &self.nodes() {
             if org(name) == "o" {
-                let secret = (format!("{name}-tls"), digest(self.key(name).as_bytes()));
-                facts.certificate_digests.insert(key(name), [secret].into());
+                let file = (
+                    "tls.crt".to_owned(),
+                    Some(digest(self.key(name).as_bytes())),
+                );
+                let secret = (
+                    format!("{name}-tls"),
+                    fabkube_pipeline::desired::SecretFiles([file].into()),
+                );
+                facts.secret_files.insert(key(name), [secret].into());
             } else {
                 facts
                     .installs

@@ -347,7 +347,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-03646d80ad6d5bebea9a
+    checksum/manifest: sha256-f2c9ff5cde5b633ad0fe
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -690,7 +690,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a4a49e0ef641cb64d0d9
+    checksum/manifest: sha256-db0f7e73f05f155bd721
 spec:
   replicas: 1
   strategy:
@@ -808,7 +808,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0eec6a0bf8742fa6bdce
+    checksum/manifest: sha256-762473f1f25649b6915d
 spec:
   replicas: 1
   strategy:

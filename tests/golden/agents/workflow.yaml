@@ -212,7 +212,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-d4f0dec38e2955402d82
+    checksum/manifest: sha256-1ad9e199c727a538eb47
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

@@ -20,6 +20,7 @@ mod hosts_file;
 mod job_scripts;
 pub mod jobs;
 mod late_peers;
+mod late_secrets;
 mod members;
 mod merging;
 mod monitoring;

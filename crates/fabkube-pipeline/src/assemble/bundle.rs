@@ -289,22 +289,8 @@ fn add_node_key_facts(generated: &Generated, facts: &mut PlanFacts) {
 
         let org_certs = generated.material.public().org(node.id.org());
         if org_certs.revoked_nodes.contains(&node.common_name) {
-            facts.nodes_with_revoked_key.insert(workload_key.clone());
+            facts.nodes_with_revoked_key.insert(workload_key);
         }
-
-        let digests_by_secret = [
-            (
-                node.secrets.msp.clone(),
-                digest(&node_certs.signing_cert.pem),
-            ),
-            (
-                node.secrets.tls.clone(),
-                digest(&node_certs.tls.served_chain()),
-            ),
-        ];
-        facts
-            .certificate_digests
-            .insert(workload_key, digests_by_secret.into());
     }
 }
 

@@ -17,7 +17,7 @@ mod outages;
 mod removals;
 
 use crate::desired::Desired;
-use crate::desired::{Bundle, ManifestChecksums, ObjectKey};
+use crate::desired::{Bundle, ManifestChecksums, ObjectKey, secret_files};
 use crate::save::{ignored, input_files, lock_file};
 use crate::{BuildMode, BuildOptions, Generated, generate};
 use bundle::BundleContent;
@@ -142,8 +142,9 @@ pub fn build_without_deploy_checks(
         },
     );
     problems.append(template_problems);
-    let (content, faults, description_objects) = content_result?;
+    let (mut content, faults, description_objects) = content_result?;
     problems.stop_on_errors()?;
+    content.public_bundle.facts.secret_files = secret_files::of_nodes(network, &objects);
     mark_secrets_for_jobs(network, &mut objects);
     objects.extend(description_objects);
 

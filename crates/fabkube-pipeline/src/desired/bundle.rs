@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 /// The version of the bundle's JSON format. Each change of its shape needs a new number, so that an
 /// older image refuses the bundle, and does not overlook a part of it.
-const FORMAT_VERSION: u64 = 3;
+const FORMAT_VERSION: u64 = 4;
 
 /// The first format that was released. Each field that was added since has a default.
 const OLDEST_FORMAT_VERSION: u64 = 2;
@@ -179,7 +179,7 @@ mod tests {
         let digest = super::super::digest(format!("{shape:?}").as_bytes());
         assert_eq!(
             (FORMAT_VERSION, digest.as_str()),
-            (3, "b3a1b17f74905e773424"),
+            (4, "b4b7d099914018a7bb55"),
             "a shape that differs from that of `main` needs the next `FORMAT_VERSION`"
         );
     }

@@ -1,6 +1,6 @@
 //! The facts that only a plan needs. They come from a build of the project, or from a bundle.
 
-use super::{DesiredNode, DesiredOrg, NamespacedName};
+use super::{DesiredNode, DesiredOrg, NamespacedName, NodeSecretFiles};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,9 +21,13 @@ pub struct PlanFacts {
     pub signing_keys: BTreeMap<NamespacedName, String>,
     /// The nodes that have a revoked certificate, current or old.
     pub nodes_with_revoked_key: BTreeSet<NamespacedName>,
-    /// The [`super::digest`] of the certificate in each Secret, by node and by the Secret's name.
-    #[serde(with = "super::namespaced_name::by_qualified_name", rename = "secrets")]
-    pub certificate_digests: BTreeMap<NamespacedName, BTreeMap<String, String>>,
+    /// The public files in the Secrets of each node, by [`DesiredNode::key`].
+    #[serde(
+        rename = "secrets",
+        serialize_with = "super::namespaced_name::by_qualified_name::serialize",
+        deserialize_with = "super::secret_files::deserialize"
+    )]
+    pub secret_files: BTreeMap<NamespacedName, NodeSecretFiles>,
     /// The IDs of the chaincode packages that each peer installs, by [`DesiredNode::key`].
     #[serde(with = "super::namespaced_name::by_qualified_name")]
     pub installs: BTreeMap<NamespacedName, Vec<String>>,
@@ -60,10 +64,10 @@ impl PlanFacts {
         self.nodes_with_revoked_key.contains(&node.key)
     }
 
-    /// The digest of the certificate in each Secret of a node, by the Secret's name.
-    pub fn secret_digests_of(&self, node: &DesiredNode) -> &BTreeMap<String, String> {
-        static NONE: BTreeMap<String, String> = BTreeMap::new();
-        self.certificate_digests.get(&node.key).unwrap_or(&NONE)
+    /// The public files in each Secret of a node, by the Secret's name.
+    pub fn secrets_of(&self, node: &DesiredNode) -> &NodeSecretFiles {
+        static NONE: NodeSecretFiles = BTreeMap::new();
+        self.secret_files.get(&node.key).unwrap_or(&NONE)
     }
 
     /// The IDs of the chaincode packages that a node installs; empty for an orderer.

@@ -19,6 +19,7 @@ mod own_channels;
 mod project;
 mod protection;
 mod checksums;
+pub(crate) mod secret_files;
 
 pub use bundle::{AgentBundle, Bundle, OrgCertificates, Payload};
 pub use channel_facts::{ChannelFacts, GenesisFacts};
@@ -32,6 +33,7 @@ pub use build::org_joins_channel;
 pub use mark::VolumeMark;
 pub use namespaced_name::{NamespacedName, ObjectKey};
 pub use protection::{VolumeProtection, protection_patch};
+pub use secret_files::{NodeSecretFiles, SecretFiles};
 
 use fabkube_diagnostics::Place;
 use fabkube_network::{

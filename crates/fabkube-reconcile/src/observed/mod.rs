@@ -11,7 +11,7 @@ pub use chaincode::{ObservedChaincode, ObservedDefinition, OrgApprovals, collect
 pub use private_data::{
     CollectionId, ObservedPrivateData, PrivateLedger, PrivateStore, TransactionPlace,
 };
-pub use secrets::{Controller, StaleSecret};
+pub use secrets::{Controller, SecretFault, StaleSecret};
 pub use workload::{ObservedPod, ObservedWorkload, PodState, Revision};
 
 use crate::RunScope;
@@ -43,10 +43,10 @@ pub struct Observed {
     pub nodes: BTreeMap<NamespacedName, ObservedNode>,
     /// The channels that at least one node has, by name.
     pub channels: BTreeMap<String, ObservedChannel>,
-    /// The nodes that may restart, and whose Secrets differ from the files or cannot be read. It is
+    /// The Secrets with which a node must not restart, by node and then by name. For a plan, it is
     /// filled only if another tool applies the manifests.
-    pub nodes_with_outdated_secrets: BTreeSet<NamespacedName>,
-    /// The Secrets of the nodes in [`Self::nodes_with_outdated_secrets`] that another controller
+    pub outdated_secrets: BTreeMap<NamespacedName, BTreeMap<String, SecretFault>>,
+    /// The Secrets in [`Self::outdated_secrets`] that another controller
     /// owns. It is empty for agents, which keep waiting for such a controller.
     pub stale_node_secrets: BTreeMap<NamespacedName, StaleSecret>,
     /// The kind and key of each object that pods need ([`ObservedWorkload::mounts`]), but that is
@@ -92,6 +92,9 @@ pub struct Inventory {
     /// The checksums of the operators' bundles and of this run's bundle in the cluster, by bundle.
     /// They are read only if another tool applies the manifests.
     pub bundle_checksums: BTreeMap<NamespacedName, String>,
+    /// The PodDisruptionBudgets that Flux cannot update, because `apply` has set a field that the
+    /// manifests no longer have. They are read only if another tool applies the manifests.
+    pub clashing_budgets: BTreeSet<NamespacedName>,
     /// The StatefulSets that a backup has stopped, each with its revision after that. An entry has
     /// no meaning for any other revision, so none has to be removed.
     pub stopped_by_backup: BTreeMap<NamespacedName, Revision>,

@@ -187,7 +187,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a node's next pod would have the new key. Its present pod still votes.
     fn has_new_secret(&self, node: &DesiredNode) -> bool {
-        self.facts.secret_digests_of(node).keys().any(|name| {
+        self.facts.secrets_of(node).keys().any(|name| {
             let secret = ObjectKey::new("Secret", &node.key.namespace, name);
             self.observed.inventory.objects.get(&secret) == Some(&ObjectState::Same)
         })

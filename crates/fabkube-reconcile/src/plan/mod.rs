@@ -145,6 +145,8 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         }
     }
     plan.warnings = objects::trial_pod_warnings(observed);
+    plan.warnings
+        .extend(objects::clashing_budget_warnings(observed));
     plan.warnings.extend(
         views
             .iter()

@@ -556,6 +556,25 @@ fn is_ended_by_other_steps(
     })
 }
 
+/// A warning for each budget that stops Flux, which drops the `maxUnavailable: null` of a manifest.
+pub(super) fn clashing_budget_warnings(
+    observed: &crate::Observed,
+) -> impl Iterator<Item = Problem> {
+    observed.inventory.clashing_budgets.iter().map(|budget| {
+        let message = format!(
+            "Flux cannot update the PodDisruptionBudget `{}`, because an earlier `apply` has set \
+             its `maxUnavailable`",
+            budget.name
+        );
+        let delete = format!("delete pdb {}", command::shell_quoted(&budget.name));
+        let help = advice!(
+            "run {}, and your tool creates it again",
+            command::kubectl_in(&budget.namespace, &delete)
+        );
+        Problem::new(Code::ClashingBudget, message).help(help)
+    })
+}
+
 /// A warning for each refusal of a trial pod that may not apply to the real pods.
 pub(super) fn trial_pod_warnings(observed: &crate::Observed) -> Vec<Problem> {
     let mut warnings = Vec::new();

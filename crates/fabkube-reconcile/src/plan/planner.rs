@@ -69,7 +69,7 @@ impl KeyRotation<'_> {
                 "StatefulSet" => object.key == node.key,
                 "Secret" => {
                     object.key.namespace == node.key.namespace
-                        && facts.secret_digests_of(node).contains_key(&object.key.name)
+                        && facts.secrets_of(node).contains_key(&object.key.name)
                 }
                 _ => false,
             })

@@ -332,13 +332,10 @@ impl<'a> Planner<'a> {
         {
             return Some(Wait::EarlierSteps);
         }
-        if self
-            .observed
-            .nodes_with_outdated_secrets
-            .contains(&node.key)
-        {
+        let outdated_secrets = self.observed.outdated_secrets.get(&node.key);
+        if let Some((secret, fault)) = outdated_secrets.into_iter().flatten().next() {
             return Some(Wait::Network(format!(
-                "{}: its Secrets have other certificates than your files, or cannot be read",
+                "{}: its Secret `{secret}` {fault}; deploy the Secrets again",
                 node.key
             )));
         }

@@ -16,7 +16,7 @@ impl Planner<'_> {
     /// Whether a workload reads a Secret that does not have the data of the files yet.
     pub(super) fn awaits_secret(&self, workload: &NamespacedName) -> bool {
         self.stale_secret_readers.contains(workload)
-            || self.observed.nodes_with_outdated_secrets.contains(workload)
+            || self.observed.outdated_secrets.contains_key(workload)
     }
 
     /// Waits for the stale Secrets, because a controller needs a moment to sync, and says how to
@@ -65,10 +65,7 @@ impl Planner<'_> {
             node.role == Role::Orderer
                 && self.key_rotation.awaits_turn(node)
                 && node.key.namespace == secret.namespace
-                && self
-                    .facts
-                    .secret_digests_of(node)
-                    .contains_key(&secret.name)
+                && self.facts.secrets_of(node).contains_key(&secret.name)
         })
     }
 }

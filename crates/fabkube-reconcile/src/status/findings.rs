@@ -57,6 +57,8 @@ pub enum Cause {
     JobHeld,
     /// A Secret, a ConfigMap or a ServiceAccount that pods need does not exist.
     MissingMount,
+    /// A node's Secret lacks a file that its new manifest needs, so the node is not restarted.
+    OutdatedSecret,
     /// A Service in the files does not exist.
     MissingService,
     /// A node has further pods, which share its key and its Service, but not its ledgers.

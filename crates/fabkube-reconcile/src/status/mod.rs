@@ -13,6 +13,7 @@ mod findings;
 mod nodes;
 mod pods;
 mod rendered;
+mod secrets;
 mod workloads;
 
 pub(crate) use certificates::CertificateStatus;
@@ -114,6 +115,7 @@ impl Status {
             diagnosis.check_activity();
             diagnosis.check_backups(now);
             diagnosis.check_workloads();
+            diagnosis.check_secrets();
             diagnosis.check_memory_kills(now);
             status.nodes = desired
                 .nodes
@@ -227,6 +229,7 @@ impl Status {
                 finding.cause,
                 Cause::JobHeld
                     | Cause::MissingMount
+                    | Cause::OutdatedSecret
                     | Cause::MissingService
                     | Cause::NoImage
                     | Cause::NoRecord

@@ -9,7 +9,7 @@ use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::names;
 use fabkube_pipeline::desired::{
-    Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName, ObjectKey,
+    Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName, NodeSecretFiles, ObjectKey,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +24,8 @@ pub struct RenderedFiles {
     pub objects: BTreeSet<ObjectKey>,
     /// The names of the Jobs that carry out these files.
     pub job_names: BTreeSet<String>,
+    /// The public files in the Secrets of each node, by node.
+    pub secret_files: BTreeMap<NamespacedName, NodeSecretFiles>,
 }
 
 impl RenderedFiles {

@@ -7,7 +7,7 @@ use fabkube_network::agent::{Agent, admin_folder};
 use fabkube_network::{OrgId, names};
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum size of the files in one ConfigMap, in bytes. It is far below Kubernetes' limit,
 /// because `kubectl apply` copies the whole ConfigMap into an annotation.
@@ -40,8 +40,10 @@ pub struct Scripts {
     pub config_maps: BTreeMap<String, ConfigMapData>,
     /// The checksum of the files in `config_maps`, which the Job verifies before it uses them.
     pub checksum: String,
-    /// The key of the certificate in each Secret of a node, by the name of the Secret.
-    pub certificates: BTreeMap<String, &'static str>,
+    /// The path at which the Job mounts each public file of the nodes, by the name of its Secret,
+    /// and then by its key.
+    #[serde(skip)]
+    pub certificates: BTreeMap<String, BTreeMap<String, String>>,
 }
 
 impl Scripts {
@@ -76,7 +78,7 @@ pub struct ConfigMapData {
 struct Projection<'a> {
     name: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    items: Option<[KeyToPath<'a>; 1]>,
+    items: Option<Vec<KeyToPath<'a>>>,
 }
 
 #[derive(Serialize)]
@@ -161,8 +163,13 @@ impl ScopeBuilder<'_> {
         let certificate_sources: Vec<_> = scripts
             .certificates
             .iter()
-            .map(|(name, key)| {
-                let items = Some([KeyToPath { key, path: name }]);
+            .map(|(name, paths)| {
+                let items = Some(
+                    paths
+                        .iter()
+                        .map(|(key, path)| KeyToPath { key, path })
+                        .collect(),
+                );
                 BTreeMap::from([("secret", Projection { name, items })])
             })
             .collect();
@@ -195,6 +202,12 @@ impl ScopeBuilder<'_> {
         let mut admin = self.admin_mount(org);
         admin["secrets"] = json!(org.secrets);
         admin["path"] = json!(admin_folder(org));
+        let client_ca_secrets: BTreeSet<&str> = org
+            .nodes
+            .iter()
+            .filter_map(|node| node.operations.client_ca_secret())
+            .collect();
+        admin["client_ca_secrets"] = json!(client_ca_secrets);
         admin
     }
 }

@@ -189,6 +189,9 @@ impl Monitor {
         let mut observed = self.live.observe_for_status().await?;
         if let Some(rendered) = &self.rendered_files {
             rendered.ignore_user_workloads(&mut observed);
+            self.live
+                .add_outdated_secrets_for_status(rendered, &mut observed)
+                .await?;
         }
         let now = clock::now();
         let mut status = Status::new(self.live.scope(), &self.live.project, &observed, now);

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-06292f755cb29f6ea245
+    checksum/manifest: sha256-aec396782d9a34f957fd
 spec:
   podSelector:
     matchLabels:
@@ -52,3 +52,8 @@ spec:
             matchLabels:
               app.kubernetes.io/component: flow
               app.kubernetes.io/instance: contracts
+    - from:
+        - ipBlock:
+            cidr: 169.254.7.127/32
+        - ipBlock:
+            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128

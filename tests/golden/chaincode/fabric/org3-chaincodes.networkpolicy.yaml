@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-364bd2b3664fc99b265c
+    checksum/manifest: sha256-8cf8cf2e09d0c4fe07cc
 spec:
   podSelector:
     matchLabels:
@@ -52,3 +52,8 @@ spec:
             matchLabels:
               app.kubernetes.io/component: flow
               app.kubernetes.io/instance: contracts
+    - from:
+        - ipBlock:
+            cidr: 169.254.7.127/32
+        - ipBlock:
+            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128

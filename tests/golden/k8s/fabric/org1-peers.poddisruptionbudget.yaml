@@ -17,9 +17,10 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-987ad99f06075b40f6a1
+    checksum/manifest: sha256-89a6159e252cdbb92573
 spec:
   minAvailable: 1
+  maxUnavailable: null
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-78b2eb22d5e47302231e
+    checksum/manifest: sha256-35ccc8791853d375af84
 spec:
   podSelector:
     matchLabels:
@@ -48,3 +48,8 @@ spec:
             matchLabels:
               app: kafka-zookeeper
               app.kubernetes.io/instance: ordered-by-kafka
+    - from:
+        - ipBlock:
+            cidr: 169.254.7.127/32
+        - ipBlock:
+            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128

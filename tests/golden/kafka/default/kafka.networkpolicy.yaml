@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-d74f01e9ee923221b7a8
+    checksum/manifest: sha256-5e76260b350be2f69b4b
 spec:
   podSelector:
     matchLabels:
@@ -49,3 +49,8 @@ spec:
             matchLabels:
               app: kafka
               app.kubernetes.io/instance: ordered-by-kafka
+    - from:
+        - ipBlock:
+            cidr: 169.254.7.127/32
+        - ipBlock:
+            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-7eaf9fcfc7
+  name: ordered-by-kafka-job-86af3ecad3
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d087e8940aeb8b18469ba3fcdfe2b1adfe804164204b5a3b8d3fcf2e5dbb36e3"
+              value: "3969a62a3422ee43f0c9a94613b3ea80838888e2231e39658b23eba59ee7ffbe"
           resources:
             requests:
               cpu: 50m
@@ -139,7 +139,7 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: orderer-orderer0-msp, items: [{key: cert.pem, path: orderer-orderer0-msp}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: tls.crt, path: orderer-orderer0-tls}]}}
-              - {secret: {name: orderer-orderer1-msp, items: [{key: cert.pem, path: orderer-orderer1-msp}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: tls.crt, path: orderer-orderer1-tls}]}}
+              - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}

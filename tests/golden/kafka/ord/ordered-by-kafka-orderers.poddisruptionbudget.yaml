@@ -16,9 +16,10 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b64627502b4f4fa1e17d
+    checksum/manifest: sha256-6badb1608f63433b9456
 spec:
   minAvailable: 1
+  maxUnavailable: null
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: apart
     fabkube/job: apart
 data:
-  current: apart-job-a1fbcd3cce
+  current: apart-job-7eaa9c0f12

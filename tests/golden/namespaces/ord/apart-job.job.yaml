@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-a1fbcd3cce
+  name: apart-job-7eaa9c0f12
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "14f46e339766e57765cd3d6ce553be871f0b65779194ec7745e8808fd774e7f5"
+              value: "6706cad0cdf887c27c71e5bda0151e846f02ccc69313ca2a38d54526c7bc932b"
           resources:
             requests:
               cpu: 50m
@@ -139,9 +139,9 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: orderer-orderer0-msp, items: [{key: cert.pem, path: orderer-orderer0-msp}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: tls.crt, path: orderer-orderer0-tls}]}}
-              - {secret: {name: orderer-orderer1-msp, items: [{key: cert.pem, path: orderer-orderer1-msp}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: tls.crt, path: orderer-orderer1-tls}]}}
-              - {secret: {name: orderer-orderer2-msp, items: [{key: cert.pem, path: orderer-orderer2-msp}]}}
-              - {secret: {name: orderer-orderer2-tls, items: [{key: tls.crt, path: orderer-orderer2-tls}]}}
+              - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer2-msp, items: [{key: cacert.pem, path: orderer-orderer2-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer2-msp.cert.pem}, {key: config.yaml, path: orderer-orderer2-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer2-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-3585e4f9b8
+  name: apart-job-e23f317332
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9d3b034d97fe45e633ffa1ffd9a68240c5c4fac480a51230c3f989ad59cc24e9"
+              value: "a263d7a2b8a2142a1f158b6003387e07a1f0caca0c1eca3cb1a896897275289c"
           resources:
             requests:
               cpu: 50m
@@ -139,7 +139,7 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: org1-peer0-msp, items: [{key: cert.pem, path: org1-peer0-msp}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: tls.crt, path: org1-peer0-tls}]}}
-              - {secret: {name: org1-peer1-msp, items: [{key: cert.pem, path: org1-peer1-msp}]}}
-              - {secret: {name: org1-peer1-tls, items: [{key: tls.crt, path: org1-peer1-tls}]}}
+              - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer1-msp, items: [{key: cacert.pem, path: org1-peer1-msp.cacert.pem}, {key: cert.pem, path: org1-peer1-msp.cert.pem}, {key: config.yaml, path: org1-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}

@@ -17,9 +17,10 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7b5a96fadc6d133d886b
+    checksum/manifest: sha256-3de655cfacc14b58eff4
 spec:
   minAvailable: 1
+  maxUnavailable: null
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-284693cee9
+  name: trade-job-e97b44bcd6
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "fe114db2f5484a9d326a2e47e143463d08cff2e0b781f6e0485530faf4046a46"
+              value: "339eeea939219d6cc620ef626fb982da54693a91f395790b00596a490f3a7ed2"
           resources:
             requests:
               cpu: 50m
@@ -115,6 +115,8 @@ spec:
               mountPath: /etc/fabkube/orderer-msp/msp
             - name: tls-1
               mountPath: /etc/fabkube/orderer-msp/tls
+            - name: clients-1
+              mountPath: /etc/fabkube/orderer-msp/clients
             - name: scripts
               mountPath: /scripts
             - name: files
@@ -143,6 +145,10 @@ spec:
           secret:
             secretName: orderer-admin-tls
             defaultMode: 288
+        - name: clients-1
+          projected:
+            sources:
+              - {secret: {name: prometheus-client, items: [{key: ca.crt, path: prometheus-client}]}}
         - name: scripts
           configMap:
             name: trade-job-scripts
@@ -155,9 +161,9 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: orderer-orderer0-msp, items: [{key: cert.pem, path: orderer-orderer0-msp}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: tls.crt, path: orderer-orderer0-tls}]}}
-              - {secret: {name: orderer-orderer1-msp, items: [{key: cert.pem, path: orderer-orderer1-msp}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: tls.crt, path: orderer-orderer1-tls}]}}
-              - {secret: {name: orderer-orderer2-msp, items: [{key: cert.pem, path: orderer-orderer2-msp}]}}
-              - {secret: {name: orderer-orderer2-tls, items: [{key: tls.crt, path: orderer-orderer2-tls}]}}
+              - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer2-msp, items: [{key: cacert.pem, path: orderer-orderer2-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer2-msp.cert.pem}, {key: config.yaml, path: orderer-orderer2-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer2-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}

@@ -16,7 +16,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-89f3f5c29bbe7d74bd8f
+    checksum/manifest: sha256-050bf60af1bcffd13a07
 spec:
   podSelector:
     matchLabels:
@@ -24,3 +24,9 @@ spec:
       app.kubernetes.io/managed-by: fabkube
   policyTypes:
     - Ingress
+  ingress:
+    - from:
+        - ipBlock:
+            cidr: 169.254.7.127/32
+        - ipBlock:
+            cidr: fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128

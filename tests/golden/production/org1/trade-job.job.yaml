@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-e65d23b751
+  name: trade-job-4b0db1d017
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "658abdfb3e44c201396ed68db0201f6c798506065f6db540806c5045fd7292ff"
+              value: "b1d01e5ab94dd1e03532bdefa310e50d0868d4828795b889cab1c88564c7bfdf"
           resources:
             requests:
               cpu: 50m
@@ -115,6 +115,8 @@ spec:
               mountPath: /etc/fabkube/org1-msp/msp
             - name: tls-1
               mountPath: /etc/fabkube/org1-msp/tls
+            - name: clients-1
+              mountPath: /etc/fabkube/org1-msp/clients
             - name: scripts
               mountPath: /scripts
             - name: files
@@ -143,6 +145,10 @@ spec:
           secret:
             secretName: org1-admin-tls
             defaultMode: 288
+        - name: clients-1
+          projected:
+            sources:
+              - {secret: {name: prometheus-client, items: [{key: ca.crt, path: prometheus-client}]}}
         - name: scripts
           configMap:
             name: trade-job-scripts
@@ -155,7 +161,7 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: org1-peer0-msp, items: [{key: cert.pem, path: org1-peer0-msp}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: tls.crt, path: org1-peer0-tls}]}}
-              - {secret: {name: org1-peer1-msp, items: [{key: cert.pem, path: org1-peer1-msp}]}}
-              - {secret: {name: org1-peer1-tls, items: [{key: tls.crt, path: org1-peer1-tls}]}}
+              - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer1-msp, items: [{key: cacert.pem, path: org1-peer1-msp.cacert.pem}, {key: cert.pem, path: org1-peer1-msp.cert.pem}, {key: config.yaml, path: org1-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}

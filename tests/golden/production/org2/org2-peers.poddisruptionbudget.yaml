@@ -17,9 +17,10 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4e05ed1d441ac7286a46
+    checksum/manifest: sha256-65e81f73db5e01692196
 spec:
   minAvailable: 1
+  maxUnavailable: null
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

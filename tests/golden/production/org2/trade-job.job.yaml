@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-8486c2e813
+  name: trade-job-da7d789855
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "bb52c8079f8db7405440cad5a17a9af1e8b6e43c4bee23b8f132bfce99e7a04b"
+              value: "380b348db40e709512d6038d1ad71e42dba73fdd00e2f567ec223af4416b2239"
           resources:
             requests:
               cpu: 50m
@@ -115,6 +115,8 @@ spec:
               mountPath: /etc/fabkube/org2-msp/msp
             - name: tls-1
               mountPath: /etc/fabkube/org2-msp/tls
+            - name: clients-1
+              mountPath: /etc/fabkube/org2-msp/clients
             - name: scripts
               mountPath: /scripts
             - name: files
@@ -143,6 +145,10 @@ spec:
           secret:
             secretName: org2-admin-tls
             defaultMode: 288
+        - name: clients-1
+          projected:
+            sources:
+              - {secret: {name: prometheus-client, items: [{key: ca.crt, path: prometheus-client}]}}
         - name: scripts
           configMap:
             name: trade-job-scripts
@@ -155,7 +161,7 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: org2-peer0-msp, items: [{key: cert.pem, path: org2-peer0-msp}]}}
-              - {secret: {name: org2-peer0-tls, items: [{key: tls.crt, path: org2-peer0-tls}]}}
-              - {secret: {name: org2-peer1-msp, items: [{key: cert.pem, path: org2-peer1-msp}]}}
-              - {secret: {name: org2-peer1-tls, items: [{key: tls.crt, path: org2-peer1-tls}]}}
+              - {secret: {name: org2-peer0-msp, items: [{key: cacert.pem, path: org2-peer0-msp.cacert.pem}, {key: cert.pem, path: org2-peer0-msp.cert.pem}, {key: config.yaml, path: org2-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
+              - {secret: {name: org2-peer1-msp, items: [{key: cacert.pem, path: org2-peer1-msp.cacert.pem}, {key: cert.pem, path: org2-peer1-msp.cert.pem}, {key: config.yaml, path: org2-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: org2-peer1-tls, items: [{key: ca.crt, path: org2-peer1-tls.ca.crt}, {key: tls.crt, path: org2-peer1-tls.tls.crt}]}}

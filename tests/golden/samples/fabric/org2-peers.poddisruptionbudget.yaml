@@ -17,9 +17,10 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ee12f07b954e302f305e
+    checksum/manifest: sha256-d9557fa130601af52447
 spec:
   minAvailable: 1
+  maxUnavailable: null
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

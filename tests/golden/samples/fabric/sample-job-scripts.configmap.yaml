@@ -1782,7 +1782,7 @@ data:
         stop_for_other_volumes "Kubernetes has not accepted the StatefulSet $name, probably because its volumes differ"
       [[ -z $name ]] || fail "the StatefulSet $name differs from the manifests of this Job"
       [[ $(checksum "$CERTIFICATES") == "$(fact certificates)" ]] ||
-        fail "the Secrets of the nodes have other certificates than your files"
+        fail "the Secrets of the nodes have other certificates than your files, so deploy the Secrets again"
     }
 
     # Prints a sentence for `stop` if orderers still run that the files have dropped. kubectl has already

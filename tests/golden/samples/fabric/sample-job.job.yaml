@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-cda48c15f9
+  name: sample-job-b8f1f169c6
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "5c1213be14c6cf5766f9e4d78256e4c7edd0761f4e30dd7a13c16f192910f794"
+            - "6136c2b543e9f001ed28e097f02f6cf8a39f6dc26a98680a44d480d55ec9c3ce"
           env:
             - name: NAMESPACE
               value: fabric
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "4f3978acad26e01471dd421fe38ff68453b49390bd5106db434f83f50e123913"
+              value: "1d1cf510ad0b0f616ac64ea57d8305a27080c01cc9eb9c86ae9ca3beaef4d905"
           resources:
             requests:
               cpu: 50m
@@ -187,17 +187,17 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: orderer-orderer0-msp, items: [{key: cert.pem, path: orderer-orderer0-msp}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: tls.crt, path: orderer-orderer0-tls}]}}
-              - {secret: {name: orderer-orderer1-msp, items: [{key: cert.pem, path: orderer-orderer1-msp}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: tls.crt, path: orderer-orderer1-tls}]}}
-              - {secret: {name: orderer-orderer2-msp, items: [{key: cert.pem, path: orderer-orderer2-msp}]}}
-              - {secret: {name: orderer-orderer2-tls, items: [{key: tls.crt, path: orderer-orderer2-tls}]}}
-              - {secret: {name: org1-peer0-msp, items: [{key: cert.pem, path: org1-peer0-msp}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: tls.crt, path: org1-peer0-tls}]}}
-              - {secret: {name: org1-peer1-msp, items: [{key: cert.pem, path: org1-peer1-msp}]}}
-              - {secret: {name: org1-peer1-tls, items: [{key: tls.crt, path: org1-peer1-tls}]}}
-              - {secret: {name: org2-peer0-msp, items: [{key: cert.pem, path: org2-peer0-msp}]}}
-              - {secret: {name: org2-peer0-tls, items: [{key: tls.crt, path: org2-peer0-tls}]}}
-              - {secret: {name: org2-peer1-msp, items: [{key: cert.pem, path: org2-peer1-msp}]}}
-              - {secret: {name: org2-peer1-tls, items: [{key: tls.crt, path: org2-peer1-tls}]}}
+              - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer2-msp, items: [{key: cacert.pem, path: orderer-orderer2-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer2-msp.cert.pem}, {key: config.yaml, path: orderer-orderer2-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer2-msp.tlscacert.pem}]}}
+              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}
+              - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer1-msp, items: [{key: cacert.pem, path: org1-peer1-msp.cacert.pem}, {key: cert.pem, path: org1-peer1-msp.cert.pem}, {key: config.yaml, path: org1-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}
+              - {secret: {name: org2-peer0-msp, items: [{key: cacert.pem, path: org2-peer0-msp.cacert.pem}, {key: cert.pem, path: org2-peer0-msp.cert.pem}, {key: config.yaml, path: org2-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
+              - {secret: {name: org2-peer1-msp, items: [{key: cacert.pem, path: org2-peer1-msp.cacert.pem}, {key: cert.pem, path: org2-peer1-msp.cert.pem}, {key: config.yaml, path: org2-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: org2-peer1-tls, items: [{key: ca.crt, path: org2-peer1-tls.ca.crt}, {key: tls.crt, path: org2-peer1-tls.tls.crt}]}}

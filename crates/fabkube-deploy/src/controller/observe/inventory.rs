@@ -41,8 +41,32 @@ impl NetworkClient {
             self.cluster
                 .add_restart_refusals(&outdated_nodes, manifests, &mut observed.inventory.objects)
                 .await?;
+            if !scope.applies_manifests() {
+                self.add_clashing_budgets(&mut observed.inventory).await?;
+            }
         }
         Ok(observed)
+    }
+
+    /// Fills [`Inventory::clashing_budgets`], where this run may list budgets.
+    async fn add_clashing_budgets(
+        &self,
+        inventory: &mut Inventory,
+    ) -> Result<(), fabkube_kubernetes::Error> {
+        for namespace in self.scope().managed_namespaces() {
+            let request = self
+                .cluster
+                .budgets_with_own_maximum(&self.desired.name, namespace);
+            let names = match request.await {
+                Err(fabkube_kubernetes::Error::Forbidden(_)) => continue,
+                answer => answer?,
+            };
+            let budgets = names
+                .iter()
+                .map(|name| NamespacedName::new(namespace, name));
+            inventory.clashing_budgets.extend(budgets);
+        }
+        Ok(())
     }
 
     /// Observes everything that a plan needs. `cached_objects` are the states from an earlier

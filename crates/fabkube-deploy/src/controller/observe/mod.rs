@@ -11,6 +11,7 @@ mod packages;
 mod partners;
 pub(super) mod private_data;
 mod private_store;
+mod secrets;
 mod status;
 
 pub use private_data::FIND_PURGES_SCRIPT;
@@ -20,9 +21,7 @@ use fabkube_channel::DesiredConfig;
 use fabkube_crypto::{Revocations, key_fingerprint};
 use fabkube_kubernetes::{CONCURRENCY, run_concurrently};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{NamespacedName, PlanFacts, digest};
 use fabkube_reconcile::Observed;
-use fabkube_reconcile::observed::{ObservedPod, StaleSecret};
 use futures_util::{StreamExt, stream};
 use node::{Client, NodeProbe};
 use std::collections::{BTreeMap, BTreeSet};
@@ -217,7 +216,8 @@ pub async fn observe_cluster(live: &NetworkClient) -> Result<Observed, fabkube_k
     if let Some(input) = &live.plan_input
         && !scope.applies_manifests()
     {
-        observe_outdated_secrets(live, &input.facts, &mut observed).await?;
+        live.add_outdated_secrets_for_plan(&input.facts, &mut observed)
+            .await?;
     }
     Ok(observed)
 }
@@ -255,64 +255,6 @@ async fn observe_org_secrets(
         observed
             .revocations_by_secret
             .insert(org.msp_secret.clone(), revoked);
-    }
-    Ok(())
-}
-
-/// Fills in [`Observed::nodes_with_outdated_secrets`] and [`Observed::stale_node_secrets`]. A node
-/// reads its Secrets only when it starts, so they only matter for nodes that are about to restart.
-async fn observe_outdated_secrets(
-    live: &NetworkClient,
-    facts: &PlanFacts,
-    observed: &mut Observed,
-) -> Result<(), fabkube_kubernetes::Error> {
-    for node in live.scope().managed_nodes() {
-        let may_be_outdated = observed
-            .pod(node)
-            .is_some_and(ObservedPod::may_have_outdated_secrets);
-        if !may_be_outdated {
-            continue;
-        }
-
-        for (secret_name, certificate_digest) in facts.secret_digests_of(node) {
-            let secret_key = NamespacedName::new(&node.key.namespace, secret_name);
-            let files = match live.cluster.read_secret(&secret_key).await {
-                Err(
-                    fabkube_kubernetes::Error::NotFound(_)
-                    | fabkube_kubernetes::Error::Forbidden(_),
-                ) => BTreeMap::new(),
-                answer => answer?,
-            };
-            // The digest does not cover CRLs, so also check that no mounted file is missing.
-            let has_all_mounted_files = observed.workloads[&node.key]
-                .secret_items
-                .iter()
-                .filter(|(mounted_secret_name, _)| mounted_secret_name == secret_name)
-                .all(|(_, file_name)| files.contains_key(file_name));
-            let is_up_to_date = has_all_mounted_files
-                && files
-                    .values()
-                    .any(|file| digest(file) == *certificate_digest);
-            if is_up_to_date {
-                continue;
-            }
-
-            observed
-                .nodes_with_outdated_secrets
-                .insert(node.key.clone());
-            let is_readable = !files.is_empty();
-            // An agent keeps waiting for the Secret's controller, so it need not know which it is.
-            if is_readable
-                && !live.scope().is_agent()
-                && let Some(controller) = live.cluster.secret_controller(&secret_key).await?
-            {
-                let stale = StaleSecret {
-                    controller,
-                    readers: [node.key.clone()].into(),
-                };
-                observed.stale_node_secrets.insert(secret_key, stale);
-            }
-        }
     }
     Ok(())
 }

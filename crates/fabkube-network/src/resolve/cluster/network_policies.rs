@@ -7,7 +7,7 @@ use crate::{
 };
 use fabkube_project::is_non_empty;
 use fabkube_project::values::NetworkPolicySettings;
-use fabkube_yaml::{FreeMap, Spanned};
+use fabkube_yaml::{FreeMap, Spanned, Value};
 use std::collections::BTreeSet;
 
 /// Reports traffic sources in `networkPolicies` that Kubernetes would refuse.
@@ -145,6 +145,9 @@ impl<'a> PolicyBuilder<'a> {
         {
             policies.extend(self.kafka_policies(kafka));
         }
+        for policy in &mut policies {
+            policy.ingress.push(ambient_probes());
+        }
         policies
     }
 
@@ -154,7 +157,7 @@ impl<'a> PolicyBuilder<'a> {
             name: names::default_deny(self.network_name),
             labels: names::network_wide_labels(self.network_name, "fabric", "network"),
             selector: names::pods_selector(self.network_name),
-            ingress: Vec::new(),
+            ingress: vec![ambient_probes()],
         }
     }
 
@@ -406,6 +409,25 @@ fn for_any_port(mut policy: NetworkPolicy) -> NetworkPolicy {
         rule.ports.clear();
     }
     policy
+}
+
+/// The rule for the kubelet's probes under Istio ambient, which gives them addresses of its own
+/// (istio.io, "Ambient and Kubernetes NetworkPolicy").
+fn ambient_probes() -> Ingress {
+    let map = |key: &str, value: Value| Value::Mapping([(key.into(), value)].into_iter().collect());
+    let sources = [
+        "169.254.7.127/32",
+        "fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128",
+    ];
+    Ingress {
+        ports: Vec::new(),
+        from: AllowedClients::Only {
+            pods: Vec::new(),
+            written: sources
+                .map(|cidr| map("ipBlock", map("cidr", cidr.into())))
+                .into(),
+        },
+    }
 }
 
 /// A rule that admits only these pods.

@@ -33,7 +33,7 @@ pub(super) struct Document<'a> {
     /// The [`Desired::hosts`], for their record.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     hosts: &'a [String],
-    /// The checksum of the certificates in the nodes' Secrets.
+    /// The checksum of the public files in the nodes' Secrets.
     #[serde(rename = "certificates")]
     certificates_checksum: String,
     /// Whether chaincodes have the lifecycle of Fabric 1.4.

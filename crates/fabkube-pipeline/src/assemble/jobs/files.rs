@@ -6,11 +6,12 @@ use super::endorsers::external_root_file;
 use super::{JobRenderer, chaincodes, document};
 use crate::Generated;
 use crate::assemble::bundle::{BundleContent, OrgPackage};
+use crate::desired::secret_files;
 use fabkube_crypto::{KeyKind, MspFolder};
 use fabkube_diagnostics::{Place, Problem, Problems, Stop};
 use fabkube_fs::key_detection;
 use fabkube_network::agent::Agent;
-use fabkube_network::{Org, OrgKind, OrgRoot, names};
+use fabkube_network::{Network, Org, OrgKind, OrgRoot, names};
 use fabkube_render::{Object, Scripts, Templates};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -92,7 +93,7 @@ impl<'a> ScriptFiles<'a> {
         let namespace = &job.workload.namespace;
         let name_prefix = &job.account;
         let (certificate_secrets, certificates_checksum) =
-            self.certificate_secrets_and_checksum(namespace);
+            certificate_mounts_and_checksum(network, namespace, objects);
         let mut document = document::Document::new(
             self.generated,
             self.content,
@@ -173,29 +174,34 @@ impl<'a> ScriptFiles<'a> {
                 .any(|certificate| certificate.key_kind == KeyKind::Ed25519)
         })
     }
+}
 
-    /// The [`Scripts::certificates`] of a namespace's nodes, and the checksum of the folder in
-    /// which a Job mounts them.
-    fn certificate_secrets_and_checksum(
-        &self,
-        namespace: &str,
-    ) -> (BTreeMap<String, &'static str>, String) {
-        let Generated {
-            network, material, ..
-        } = self.generated;
-        let mut file_name_by_secret = BTreeMap::new();
-        let mut certificate_by_secret = Files::new();
-        for node in network.nodes().filter(|node| node.namespace == namespace) {
-            let node_certs = material.public().node(node.id);
-            if let Some(certificate) = node_certs.msp.signcerts.first() {
-                file_name_by_secret.insert(node.secrets.msp.clone(), "cert.pem");
-                certificate_by_secret.insert(node.secrets.msp.clone(), certificate.bytes.clone());
-            }
-            file_name_by_secret.insert(node.secrets.tls.clone(), "tls.crt");
-            certificate_by_secret.insert(node.secrets.tls.clone(), node_certs.tls.served_chain());
+/// The [`Scripts::certificates`] of a namespace's nodes, and the checksum of the folder in which a
+/// Job mounts them. The Job's pod does not start before each of these files exists.
+fn certificate_mounts_and_checksum(
+    network: &Network,
+    namespace: &str,
+    objects: &[Object],
+) -> (BTreeMap<String, BTreeMap<String, String>>, String) {
+    let secrets = secret_files::node_secrets(network, objects)
+        .into_iter()
+        .filter(|(node, _)| node.namespace == namespace)
+        .flat_map(|(_, secrets)| secrets);
+
+    let mut paths_by_secret = BTreeMap::<String, BTreeMap<_, _>>::new();
+    let mut content_by_path = Files::new();
+    for secret in secrets {
+        let name = &secret.manifest.name;
+        for (key, content) in secret.public_files() {
+            // The checksum skips hidden files.
+            let prefix = if content.is_some() { "" } else { "." };
+            let path = format!("{prefix}{name}.{key}");
+            content_by_path.extend(content.map(|content| (path.clone(), content)));
+            let paths = paths_by_secret.entry(name.clone()).or_default();
+            paths.insert(key.to_owned(), path);
         }
-        (file_name_by_secret, checksum(&certificate_by_secret))
     }
+    (paths_by_secret, checksum(&content_by_path))
 }
 
 /// The scripts in `job/`, except the one in the Job itself, which checks the others.

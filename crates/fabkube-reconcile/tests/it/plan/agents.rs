@@ -219,7 +219,9 @@ fn an_operator_ignores_the_channels_of_its_partners() {
 fn no_node_restarts_with_different_keys() {
     let mut case = operated(outdate);
     assert_eq!(case.ready(), ["restart: o1"]);
-    case.observed.nodes_with_outdated_secrets.insert(key("o1"));
+    let fault = fabkube_reconcile::observed::SecretFault::Unreadable;
+    let faults = [("o1-tls".into(), fault)].into();
+    case.observed.outdated_secrets.insert(key("o1"), faults);
     assert_eq!(case.ready(), [""; 0]);
 }
 

@@ -64,7 +64,9 @@ fn a_channel_keeps_the_old_key_until_another_tool_has_applied_the_secret() {
     let mut case = Case::with_new_keys(&["o1"]);
     case.input.limits.mode = RunMode::WithoutManifests;
     assert_eq!(case.ready(), ["replace the key of consenter o1: one"]);
-    case.observed.nodes_with_outdated_secrets.insert(key("o1"));
+    let fault = fabkube_reconcile::observed::SecretFault::Unreadable;
+    let faults = [("o1-tls".into(), fault)].into();
+    case.observed.outdated_secrets.insert(key("o1"), faults);
     assert_eq!(case.ready(), [""; 0]);
 }
 

@@ -5,6 +5,7 @@ mod backups;
 mod chaincodes;
 mod connections;
 mod pods;
+mod secrets;
 mod waiting;
 
 use fabkube_channel::{Membership, OrdererType};
@@ -204,6 +205,7 @@ impl Case {
 
     fn rendered(&self) -> RenderedFiles {
         RenderedFiles {
+            secret_files: std::collections::BTreeMap::new(),
             desired: self.input.desired.clone(),
             checksums: self.input.checksums.clone(),
             objects: BTreeSet::new(),

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-d159d7c40d
+  name: harbor-job-2c2e963f44
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "06e6bb4a10961c39f5280aebaaf3cc0faba24213e1b484604b786cb6541b39fe"
+              value: "f315665e209aaf37b43efbcde5fd27e1fed4aeffef5716af8593f916b7f02770"
           resources:
             requests:
               cpu: 50m
@@ -162,9 +162,9 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: harbor-peer0-msp, items: [{key: cert.pem, path: harbor-peer0-msp}]}}
-              - {secret: {name: harbor-peer0-tls, items: [{key: tls.crt, path: harbor-peer0-tls}]}}
-              - {secret: {name: harbor-peer1-msp, items: [{key: cert.pem, path: harbor-peer1-msp}]}}
-              - {secret: {name: harbor-peer1-tls, items: [{key: tls.crt, path: harbor-peer1-tls}]}}
-              - {secret: {name: harbororderer-orderer-msp, items: [{key: cert.pem, path: harbororderer-orderer-msp}]}}
-              - {secret: {name: harbororderer-orderer-tls, items: [{key: tls.crt, path: harbororderer-orderer-tls}]}}
+              - {secret: {name: harbor-peer0-msp, items: [{key: cacert.pem, path: harbor-peer0-msp.cacert.pem}, {key: cert.pem, path: harbor-peer0-msp.cert.pem}, {key: config.yaml, path: harbor-peer0-msp.config.yaml}, {key: tlscacert.pem, path: harbor-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: harbor-peer0-tls, items: [{key: ca.crt, path: harbor-peer0-tls.ca.crt}, {key: tls.crt, path: harbor-peer0-tls.tls.crt}]}}
+              - {secret: {name: harbor-peer1-msp, items: [{key: cacert.pem, path: harbor-peer1-msp.cacert.pem}, {key: cert.pem, path: harbor-peer1-msp.cert.pem}, {key: config.yaml, path: harbor-peer1-msp.config.yaml}, {key: tlscacert.pem, path: harbor-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: harbor-peer1-tls, items: [{key: ca.crt, path: harbor-peer1-tls.ca.crt}, {key: tls.crt, path: harbor-peer1-tls.tls.crt}]}}
+              - {secret: {name: harbororderer-orderer-msp, items: [{key: cacert.pem, path: harbororderer-orderer-msp.cacert.pem}, {key: cert.pem, path: harbororderer-orderer-msp.cert.pem}, {key: config.yaml, path: harbororderer-orderer-msp.config.yaml}, {key: tlscacert.pem, path: harbororderer-orderer-msp.tlscacert.pem}]}}
+              - {secret: {name: harbororderer-orderer-tls, items: [{key: admins.crt, path: harbororderer-orderer-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer-tls.ca.crt}, {key: tls.crt, path: harbororderer-orderer-tls.tls.crt}]}}

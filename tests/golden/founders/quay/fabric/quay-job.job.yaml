@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-0d37b465cb
+  name: quay-job-c3a9c2609d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "995662c13ea12c5a129e0a850dfcd83c1f4795a80d1ba2276c4df642d2a49636"
+              value: "0f0734bbc6450c5786847392d325882e17777c1d07fcf3792ca357db0b4c32e1"
           resources:
             requests:
               cpu: 50m
@@ -162,9 +162,9 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: quay-peer0-msp, items: [{key: cert.pem, path: quay-peer0-msp}]}}
-              - {secret: {name: quay-peer0-tls, items: [{key: tls.crt, path: quay-peer0-tls}]}}
-              - {secret: {name: quay-peer1-msp, items: [{key: cert.pem, path: quay-peer1-msp}]}}
-              - {secret: {name: quay-peer1-tls, items: [{key: tls.crt, path: quay-peer1-tls}]}}
-              - {secret: {name: quayorderer-orderer-msp, items: [{key: cert.pem, path: quayorderer-orderer-msp}]}}
-              - {secret: {name: quayorderer-orderer-tls, items: [{key: tls.crt, path: quayorderer-orderer-tls}]}}
+              - {secret: {name: quay-peer0-msp, items: [{key: cacert.pem, path: quay-peer0-msp.cacert.pem}, {key: cert.pem, path: quay-peer0-msp.cert.pem}, {key: config.yaml, path: quay-peer0-msp.config.yaml}, {key: tlscacert.pem, path: quay-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: quay-peer0-tls, items: [{key: ca.crt, path: quay-peer0-tls.ca.crt}, {key: tls.crt, path: quay-peer0-tls.tls.crt}]}}
+              - {secret: {name: quay-peer1-msp, items: [{key: cacert.pem, path: quay-peer1-msp.cacert.pem}, {key: cert.pem, path: quay-peer1-msp.cert.pem}, {key: config.yaml, path: quay-peer1-msp.config.yaml}, {key: tlscacert.pem, path: quay-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: quay-peer1-tls, items: [{key: ca.crt, path: quay-peer1-tls.ca.crt}, {key: tls.crt, path: quay-peer1-tls.tls.crt}]}}
+              - {secret: {name: quayorderer-orderer-msp, items: [{key: cacert.pem, path: quayorderer-orderer-msp.cacert.pem}, {key: cert.pem, path: quayorderer-orderer-msp.cert.pem}, {key: config.yaml, path: quayorderer-orderer-msp.config.yaml}, {key: tlscacert.pem, path: quayorderer-orderer-msp.tlscacert.pem}]}}
+              - {secret: {name: quayorderer-orderer-tls, items: [{key: admins.crt, path: quayorderer-orderer-tls.admins.crt}, {key: ca.crt, path: quayorderer-orderer-tls.ca.crt}, {key: tls.crt, path: quayorderer-orderer-tls.tls.crt}]}}

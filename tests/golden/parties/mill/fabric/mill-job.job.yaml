@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-e5410f6966
+  name: mill-job-44c2a7ecc6
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "26356efcef1e30e089f70497fda8063e3861b68c436050d4aee558cd32d60f8c"
+              value: "bd3c869086f55acb58a2aac3a86f34d0e48f01b55622c2990ac8248a1d84ec2e"
           resources:
             requests:
               cpu: 50m
@@ -139,7 +139,7 @@ spec:
         - name: certificates
           projected:
             sources:
-              - {secret: {name: mill-peer0-msp, items: [{key: cert.pem, path: mill-peer0-msp}]}}
-              - {secret: {name: mill-peer0-tls, items: [{key: tls.crt, path: mill-peer0-tls}]}}
-              - {secret: {name: mill-peer1-msp, items: [{key: cert.pem, path: mill-peer1-msp}]}}
-              - {secret: {name: mill-peer1-tls, items: [{key: tls.crt, path: mill-peer1-tls}]}}
+              - {secret: {name: mill-peer0-msp, items: [{key: cacert.pem, path: mill-peer0-msp.cacert.pem}, {key: cert.pem, path: mill-peer0-msp.cert.pem}, {key: config.yaml, path: mill-peer0-msp.config.yaml}, {key: tlscacert.pem, path: mill-peer0-msp.tlscacert.pem}]}}
+              - {secret: {name: mill-peer0-tls, items: [{key: ca.crt, path: mill-peer0-tls.ca.crt}, {key: tls.crt, path: mill-peer0-tls.tls.crt}]}}
+              - {secret: {name: mill-peer1-msp, items: [{key: cacert.pem, path: mill-peer1-msp.cacert.pem}, {key: cert.pem, path: mill-peer1-msp.cert.pem}, {key: config.yaml, path: mill-peer1-msp.config.yaml}, {key: tlscacert.pem, path: mill-peer1-msp.tlscacert.pem}]}}
+              - {secret: {name: mill-peer1-tls, items: [{key: ca.crt, path: mill-peer1-tls.ca.crt}, {key: tls.crt, path: mill-peer1-tls.tls.crt}]}}
