@@ -40,7 +40,7 @@ mutualTls: false
 # The codes of the warnings and errors that you accept in each run, such as `[FK1160]`. They work like `--allow`.
 allow: []
 
-# The certificates that fabkube issues (`fabkube explain keys`).
+# The certificates that fabkube issues (`fabkube explain certificates`).
 certificates:
   # How long new certificates of nodes and users are valid, such as `90d` or `1y`. CAs are valid for at least ten years.
   lifetime: 10y
@@ -484,8 +484,9 @@ monitoring:
     enabled: false
     # The labels that your Prometheus selects PrometheusRules by.
     labels: {}
-    # How many days before a certificate expires the alert begins.
-    certificateDays: 30
+    # How many days before a certificate expires the alert begins, and `check` and `status` warn. With 0, its lifetime decides
+    # (`fabkube explain certificates`).
+    certificateDays: 0
   # A ConfigMap with a Grafana dashboard.
   dashboard:
     # Whether to create it. Grafana must run with the sidecar that loads dashboards.

@@ -58,6 +58,10 @@ const ELSEWHERE: &[(Code, &str)] = &[
         "needs a certificate that is about to expire",
     ),
     (
+        Code::RenewalBreaksConsenter,
+        "needs a certificate that is due",
+    ),
+    (
         Code::MemberLacksPolicy,
         "tests/it/render/members.rs has each kind of member",
     ),

@@ -194,7 +194,10 @@ fn renewal(network: &mut Network) {
             "rm -r crypto-config; mv old crypto-config; mv old.lock fabkube.lock",
             1,
         ),
-        ("fabkube crypto renew --expiring 11y", 5),
+        (
+            "fabkube crypto renew --expiring 11y --set certificates.lifetime=1y",
+            5,
+        ),
     ] {
         let before = network.project.pods();
         network.sh(edit);

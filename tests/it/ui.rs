@@ -75,6 +75,11 @@ impl Invented {
                 role: "peer",
                 is_tls: n % 2 == 1,
                 expires: clock::now() + Duration::days(n * n * 20 - 10),
+                lifetime: fabkube_crypto::Lifetime {
+                    not_before: clock::now() - Duration::days(365),
+                    not_after: clock::now() + Duration::days(n * n * 20 - 10),
+                    is_ca: false,
+                },
                 is_revoked: n == 4,
             });
         Site {

@@ -19,17 +19,18 @@ pub use msp::ou_config::{OuConfig, OuIdentifier, RoleOus};
 pub use msp::revocations::Revocations;
 pub use msp::trust::{ChannelMsp, TrustedItem};
 pub use rotate::{
-    CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalSelection, Renewed,
-    ReplacedCa, ReplacedKeys, Revoked, archive_and_replace, newer_of_same_holder,
-    newer_with_same_key, renew, revoke,
+    CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalOutcome,
+    RenewalSelection, Renewed, ReplacedCa, ReplacedKeys, Revoked, archive_and_replace,
+    newer_of_same_holder, newer_with_same_key, renew, revoke,
 };
 pub use store::ca_rotation::rotation_in_cluster;
 pub use store::check::check_external_msp;
-pub use store::check::counted_twice::warn_of_keys_counted_twice;
+pub use store::check::counted_twice::{multi_signer_rules, warn_of_keys_counted_twice};
 pub use store::check::gitignore::{
     gitignore_existing_keys, warn_of_committable_keys, warn_of_keys_among,
 };
 pub use store::check::orphans::note_orphaned_folders;
+pub use store::expiry::{CertificateValidity, expiry_help, renewal_help};
 pub use store::inventory::{CertificateEntry, EntryRole, list_certificates};
 pub use store::layout::{has_sealed_keys, is_archive_dir, tls_root_path, user_dir};
 pub use store::match_keys::open_key_store;
@@ -61,6 +62,7 @@ pub use store::wallet::{Credentials, Wallet, read_wallets};
 pub use x509::certificate::{Certificate, KeyKind, key_fingerprint};
 pub use x509::describe::describe;
 pub use x509::key::derive_password;
+pub use x509::lifetime::{DateSelection, Lifetime};
 pub use x509::profile::Usage;
 pub use x509::prometheus::PrometheusIdentity;
 pub use x509::reissue::SanRetention;

@@ -480,6 +480,9 @@ codes! {
     FK1201 Note SkippedTemplate
     FK1202 Warning GuessedSystemProfile
     FK1203 Warning ClashingBudget
+    FK1260 Error CaNeedsRenewal
+    FK1261 Error RenewalWouldCountTwice
+    FK1262 Error RenewalBreaksConsenter
 }
 
 impl Code {

@@ -12,6 +12,9 @@ pub struct Monitoring {
     pub namespace_matcher: String,
     pub rule: Option<NetworkRule>,
     pub dashboard: Option<Dashboard>,
+    /// How long before a certificate expires all warnings begin; `None` if its lifetime decides.
+    #[serde(skip)]
+    pub expiry_warning_period: Option<time::Duration>,
 }
 
 /// The PrometheusRule with the alerts that need the metrics of all nodes.
@@ -20,7 +23,7 @@ pub struct NetworkRule {
     pub name: String,
     pub namespace: String,
     pub labels: Labels,
-    /// How many days before a certificate expires its alert begins.
+    /// How many days before a certificate expires its alert begins; 0 if that depends on its lifetime.
     pub certificate_days: i64,
     /// The volumes of Kafka and ZooKeeper, which belong to no org.
     pub volumes: Vec<MonitoredClaims>,

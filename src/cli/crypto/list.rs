@@ -4,8 +4,10 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_crypto::{Certificate, CertificateEntry, EntryRole};
-use fabkube_diagnostics::{Stop, advice, command};
+use fabkube_crypto::{
+    Certificate, CertificateEntry, CertificateValidity, DateSelection, EntryRole, renewal_help,
+};
+use fabkube_diagnostics::Stop;
 use fabkube_fs::to_slash_path;
 use fabkube_network::Period;
 use fabkube_pipeline::commands;
@@ -16,6 +18,10 @@ use time::format_description::well_known::Rfc3339;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
+    /// List only certificates that are due for renewal; exit 1 if there are any. A certificate is
+    /// due in the last third of its lifetime, and at most 90 days before its end, or a year for a CA
+    #[arg(long, conflicts_with = "expiring")]
+    due: bool,
     /// List only certificates that expire within this time, such as `30d`; exit 1 if there are any
     #[arg(long, value_name = "DURATION")]
     expiring: Option<Period>,
@@ -42,6 +48,10 @@ impl Args {
         let entries = project_args.reporter.report_result(&mut problems, result)?;
 
         let now = clock::now();
+        let by_date = match self.expiring {
+            Some(Period(span)) => Some(DateSelection::Expiring(span)),
+            None => self.due.then_some(DateSelection::Due),
+        };
         let existing_rows: Vec<CertificateRow<'_>> = entries
             .iter()
             .filter_map(|entry| CertificateRow::from_entry(entry, now))
@@ -49,10 +59,7 @@ impl Args {
         let missing_count = entries.len() - existing_rows.len();
         let rows: Vec<CertificateRow<'_>> = existing_rows
             .into_iter()
-            .filter(|row| {
-                self.expiring
-                    .is_none_or(|period| row.expires_within(period, now))
-            })
+            .filter(|row| by_date.is_none_or(|selection| row.is_selected(selection, now)))
             .collect();
         let listing = match self.output {
             Format::Table | Format::Wide => certificate_table(&rows, self.output),
@@ -71,14 +78,21 @@ impl Args {
             ));
         }
 
-        if let Some(period) = self.expiring {
+        if let Some(selection) = by_date {
             let has_expiring_certificates = !rows.is_empty();
             if has_expiring_certificates {
-                report::line(format!("{} expire within {period}", rows.len()));
-                project_args.reporter.print_next_steps(&[advice!(
-                    "renew the certificates of nodes and users, with the same keys: {}",
-                    command::fabkube(format!("crypto renew --expiring {period}"))
-                )]);
+                report::line(match selection {
+                    DateSelection::Due => format!("{} due for renewal", rows.len()),
+                    DateSelection::Expiring(span) => {
+                        format!("{} expire within {}", rows.len(), Period(span))
+                    }
+                });
+                let selected: Vec<_> = rows
+                    .iter()
+                    .filter_map(|row| CertificateValidity::of(row.entry))
+                    .collect();
+                let help = renewal_help(selection, &selected);
+                project_args.reporter.print_next_steps(&[help]);
             }
             // Missing certificates also fail the check, because they may have expired.
             if has_expiring_certificates || missing_count > 0 {
@@ -116,9 +130,8 @@ impl<'a> CertificateRow<'a> {
         })
     }
 
-    /// Whether the certificate is not revoked and expires within `span`, or has expired.
-    fn expires_within(&self, Period(span): Period, now: OffsetDateTime) -> bool {
-        self.certificate.not_after - now <= span && !self.entry.is_revoked
+    fn is_selected(&self, selection: DateSelection, now: OffsetDateTime) -> bool {
+        selection.includes(self.certificate.lifetime(), now) && !self.entry.is_revoked
     }
 
     fn to_json(&self) -> Value {

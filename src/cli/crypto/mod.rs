@@ -26,9 +26,7 @@ pub(super) enum Command {
     #[command(after_help = "Examples:\n  fabkube crypto generate")]
     Generate(GenerateArgs),
     /// List all certificates of the network and when they expire
-    #[command(
-        after_help = "Examples:\n  fabkube crypto list\n  fabkube crypto list --expiring 90d"
-    )]
+    #[command(after_help = "Examples:\n  fabkube crypto list\n  fabkube crypto list --due")]
     List(list::Args),
     /// Check all certificates of the network without writing anything
     #[command(
@@ -39,7 +37,7 @@ pub(super) enum Command {
     ///
     /// The old certificates are kept in folders named `renewed-<date>`.
     #[command(after_help = "Examples:\n  \
-                            fabkube crypto renew --expiring 90d\n  \
+                            fabkube crypto renew --due\n  \
                             fabkube crypto renew --ca ca.org1.example.com\n  \
                             fabkube crypto renew --new-key --node org1-peer0\n  \
                             fabkube crypto renew --new-key --ca tlsca.org1.example.com")]

@@ -5,8 +5,8 @@ use crate::cli::progress::TerminalProgress;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_crypto::{
-    CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalSelection, Renewed,
-    ReplacedCa, SanRetention,
+    CaReplacementSelection, CertificateHolder, DateSelection, KeyReplacementSelection,
+    RenewalOutcome, RenewalSelection, Renewed, ReplacedCa, SanRetention,
 };
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
@@ -20,7 +20,7 @@ pub(crate) struct Args {
     selection: SelectionArgs,
     /// Also replace the keys of `--node` and `--org`, and revoke the old ones; or replace a `--ca`,
     /// and all keys that it has certified. Without the CA's key, adopt new keys from that CA
-    #[arg(long, conflicts_with_all = ["expiring", "missing_sans", "node_ous"])]
+    #[arg(long, conflicts_with_all = ["due", "expiring", "missing_sans", "node_ous"])]
     new_key: bool,
     /// Remove outdated host names from the renewed certificates (default: keep them)
     #[arg(long)]
@@ -31,6 +31,10 @@ pub(crate) struct Args {
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = true)]
 struct SelectionArgs {
+    /// Renew certificates that are due, except those of CAs, and with them their organization's
+    /// others that are past half their lifetime. Exit 1 afterwards if one needs a person
+    #[arg(long, conflicts_with_all = ["expiring", "node_ous"])]
+    due: bool,
     /// Renew certificates that expire within this time, such as `90d`, except those of CAs
     #[arg(long, value_name = "DURATION")]
     expiring: Option<Period>,
@@ -55,6 +59,7 @@ struct SelectionArgs {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let SelectionArgs {
+            due,
             expiring,
             missing_sans,
             node_ous,
@@ -88,7 +93,10 @@ impl Args {
         }
 
         let selection = RenewalSelection {
-            expiring_within: expiring.map(|Period(span)| span),
+            by_date: match *expiring {
+                Some(Period(span)) => Some(DateSelection::Expiring(span)),
+                None => due.then_some(DateSelection::Due),
+            },
             adds_missing_sans: *missing_sans,
             adds_missing_roles: *node_ous,
             member_names,
@@ -96,7 +104,7 @@ impl Args {
             ca_names,
             san_retention,
         };
-        let renewals = project_args.run_and_report(|problems| {
+        let RenewalOutcome { renewed, skipped } = project_args.run_and_report(|problems| {
             commands::renew(
                 &project_args.project(),
                 &selection,
@@ -104,8 +112,14 @@ impl Args {
                 &TerminalProgress::new(),
             )
         })?;
-        report_renewed(&renewals, &selection, project_args);
-        Ok(())
+        if renewed.is_empty() && skipped.is_empty() {
+            report::line("nothing to renew");
+        }
+        report_renewed(&renewed, &selection, project_args);
+        project_args.run_and_report(|problems| {
+            problems.extend(skipped);
+            problems.stop_on_errors()
+        })
     }
 }
 
@@ -115,7 +129,6 @@ fn report_renewed(
     project_args: &ProjectArgs,
 ) {
     let Some(first_renewal) = renewals.first() else {
-        report::line("nothing to renew");
         return;
     };
 

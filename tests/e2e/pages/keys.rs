@@ -1,4 +1,4 @@
-//! docs/guides/keys.md, with three orderers and two peers, so that the network can stay available.
+//! docs/guides/keys.md and certificates.md, with three orderers and two peers, so that the network can stay available.
 
 use super::{Page, Project};
 
@@ -15,23 +15,28 @@ pub fn long_keys() {
     add_node_ous(&mut project, &mut page);
 
     project.set("certificates: {lifetime: 200d}");
-    renew_certificates(&mut project, &mut page);
+    let mut certificates_page = Page::open("certificates");
+    renew_certificates(&mut project, &mut certificates_page);
 
     project.follow(&page.section("Add named users"));
     assert!(project.accepts(&format!("{ORG1}/users/alice@org1.example.com/msp")));
 
     project.set("certificates: {lifetime: 10y}");
-    renew_ca(&mut project, &mut page);
+    renew_ca(&mut project, &mut certificates_page);
     restore_lost_keys(&mut project);
     project.finish();
 }
 
 /// All certificates expire, also those with which the Job reaches the orderers.
 fn renew_certificates(project: &mut Project, page: &mut Page) {
+    // The test sets its own lifetimes.
+    page.section("Choose a lifetime");
     let expiring = "fabkube crypto list --expiring 90d";
     project.try_sh(expiring).unwrap_err();
+    // None is due yet, so the page's commands only deploy this renewal.
+    project.sh("fabkube crypto renew --expiring 90d");
     let before = project.pods();
-    project.with_client(|project| project.procedure(&page.section("Renew certificates")));
+    project.with_client(|project| project.procedure(&page.section("Renew by hand")));
     project.sh(expiring);
     assert!(project.pods().iter().all(|pod| !before.contains(pod)));
 }

@@ -226,7 +226,7 @@ fn add_fifth_consenter(project: &Project) {
     let specs = "Domain: alpha.example.org\n    EnableNodeOUs: true\n    Specs:\n";
     let more = format!("{specs}      - Hostname: orderer2\n");
     project.replace("crypto-config.yaml", specs, &more);
-    project.ok("crypto renew --expiring 20y");
+    project.ok("crypto renew --expiring 20y --set certificates.lifetime=1y");
 
     let first = "    - ID: 1\n";
     let consenter = super::updates::section(&project.read("configtx.yaml"), first, "    - ID: 2\n")

@@ -7,5 +7,6 @@ mod cryptogen;
 mod new_cas;
 mod node_ous;
 mod own_ca;
+mod renewal;
 mod revoke;
 mod seal;

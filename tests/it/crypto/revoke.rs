@@ -141,16 +141,16 @@ fn a_planted_copy_does_not_prevent_a_revocation() {
 fn a_key_that_counts_twice_is_reported_until_it_is_replaced() {
     let project = Project::sample();
     project.write("values.yaml", "orgs: {Org1: {users: {bob: {role: admin}}}}");
+    project.ok("crypto generate");
+    project.ok(&format!("crypto renew --node {USER} --node {ADMIN}"));
     project.replace(
         "configtx.yaml",
         "OR('Org1MSP.admin')",
         "AND('Org1MSP.admin', 'Org1MSP.admin')",
     );
-    assert_lacks!(project.stderr("render"), "FK0385");
 
     let remedy = format!("crypto renew --new-key --node {ADMIN}");
-    let renewed = project.stderr(&format!("crypto renew --node {USER} --node {ADMIN}"));
-    assert_contains!(renewed, &format!("`fabkube {remedy}`"));
+    assert_contains!(project.stderr("render"), &format!("`fabkube {remedy}`"));
     remove_old_certificates(&project);
     assert_contains!(project.stdout("check"), "FK0385");
     project.ok(&remedy);
@@ -183,7 +183,7 @@ fn a_revoked_key_is_neither_renewed_nor_valid() {
             .refusal(&format!("crypto renew --node {USER}"))
             .contains("--new-key")
     );
-    project.ok("crypto renew --expiring 20y");
+    project.ok("crypto renew --expiring 20y --set certificates.lifetime=1y");
     assert_eq!(certificate(&project, USER), old);
 
     project.ok("crypto verify");
@@ -338,7 +338,7 @@ fn named_users_have_their_roles_and_attributes() {
     );
     let json = br#"{"attrs":{"abac.creator":"true"}}"#;
     assert!(alice.der.windows(json.len()).any(|bytes| bytes == json));
-    project.ok("crypto renew --expiring 20y");
+    project.ok("crypto renew --expiring 20y --set certificates.lifetime=1y");
     project.ok("crypto revoke bob@org1.example.com");
     project.ok("render --deny-warnings");
 }

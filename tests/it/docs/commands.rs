@@ -26,6 +26,7 @@ macro_rules! pages {
 pages! {
     offline_commands_work {
         backup "docs/guides/backup.md"
+        certificates "docs/guides/certificates.md"
         chaincode "docs/guides/chaincode.md"
         channels "docs/guides/channels.md"
         clients "docs/guides/clients.md"

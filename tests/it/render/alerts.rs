@@ -30,9 +30,9 @@ fn alerts_fire_only_for_real_problems() {
 
 #[test]
 #[ignore = "needs FABKUBE_PROMTOOL"]
-fn alert_fires_30_days_before_expiry() {
+fn alert_fires_after_half_of_the_due_period() {
     run_promtool("certificates.yaml", |rules| {
-        expiring_at(rules, 30 * 86400 + 600)
+        expiring_at(rules, 45 * 86400 + 600)
     });
 }
 

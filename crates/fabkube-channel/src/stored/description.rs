@@ -8,7 +8,7 @@ use crate::encode::groups::{default_group_mod_policy, default_value_mod_policy};
 use crate::inspect::summary::ConsensusFact;
 use crate::update::desired::DesiredConfig;
 use crate::update::known_values::KnownValues;
-use crate::update::{changes, words};
+use crate::update::{changes, normalize, words};
 use fabkube_yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 
@@ -44,13 +44,16 @@ impl BlockContent {
 
     /// Lists the rights that only the block or only the files give; empty if they agree. In the
     /// whole description, a reviewer would overlook a missing revocation, or another CA with the
-    /// same name.
+    /// same name. A renewed certificate gives its key no other rights.
     pub fn rights_differing_from(&self, desired_config: &DesiredConfig) -> Mapping {
+        let mut desired_group = desired_config.root_group().clone();
+        normalize::undo_renewals(&self.group, &mut desired_group);
+
         let root_path = &[];
         let mut differences = Mapping::new();
         for (heading, group, baseline) in [
-            ("OnlyInFirstBlock", &self.group, desired_config.root_group()),
-            ("NotInFirstBlock", desired_config.root_group(), &self.group),
+            ("OnlyInFirstBlock", &self.group, &desired_group),
+            ("NotInFirstBlock", &desired_group, &self.group),
         ] {
             let lines = describe_extra_rights(group, baseline, root_path);
             if !lines.is_empty() {

@@ -44,6 +44,16 @@ pub(crate) fn drop_cosmetic_changes(
     }
 }
 
+/// Gives `target` the certificates of `earlier` wherever both have the same keys.
+pub(crate) fn undo_renewals(earlier: &ConfigGroup, target: &mut ConfigGroup) {
+    let renewed_msp_ids = &[];
+    reuse_consenter_certs_and_order(earlier, target);
+    normalize_elements(earlier, target, renewed_msp_ids);
+    if let Some(orderer) = target.groups.get_mut("Orderer") {
+        set_bft_block_validation(orderer);
+    }
+}
+
 /// Gives each value in `target` its bytes from `current` if both have the same content, because
 /// tools write maps in any order.
 pub(super) fn reuse_equivalent_values(current: &ConfigGroup, target: &mut ConfigGroup) {

@@ -11,6 +11,7 @@ use crate::store::own_ca::{CertificateOrder, KeysToCertify};
 use crate::store::reader::{IssuedCerts, StoredOrg};
 use crate::store::request::{KeyRequest, KeyRequirement};
 use crate::x509::certificate::Certificate;
+use crate::x509::issue;
 use crate::x509::profile::{Member, Usage};
 use crate::x509::reissue::SanRetention;
 use fabkube_diagnostics::advice::Advice;
@@ -226,6 +227,9 @@ impl Adoption<'_> {
         let Member::Node(node) = member else {
             return None;
         };
+        if certificate.not_after < issue::now() {
+            return Some("its certificate has expired".to_owned());
+        }
         // Any user of a Fabric CA can get a TLS certificate for any host, but only with their own
         // role, so the role must be checked as well as the hosts.
         let expected_role = node.role.as_str();

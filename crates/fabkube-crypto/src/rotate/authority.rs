@@ -43,9 +43,6 @@ impl Renewal<'_> {
             .iter()
             .any(|name| ca_has_name(name, org, stored_org, usage));
         if !is_selected {
-            if let Some(problem) = self.ca_expiry_problem(org, stored_org, usage) {
-                problems.push(problem);
-            }
             return None;
         }
 
@@ -83,35 +80,6 @@ impl Renewal<'_> {
                 None
             }
         }
-    }
-
-    /// The problem of a CA that expires within the requested time.
-    fn ca_expiry_problem(
-        &self,
-        org: &Org,
-        stored_org: &StoredOrg,
-        usage: Usage,
-    ) -> Option<Problem> {
-        let stored_ca = stored_org.ca_pair(usage);
-        let expiry = stored_ca.certificate()?.not_after;
-        let expiry_window = self.selection.expiring_within?;
-        if expiry - self.now > expiry_window {
-            return None;
-        }
-
-        let name = usage.ca_name(org);
-        let day = expiry.date();
-        let message = format!("the CA `{name}` of `{}` expires on {day}", org.domain);
-        let help = advice!(
-            "renew it with {}, then update the channels (`fabkube explain keys`)",
-            command::fabkube(format!("crypto renew --ca {name}"))
-        );
-        let place = self.request.store.place(&stored_ca.certificate_path);
-        Some(
-            Problem::new(Code::CaExpiresSoon, message)
-                .at(&place)
-                .help(help),
-        )
     }
 
     /// The problem that channels still contain a renewed CA's old certificate, with help on when to

@@ -10,24 +10,24 @@ mod new_keys;
 mod pairs;
 mod replace;
 mod revoke;
+mod skipped;
+mod tasks;
 
 use crate::msp::folder::PemFile;
-use crate::msp::ou_config::OuConfig;
-use crate::store::check::{MissingSans, lock_file};
+use crate::store::check::lock_file;
 use crate::store::layout;
 use crate::store::missing::IssuingObstacle;
-use crate::store::own_ca::{CertificateOrder, KeysToCertify};
 use crate::store::reader::{self, PairState, StoredMember, StoredOrg};
 use crate::store::request::KeyRequest;
 use crate::x509::bundle;
 use crate::x509::certificate::Certificate;
 use crate::x509::certificate::signature::SignatureStatus;
 use crate::x509::issue::{self, Issuer};
+use crate::x509::lifetime::DateSelection;
 use crate::x509::profile::{CertProfile, Member, Usage};
 use crate::x509::reissue::SanRetention;
-use fabkube_diagnostics::words::and_more;
-use fabkube_diagnostics::{Code, Place, Problem, Problems, Progress, Stop, advice, command};
-use fabkube_network::{NodeOus, Org, OrgKind, Role};
+use fabkube_diagnostics::{Problem, Problems, Progress, Stop, advice, command};
+use fabkube_network::{Org, OrgKind, Role, Rule};
 use fabkube_project::store::Store;
 pub use new_authority::{CaReplacementSelection, ReplacedCa};
 pub use new_keys::{KeyReplacementSelection, ReplacedKeys};
@@ -35,16 +35,15 @@ use rayon::prelude::*;
 use replace::Replacement;
 pub use replace::{archive_and_replace, newer_of_same_holder, newer_with_same_key};
 pub use revoke::{Revoked, revoke};
+use skipped::Skipped;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use time::{Duration, OffsetDateTime};
+use time::OffsetDateTime;
 
 /// The certificates to renew: those that any of the fields except `san_retention` selects.
 #[derive(Clone, Debug)]
 pub struct RenewalSelection<'a> {
-    /// Selects the members' certificates that expire within this time; CAs are only reported.
-    /// `None` selects nothing by date.
-    pub expiring_within: Option<Duration>,
+    /// Selects the members' certificates by their end; CAs are only reported.
+    pub by_date: Option<DateSelection>,
     /// Whether to renew the TLS certificates that lack a name by which their holder is dialled.
     pub adds_missing_sans: bool,
     /// Whether to add NodeOUs to the orgs that enable them, but were generated without. Their
@@ -57,6 +56,14 @@ pub struct RenewalSelection<'a> {
     /// The names of the CAs whose own certificates are renewed, such as `ca.org1.example.com`.
     pub ca_names: &'a [String],
     pub san_retention: SanRetention,
+}
+
+/// What a renewal has done, and what it has left to a person.
+#[derive(Debug)]
+pub struct RenewalOutcome {
+    pub renewed: Vec<Renewed>,
+    /// The errors that say which certificates were skipped, and how to renew them.
+    pub skipped: Vec<Problem>,
 }
 
 /// A certificate that was renewed, or the `config.yaml` of an MSP that got NodeOUs.
@@ -112,12 +119,14 @@ pub enum CertificateHolder {
 }
 
 /// Renews the chosen certificates. Checks and issues everything before it writes the first file.
+/// It renews no signing certificate that would then count twice for one of `multi_signer_rules`.
 pub fn renew(
     request: &KeyRequest<'_>,
     selection: &RenewalSelection<'_>,
+    multi_signer_rules: &[&Rule],
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<Renewed>, Stop> {
+) -> Result<RenewalOutcome, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
     let orgs_with_unusable_ca = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
@@ -137,6 +146,8 @@ pub fn renew(
             member_names: &member_names,
             ..*selection
         },
+        multi_signer_rules,
+        renews_early: false,
         now: issue::now(),
     };
     renewal.check_names(&stored_orgs, problems);
@@ -154,9 +165,14 @@ pub fn renew(
     }
 
     let mut tasks = Vec::new();
+    let mut skipped = Skipped::default();
     for (org, stored_org, renewed_cas) in &usable_orgs {
-        tasks.extend(renewal.plan_tasks(org, stored_org, renewed_cas, problems));
+        if renewal.enables_node_ous(org, stored_org) {
+            renewal.check_can_enable_node_ous(org, stored_org, problems);
+        }
+        tasks.extend(renewal.plan_tasks(org, stored_org, renewed_cas, &mut skipped));
     }
+    let skipped = skipped.report(request, selection, &stored_orgs, problems);
     problems.stop_on_errors()?;
 
     let mut replacements: Vec<Replacement> = Vec::new();
@@ -183,7 +199,7 @@ pub fn renew(
         }
     }
     store.sync_to_disk()?;
-    Ok(renewed)
+    Ok(RenewalOutcome { renewed, skipped })
 }
 
 /// The new certificates of an org's CAs. `None` for a CA that is not renewed.
@@ -212,10 +228,14 @@ impl RenewedCas {
 struct Renewal<'a> {
     request: &'a KeyRequest<'a>,
     selection: &'a RenewalSelection<'a>,
+    multi_signer_rules: &'a [&'a Rule],
+    /// Whether certificates that are past half their lifetime are selected too.
+    renews_early: bool,
     now: OffsetDateTime,
 }
 
 /// A certificate to renew.
+#[derive(Clone, Copy)]
 struct RenewalTask<'a> {
     org: &'a Org,
     stored_org: &'a StoredOrg,
@@ -224,205 +244,13 @@ struct RenewalTask<'a> {
     usage: Usage,
     /// The OU of the role to add to the subject; `None` if the subject stays the same.
     role_to_add: Option<&'static str>,
+    /// Whether nothing but its date has selected the certificate.
+    is_only_ending: bool,
     old_cert: &'a Certificate,
     path: &'a Path,
 }
 
-impl<'a> Renewal<'a> {
-    /// The certificates of an org's members to renew, each with its CA. A CA that is renewed in the
-    /// same run issues with its new certificate.
-    fn plan_tasks(
-        &self,
-        org: &'a Org,
-        stored_org: &'a StoredOrg,
-        renewed_cas: &RenewedCas,
-        problems: &mut Problems,
-    ) -> Vec<(RenewalTask<'a>, Arc<Issuer>)> {
-        self.report_revoked_members(org, stored_org, problems);
-        if self.enables_node_ous(org, stored_org) {
-            self.check_can_enable_node_ous(org, stored_org, problems);
-        }
-
-        let mut tasks = Vec::new();
-        for usage in Usage::BOTH {
-            let selected_tasks = self.selected_tasks(org, stored_org, usage);
-            if selected_tasks.is_empty() {
-                continue;
-            }
-            let issuer = match open_issuer(org, stored_org, usage, renewed_cas.get(usage)) {
-                Ok(issuer) => Arc::new(issuer),
-                Err(obstacle) => {
-                    self.report_obstacle(obstacle, &selected_tasks, problems);
-                    continue;
-                }
-            };
-
-            for task in selected_tasks {
-                if has_verifiably_signed(&issuer.certificate, task.old_cert) {
-                    tasks.push((task, issuer.clone()));
-                } else {
-                    let path = self.request.store.path(task.path);
-                    problems.push(issued_by_other_ca_problem(task.old_cert, &path));
-                }
-            }
-        }
-
-        for (task, _) in &tasks {
-            self.check_task(task, problems);
-        }
-        tasks
-    }
-
-    /// Reports why the CA that all of `tasks` share cannot issue their certificates.
-    fn report_obstacle(
-        &self,
-        obstacle: IssuingObstacle,
-        tasks: &[RenewalTask<'a>],
-        problems: &mut Problems,
-    ) {
-        let Some(first_task) = tasks.first() else {
-            return;
-        };
-        let RenewalTask {
-            org,
-            stored_org,
-            usage,
-            ..
-        } = *first_task;
-
-        let first_name = first_task.member.common_name();
-        let named_count = 1;
-        let and_others = and_more(tasks.len(), named_count);
-        let message = format!(
-            "`{first_name}`{and_others} cannot be renewed: {}",
-            obstacle.reason
-        );
-        let help = obstacle.help.unwrap_or_else(|| {
-            let external_ca_order = CertificateOrder {
-                store: self.request.store,
-                org,
-                stored_org,
-                usage,
-                keys: KeysToCertify::Current,
-                san_retention: self.selection.san_retention,
-            };
-            external_ca_order.help(tasks.iter().map(|task| (task.member, task.stored_member)))
-        });
-        let place = self
-            .request
-            .store
-            .place(&stored_org.ca_pair(usage).certificate_path);
-        problems.report_at(Code::CaCannotIssue, &place, message, help);
-    }
-
-    /// The chosen certificates of an org's members for one usage, except those of revoked keys.
-    fn selected_tasks(
-        &self,
-        org: &'a Org,
-        stored_org: &'a StoredOrg,
-        usage: Usage,
-    ) -> Vec<RenewalTask<'a>> {
-        let adds_roles = usage == Usage::Identity && self.enables_node_ous(org, stored_org);
-        let mut tasks = Vec::new();
-        for (member, stored_member) in stored_org.members_of(org) {
-            let pair = stored_member.pair(usage);
-            let Some(old_cert) = pair.certificate() else {
-                continue;
-            };
-            let is_renewable =
-                member.usages().contains(&usage) && !is_revoked(stored_org, stored_member);
-            if !is_renewable {
-                continue;
-            }
-            let needs_role = adds_roles && old_cert.role().is_none();
-            if needs_role || self.is_selected(stored_org, member, stored_member, usage) {
-                tasks.push(RenewalTask {
-                    org,
-                    stored_org,
-                    member,
-                    stored_member,
-                    usage,
-                    role_to_add: needs_role.then(|| member.role(org.node_ous)),
-                    old_cert,
-                    path: &pair.certificate_path,
-                });
-            }
-        }
-        tasks
-    }
-
-    /// Reports revoked members that the user has named, or that the network needs.
-    fn report_revoked_members(&self, org: &Org, stored_org: &StoredOrg, problems: &mut Problems) {
-        for (member, stored_member) in stored_org.members_of(org) {
-            if !is_revoked(stored_org, stored_member) {
-                continue;
-            }
-            let has_selected_cert =
-                self.is_selected(stored_org, member, stored_member, Usage::Identity)
-                    || self.is_selected(stored_org, member, stored_member, Usage::Tls);
-            let needs_renewal = self.is_selected_by_name(member)
-                || (member.is_node_or_admin() && has_selected_cert);
-            if needs_renewal {
-                let name = member.common_name();
-                let message =
-                    format!("the key of `{name}` is revoked, so it gets no new certificate");
-                let help = advice!(
-                    "run {}",
-                    command::fabkube(format!("crypto renew --new-key --node {name}"))
-                );
-                let place = self
-                    .request
-                    .store
-                    .place(&stored_member.identity.certificate_path);
-                problems.report_at(Code::RevokedButNeeded, &place, message, help);
-            }
-        }
-    }
-
-    /// Whether to switch an org to NodeOUs. Its MSP changes last, so that a killed run can be
-    /// repeated.
-    fn enables_node_ous(&self, org: &Org, stored_org: &StoredOrg) -> bool {
-        self.selection.adds_missing_roles
-            && org.node_ous != NodeOus::Off
-            && !stored_org.msp.cacerts.is_empty()
-            && !OuConfig::parse_or_default(stored_org.msp.config_yaml.as_ref()).has_node_ous()
-    }
-
-    fn is_selected(
-        &self,
-        stored_org: &StoredOrg,
-        member: Member<'_>,
-        stored_member: &StoredMember,
-        usage: Usage,
-    ) -> bool {
-        let Some(certificate) = stored_member.pair(usage).certificate() else {
-            return false;
-        };
-
-        let time_left = certificate.not_after - self.now;
-        let is_expiring = self
-            .selection
-            .expiring_within
-            .is_some_and(|window| time_left <= window);
-        // Without the CA's key, the user has to order the certificate from an external CA. That is
-        // not worth the effort for optional names.
-        let has_ca_key = stored_org.ca_pair(usage).key().is_some();
-        let mut sans_to_add = MissingSans::find(member, certificate);
-        if !has_ca_key {
-            sans_to_add.optional.clear();
-        }
-        let needs_more_sans =
-            self.selection.adds_missing_sans && usage == Usage::Tls && !sans_to_add.is_empty();
-        is_expiring || needs_more_sans || self.is_selected_by_name(member)
-    }
-
-    fn is_selected_by_name(&self, member: Member<'_>) -> bool {
-        self.selection
-            .member_names
-            .iter()
-            .any(|name| member.has_name(name))
-    }
-
+impl Renewal<'_> {
     fn issue_replacement(
         &self,
         task: &RenewalTask<'_>,
@@ -432,6 +260,10 @@ impl<'a> Renewal<'a> {
         // Clear the attributes so that `reissue` keeps the old ones. New attributes could not take
         // rights away anyway, because the old certificate stays valid until it is revoked.
         profile.attributes.clear();
+        // Nobody may read this change, so it must not add a host name.
+        if self.is_unattended() && task.is_only_ending {
+            profile.sans = task.old_cert.sans();
+        }
         let new_cert = issuer.reissue(
             task.old_cert,
             &profile,
@@ -492,22 +324,6 @@ fn admincerts_dirs_containing(
         .filter(|(_, msp)| msp.admincerts.iter().any(contains_old_cert))
         .map(|(dir, _)| dir.join("admincerts"))
         .collect()
-}
-
-/// The problem of a certificate from another CA than the org's own. Only the CA that issued a
-/// certificate may renew it, because the MSP may not contain another CA's chain.
-fn issued_by_other_ca_problem(old_cert: &Certificate, path: &Path) -> Problem {
-    let message = format!(
-        "`{}` cannot be renewed here: it was issued by another CA, whose key is not here",
-        old_cert.common_name
-    );
-    Problem::new(Code::CaCannotIssue, message)
-        .at(&Place::file(path))
-        .help(
-            "put the certificate and the key of the CA that issued it into the org's `ca` or \
-             `tlsca`; or have that CA reissue it for the same key, for NodeOUs with the OU of its \
-             role: `admin`, `client`, `orderer` or `peer`",
-        )
 }
 
 /// Opens a CA of an org, with `renewed_cert` if this run gives it one.

@@ -1,6 +1,7 @@
 //! Gives a network its keys: reads, checks, and generates what is missing.
 
 use super::check::{OrgCheck, lock_file, merge_missing_key_problems};
+use super::expiry::report_expiry;
 use super::generate::{self, GenerationOutcome};
 use super::material::{Material, assemble};
 use super::missing::MissingMaterial;
@@ -41,6 +42,7 @@ pub fn provision(
         problems.append(org_problems);
     }
     merge_missing_key_problems(problems);
+    report_expiry(request, &stored_orgs, problems);
     problems.stop_on_errors()?;
 
     if missing_by_org.iter().all(MissingMaterial::is_empty) {

@@ -5,6 +5,8 @@
 //! members, or else all members, or else its CAs too.
 
 use super::check::{MissingSans, OrgCheck, orphans};
+use super::expiry::expiry_code;
+use super::inventory::org_entries;
 use super::layout;
 use super::missing::MissingMaterial;
 use super::own_ca::is_generated_ca;
@@ -13,8 +15,9 @@ use super::request::KeyRequest;
 use super::sealed::backup_key::backup_key;
 use crate::msp::ou_config::OuConfig;
 use crate::x509::certificate::{Certificate, KeyKind};
+use crate::x509::issue;
 use crate::x509::profile::{CertProfile, Member, Usage};
-use fabkube_diagnostics::{Code, Problems, Severity, Stop};
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Severity, Stop};
 use fabkube_network::addresses::{is_service_fqdn, namespace_of};
 use fabkube_network::{KeyAlgorithm, NodeOus, Org, PrincipalRole};
 use fabkube_project::store::Store;
@@ -135,6 +138,12 @@ fn read_and_check_org(request: &KeyRequest<'_>, org: &Org) -> Result<(StoredOrg,
     missing.check_can_generate(request, org, &stored_org, &mut problems);
     OrgCheck::new(request, org, &stored_org, &missing).run(&mut problems);
     problems.retain(|problem| problem.code != Code::CertificateLacksSan);
+    for entry in org_entries(org, &stored_org, request.store) {
+        let custom_period = None;
+        if let Some(code) = expiry_code(&entry, custom_period, issue::now()) {
+            problems.push(Problem::new(code, "the certificate ends").at(&Place::file(&entry.path)));
+        }
+    }
     Ok((stored_org, problems))
 }
 

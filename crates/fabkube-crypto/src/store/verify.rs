@@ -2,6 +2,7 @@
 
 use super::check::orphans::note_orphaned_folders;
 use super::check::{OrgCheck, lock_file, merge_missing_key_problems};
+use super::expiry::report_expiry;
 use super::inventory::{CertificateEntry, EntryRole, org_entries};
 use super::layout;
 use super::missing::MissingMaterial;
@@ -49,6 +50,7 @@ pub fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<usize
         );
     }
     merge_missing_key_problems(problems);
+    report_expiry(request, &stored_orgs, problems);
 
     if certificate_count == 0 && !network.orgs.is_empty() {
         // A store without any certificate is probably the wrong folder.

@@ -11,14 +11,15 @@ fn renew(case: &Case, choice: &RenewalSelection<'_>) -> Result<Vec<Renewed>, Vec
         ..KeyRequest::new(&case.network, &store, &case.lock)
     };
     let mut problems = Problems::new();
-    crate::renew(&request, choice, &mut problems, &NoProgress).map_err(|stop| {
+    let outcome = crate::renew(&request, choice, &[], &mut problems, &NoProgress);
+    outcome.map(|outcome| outcome.renewed).map_err(|stop| {
         assert!(matches!(stop, Stop::Reported), "{stop:?}");
         problems.iter().map(|problem| problem.code).collect()
     })
 }
 
 const NOTHING: RenewalSelection<'_> = RenewalSelection {
-    expiring_within: None,
+    by_date: None,
     adds_missing_sans: false,
     adds_missing_roles: false,
     member_names: &[],
@@ -27,7 +28,7 @@ const NOTHING: RenewalSelection<'_> = RenewalSelection {
     san_retention: SanRetention::KeepOldHosts,
 };
 const EXPIRING: RenewalSelection<'_> = RenewalSelection {
-    expiring_within: Some(Duration::days(20 * 365)),
+    by_date: Some(DateSelection::Expiring(Duration::days(20 * 365))),
     ..NOTHING
 };
 const MISSING_SANS: RenewalSelection<'_> = RenewalSelection {
@@ -48,7 +49,11 @@ fn dated(member: &str) -> String {
 
 #[test]
 fn expiring_leaf_certificates_are_renewed_with_the_same_keys() {
-    let case = Case::made();
+    let mut case = Case::made();
+    // With ten years, they would end with their CAs again, and be skipped.
+    for org in &mut case.network.orgs {
+        org.ca.issued_cert_lifetime = Duration::days(365);
+    }
     let before = case.files();
     let renewed = renew(&case, &EXPIRING).unwrap();
     assert_eq!(renewed.len(), 24);

@@ -4,6 +4,7 @@ pub(crate) mod der;
 mod canonical;
 mod name;
 pub(crate) mod certificate;
+pub(crate) mod lifetime;
 pub(crate) mod revocation_list;
 pub(crate) mod secret;
 pub(crate) mod key;

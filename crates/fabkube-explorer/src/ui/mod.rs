@@ -71,6 +71,8 @@ pub struct CertificateRow {
     pub is_tls: bool,
     #[serde(with = "time::serde::rfc3339")]
     pub expires: OffsetDateTime,
+    #[serde(skip)]
+    pub lifetime: fabkube_crypto::Lifetime,
     pub is_revoked: bool,
 }
 
@@ -83,6 +85,7 @@ impl CertificateRow {
             role: entry.role.as_str(),
             is_tls: entry.usage == Usage::Tls,
             expires: entry.certificate.as_ref()?.not_after,
+            lifetime: entry.certificate.as_ref()?.lifetime(),
             is_revoked: entry.is_revoked,
         })
     }

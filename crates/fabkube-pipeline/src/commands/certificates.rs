@@ -86,19 +86,38 @@ pub fn renew(
     selection: &fabkube_crypto::RenewalSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<fabkube_crypto::Renewed>, Stop> {
-    let renewed = change_project_keys(project, problems, progress, |request, problems| {
-        fabkube_crypto::renew(request, selection, problems, progress)
-    })?;
+) -> Result<fabkube_crypto::RenewalOutcome, Stop> {
+    // With its old and its renewed certificate, one key can sign twice for a policy. So signing
+    // certificates are only renewed if all policies can be read.
+    let renews_signing_certs = selection.by_date.is_some()
+        || !selection.member_names.is_empty()
+        || !selection.org_names.is_empty();
+    let network_with_policies = if renews_signing_certs {
+        load_with_policies(project, problems)?
+    } else {
+        None
+    };
+    let rules = network_with_policies
+        .as_ref()
+        .map(fabkube_crypto::multi_signer_rules)
+        .unwrap_or_default();
+    change_project_keys(project, problems, progress, |request, problems| {
+        fabkube_crypto::renew(request, selection, &rules, problems, progress)
+    })
+}
 
-    // With its old and its renewed certificate, one key can sign twice for a channel's policy. The
-    // warning is skipped if a channel is invalid, because that must not fail the renewal.
-    let mut ignored_problems = Problems::new();
-    if let Ok(network) = load::network_for(project, Stage::Deployment, &mut ignored_problems) {
-        let store = Store::open(&project.crypto_dir())?;
-        fabkube_crypto::warn_of_keys_counted_twice(&network, &store, problems)?;
+/// The network with its channels and chaincodes; `None` if the project has no configtx.yaml. Their
+/// problems are only reported if there is an error.
+fn load_with_policies(project: &Project, problems: &mut Problems) -> Result<Option<Network>, Stop> {
+    if fabkube_project::load(project, problems)?.configtx.is_none() {
+        return Ok(None);
     }
-    Ok(renewed)
+    let mut all_problems = problems.clone();
+    let network = load::network_for(project, Stage::Deployment, &mut all_problems);
+    if network.is_err() {
+        *problems = all_problems;
+    }
+    network.map(Some)
 }
 
 /// Replaces keys, revokes the old ones, and updates the lock file. Without a CA's key, adopts the

@@ -2,10 +2,11 @@
 
 use super::{Desired, NamespacedName, ObjectKey};
 use fabkube_channel::OwnOrg;
-use fabkube_crypto::{EntryRole, Wallet};
+pub use fabkube_crypto::CertificateValidity;
+use fabkube_crypto::Wallet;
 use fabkube_network::{Channel, Listener, Network, Storage, Workload, backup, names};
 use std::collections::{BTreeMap, BTreeSet};
-use time::OffsetDateTime;
+use time::Duration;
 
 /// The facts of a project that no bundle carries. They serve to apply manifests, to report the
 /// status and to destroy a network. Agents have no project, and use the default: no facts at all.
@@ -15,6 +16,8 @@ pub struct ProjectFacts {
     pub volumes: Vec<DesiredVolume>,
     /// The validity period of each of the project's certificates.
     pub certificates: Vec<CertificateValidity>,
+    /// The user's period for warnings before a certificate expires.
+    pub expiry_warning_period: Option<Duration>,
     /// The [`Wallet::revoked_user_serials`] of each org, by MSP ID.
     pub revoked_user_serials: BTreeMap<String, BTreeSet<String>>,
     /// The project's members of each channel, by channel name.
@@ -54,35 +57,18 @@ pub struct DesiredVolume {
     pub storage: Storage,
 }
 
-/// The period in which one of the project's certificates is valid.
-#[derive(Clone, Debug)]
-pub struct CertificateValidity {
-    /// The common name of the certificate's holder.
-    pub holder: String,
-    pub role: EntryRole,
-    pub not_before: OffsetDateTime,
-    pub not_after: OffsetDateTime,
-}
-
 impl ProjectFacts {
     /// Collects the facts from a network and the wallets of its orgs.
     pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
         let certificates = wallets
             .iter()
             .flat_map(|wallet| &wallet.certificates)
-            .filter_map(|entry| {
-                let certificate = entry.certificate.as_ref()?;
-                Some(CertificateValidity {
-                    holder: entry.name.clone(),
-                    role: entry.role,
-                    not_before: certificate.not_before,
-                    not_after: certificate.not_after,
-                })
-            });
+            .filter_map(CertificateValidity::of);
 
         Self {
             volumes: desired_volumes(network),
             certificates: certificates.collect(),
+            expiry_warning_period: network.monitoring.expiry_warning_period,
             revoked_user_serials: network
                 .orgs
                 .iter()

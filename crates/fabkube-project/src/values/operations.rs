@@ -55,7 +55,7 @@ pub struct ServiceMonitorSettings {
 pub struct PrometheusRuleSettings {
     pub enabled: Spanned<bool>,
     pub labels: OrderedMap<Spanned<String>>,
-    /// How many days before a certificate expires the alert begins.
+    /// How many days before a certificate expires the warnings begin; 0 if that depends on its lifetime.
     pub certificate_days: Spanned<i64>,
 }
 

@@ -3,15 +3,11 @@
 
 use super::{Cause, Diagnosis};
 use crate::older;
-use fabkube_crypto::EntryRole;
-use fabkube_diagnostics::advice::Advice;
+use fabkube_crypto::{CertificateValidity, EntryRole, expiry_help};
 use fabkube_diagnostics::{advice, command};
 use serde::Serialize;
 use std::collections::BTreeSet;
-use time::{Duration, OffsetDateTime};
-
-/// How many days before its expiry a certificate is reported, as by the alert in Prometheus.
-const EXPIRY_NOTICE_DAYS: i64 = 30;
+use time::OffsetDateTime;
 
 /// A certificate that needs renewal.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -24,7 +20,7 @@ pub struct CertificateStatus {
 
 impl Diagnosis<'_> {
     /// Reports unfinished CA replacements and expiring certificates. Returns the certificates that
-    /// have expired, or expire within 30 days of `now`.
+    /// have expired, or will soon.
     pub(super) fn check_certificates(&mut self, now: OffsetDateTime) -> Vec<CertificateStatus> {
         for org in self.desired.orgs.iter().filter(|org| org.is_replacing_ca()) {
             let help = advice!("run {}", command::apply());
@@ -32,27 +28,27 @@ impl Diagnosis<'_> {
             self.report(&org.msp_id, finding);
         }
 
-        let mut expiring_certificates = BTreeSet::new();
-        let notice_period_end = now + Duration::days(EXPIRY_NOTICE_DAYS);
-        for certificate in &self.project.certificates {
-            if certificate.not_after >= notice_period_end {
-                continue;
-            }
+        let project = self.project;
+        let custom_period = project.expiry_warning_period;
+        let help = expiry_help(&project.certificates, custom_period, now);
+        let mut ending: Vec<_> = project
+            .certificates
+            .iter()
+            .filter(|certificate| certificate.lifetime().needs_warning(custom_period, now))
+            .collect();
+        ending.sort_by_key(|certificate| certificate.not_after);
+        let (expired, expiring) =
+            ending.split_at(ending.partition_point(|cert| cert.not_after <= now));
 
-            let (kind, help) = match certificate.role {
-                EntryRole::Ca | EntryRole::NonIssuingCa => (
-                    "CA certificate",
-                    advice!("renew the CA, as `fabkube explain keys` shows"),
-                ),
-                _ => ("certificate", Self::renewal_help()),
-            };
-            let expiry_date = certificate.not_after.date();
+        let mut expiring_certificates = BTreeSet::new();
+        for certificate in &ending {
+            // Findings with the same message become one.
             let finding = if certificate.not_after > now {
-                Cause::CertificateExpiring
-                    .finding(format!("the {kind} expires on {expiry_date}"), help)
+                let message = format!("the certificate expires on {}", dates_of(expiring));
+                Cause::CertificateExpiring.finding(message, &help)
             } else {
-                let finding = Cause::CertificateExpired
-                    .finding(format!("the {kind} expired on {expiry_date}"), help);
+                let message = format!("the certificate expired on {}", dates_of(expired));
+                let finding = Cause::CertificateExpired.finding(message, &help);
                 match certificate.role {
                     // Only a warning: nodes need no client certificate, and might not
                     // depend on a non-issuing CA.
@@ -63,7 +59,7 @@ impl Diagnosis<'_> {
 
             self.report(&certificate.holder, finding);
             expiring_certificates.insert(CertificateStatus {
-                expires: expiry_date.to_string(),
+                expires: certificate.not_after.date().to_string(),
                 holder: certificate.holder.clone(),
             });
         }
@@ -114,9 +110,14 @@ impl Diagnosis<'_> {
             }
         }
     }
+}
 
-    fn renewal_help() -> Advice {
-        let renew = command::fabkube(format!("crypto renew --expiring {EXPIRY_NOTICE_DAYS}d"));
-        advice!("run {}, then {}", renew, command::apply())
+/// The day on which the first of these sorted certificates ends, and whether others end later.
+fn dates_of(certificates: &[&CertificateValidity]) -> String {
+    let day = |certificate: &&CertificateValidity| certificate.not_after.date();
+    match (certificates.first().map(day), certificates.last().map(day)) {
+        (Some(first), Some(last)) if first != last => format!("{first} or later"),
+        (Some(first), _) => first.to_string(),
+        (None, _) => String::new(),
     }
 }

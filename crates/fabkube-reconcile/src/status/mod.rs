@@ -43,7 +43,7 @@ pub struct Status {
     pub nodes: Vec<NodeStatus>,
     pub channels: Vec<ChannelStatus>,
     pub chaincodes: Vec<ChaincodeStatus>,
-    /// The certificates that have expired, or expire within 30 days.
+    /// The certificates that have expired, or will soon.
     pub certificates: Vec<CertificateStatus>,
 }
 

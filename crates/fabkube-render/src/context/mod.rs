@@ -387,19 +387,22 @@ impl<'a> ScopeBuilder<'a> {
     }
 
     /// The variable `certificates`: the holder, usage and expiry of each certificate of an org.
-    /// Expiry is in seconds since 1970.
+    /// Expiry is in seconds since 1970, and its alert begins `warning_seconds` earlier.
     fn certificate_expiries(&self, org: &Org, org_certs: &OrgCerts) -> Vec<Value> {
         let mut entries = Vec::new();
         for org_certificate in org_certs.certificates(org) {
-            let not_after = match self.masking {
+            let lifetime = org_certificate.certificate.lifetime();
+            let warning = lifetime.warning_period(self.network.monitoring.expiry_warning_period);
+            let seconds = |value: i64| match self.masking {
                 Masking::ForDisplay => json!("<seconds>"),
-                Masking::ForRendering => {
-                    json!(org_certificate.certificate.not_after.unix_timestamp())
-                }
+                Masking::ForRendering => json!(value),
             };
-            let usage = org_certificate.usage.as_str();
-            let holder = org_certificate.holder;
-            entries.push(json!({ "holder": holder, "usage": usage, "not_after": not_after }));
+            entries.push(json!({
+                "holder": org_certificate.holder,
+                "usage": org_certificate.usage.as_str(),
+                "not_after": seconds(lifetime.not_after.unix_timestamp()),
+                "warning_seconds": seconds(warning.whole_seconds()),
+            }));
         }
         entries
     }

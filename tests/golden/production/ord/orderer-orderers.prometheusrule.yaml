@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9814bcc6c3d6bc5055ea
+    checksum/manifest: sha256-c8796a64381ae1891f2e
 spec:
   groups:
     - name: ord/orderer-orderers
@@ -55,6 +55,7 @@ spec:
             org: orderer
             holder: ca.example.com
             usage: identity
+            warning: "15768000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -63,6 +64,7 @@ spec:
             org: orderer
             holder: tlsca.example.com
             usage: tls
+            warning: "15768000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -71,6 +73,7 @@ spec:
             org: orderer
             holder: orderer0.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -79,6 +82,7 @@ spec:
             org: orderer
             holder: orderer0.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -87,6 +91,7 @@ spec:
             org: orderer
             holder: orderer1.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -95,6 +100,7 @@ spec:
             org: orderer
             holder: orderer1.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -103,6 +109,7 @@ spec:
             org: orderer
             holder: orderer2.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -111,6 +118,7 @@ spec:
             org: orderer
             holder: orderer2.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -119,6 +127,7 @@ spec:
             org: orderer
             holder: Admin@example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -127,6 +136,21 @@ spec:
             org: orderer
             holder: Admin@example.com
             usage: tls
+            warning: "3888000"
+        - record: fabkube_certificate_warning_seconds
+          expr: vector(15768000)
+          labels:
+            network: trade
+            namespace: ord
+            org: orderer
+            warning: "15768000"
+        - record: fabkube_certificate_warning_seconds
+          expr: vector(3888000)
+          labels:
+            network: trade
+            namespace: ord
+            org: orderer
+            warning: "3888000"
         - alert: FabricVolumeFillsUp
           expr: kubelet_volume_stats_available_bytes{namespace="ord",persistentvolumeclaim=~"data-(orderer-orderer0|orderer-orderer1|orderer-orderer2)-0"} / kubelet_volume_stats_capacity_bytes{namespace="ord",persistentvolumeclaim=~"data-(orderer-orderer0|orderer-orderer1|orderer-orderer2)-0"} < 0.15
           for: 15m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-e97b44bcd6
+  name: trade-job-750e833048
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

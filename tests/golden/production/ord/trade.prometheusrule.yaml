@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c7d76bee5e4281f6bf2e
+    checksum/manifest: sha256-f450e28510fb2de45a56
 spec:
   groups:
     - name: ord/trade
@@ -73,12 +73,12 @@ spec:
             summary: "{{ $labels.node }} refuses {{ $value | humanize }} calls per second"
             description: It is overloaded, or a client lacks permission. `fabkube logs` shows the reason, and `fabkube explain monitoring` the remedies.
         - alert: FabricCertificateExpires
-          expr: (fabkube_certificate_not_after{network="trade",namespace=~"ord|org1|org2"} - time()) / 86400 < 30
+          expr: (fabkube_certificate_not_after{network="trade",namespace=~"ord|org1|org2"} - time() < on (network, namespace, org, warning) group_left () fabkube_certificate_warning_seconds{network="trade",namespace=~"ord|org1|org2"}) / 86400
           labels:
             severity: warning
           annotations:
             summary: The {{ $labels.usage }} certificate of {{ $labels.holder }} expires in {{ $value | humanize }} days
-            description: "`fabkube crypto list` lists all certificates, `fabkube crypto renew` renews them."
+            description: "`fabkube check` prints the command that renews all such certificates."
         - alert: FabricCertificateExpired
           expr: fabkube_certificate_not_after{network="trade",namespace=~"ord|org1|org2"} < time()
           labels:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a068ad8eaad502ebb035
+    checksum/manifest: sha256-8b689eef30c0650543e3
 spec:
   groups:
     - name: org1/org1-peers
@@ -55,6 +55,7 @@ spec:
             org: org1
             holder: ca.org1.example.com
             usage: identity
+            warning: "15768000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -63,6 +64,7 @@ spec:
             org: org1
             holder: tlsca.org1.example.com
             usage: tls
+            warning: "15768000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -71,6 +73,7 @@ spec:
             org: org1
             holder: peer0.org1.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -79,6 +82,7 @@ spec:
             org: org1
             holder: peer0.org1.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -87,6 +91,7 @@ spec:
             org: org1
             holder: peer1.org1.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -95,6 +100,7 @@ spec:
             org: org1
             holder: peer1.org1.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -103,6 +109,7 @@ spec:
             org: org1
             holder: Admin@org1.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -111,6 +118,7 @@ spec:
             org: org1
             holder: Admin@org1.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -119,6 +127,21 @@ spec:
             org: org1
             holder: fabric-ca.org1.example.com
             usage: tls
+            warning: "3888000"
+        - record: fabkube_certificate_warning_seconds
+          expr: vector(15768000)
+          labels:
+            network: trade
+            namespace: org1
+            org: org1
+            warning: "15768000"
+        - record: fabkube_certificate_warning_seconds
+          expr: vector(3888000)
+          labels:
+            network: trade
+            namespace: org1
+            org: org1
+            warning: "3888000"
         - alert: FabricVolumeFillsUp
           expr: kubelet_volume_stats_available_bytes{namespace="org1",persistentvolumeclaim=~"(data|couchdb)-(org1-peer0|org1-peer1|org1-ca)-0"} / kubelet_volume_stats_capacity_bytes{namespace="org1",persistentvolumeclaim=~"(data|couchdb)-(org1-peer0|org1-peer1|org1-ca)-0"} < 0.15
           for: 15m

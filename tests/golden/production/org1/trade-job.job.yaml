@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-4b0db1d017
+  name: trade-job-f58c5e1440
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c60badc5dfb78b690afd
+    checksum/manifest: sha256-50baa5e414e03f9fdf66
 spec:
   groups:
     - name: org2/org2-peers
@@ -55,6 +55,7 @@ spec:
             org: org2
             holder: ca.org2.example.com
             usage: identity
+            warning: "15768000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -63,6 +64,7 @@ spec:
             org: org2
             holder: tlsca.org2.example.com
             usage: tls
+            warning: "15768000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -71,6 +73,7 @@ spec:
             org: org2
             holder: peer0.org2.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -79,6 +82,7 @@ spec:
             org: org2
             holder: peer0.org2.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -87,6 +91,7 @@ spec:
             org: org2
             holder: peer1.org2.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -95,6 +100,7 @@ spec:
             org: org2
             holder: peer1.org2.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -103,6 +109,7 @@ spec:
             org: org2
             holder: Admin@org2.example.com
             usage: identity
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -111,6 +118,7 @@ spec:
             org: org2
             holder: Admin@org2.example.com
             usage: tls
+            warning: "3888000"
         - record: fabkube_certificate_not_after
           expr: vector(2110570380)
           labels:
@@ -119,6 +127,21 @@ spec:
             org: org2
             holder: fabric-ca.org2.example.com
             usage: tls
+            warning: "3888000"
+        - record: fabkube_certificate_warning_seconds
+          expr: vector(15768000)
+          labels:
+            network: trade
+            namespace: org2
+            org: org2
+            warning: "15768000"
+        - record: fabkube_certificate_warning_seconds
+          expr: vector(3888000)
+          labels:
+            network: trade
+            namespace: org2
+            org: org2
+            warning: "3888000"
         - alert: FabricVolumeFillsUp
           expr: kubelet_volume_stats_available_bytes{namespace="org2",persistentvolumeclaim=~"(data|couchdb)-(org2-peer0|org2-peer1|org2-ca)-0"} / kubelet_volume_stats_capacity_bytes{namespace="org2",persistentvolumeclaim=~"(data|couchdb)-(org2-peer0|org2-peer1|org2-ca)-0"} < 0.15
           for: 15m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-da7d789855
+  name: trade-job-a8938a8985
   namespace: org2
   labels:
     app.kubernetes.io/component: flow

@@ -6,9 +6,10 @@ use crate::msp::folder::MspFolder;
 use crate::store::layout;
 use crate::store::reader::IssuedCerts;
 use crate::x509::profile::{Member, Usage};
+use fabkube_diagnostics::command::{SuggestedCommand, shell_quoted};
 use fabkube_diagnostics::words::and_more;
 use fabkube_diagnostics::{Code, Problems, Stop, advice, command};
-use fabkube_network::{Network, Org, Principal, PrincipalRole};
+use fabkube_network::{Network, Org, Principal, PrincipalRole, Rule};
 use fabkube_project::store::Store;
 
 /// Warns, once for each org, of keys that can sign twice for one policy: with an old and with a
@@ -19,8 +20,7 @@ pub fn warn_of_keys_counted_twice(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     // The rules are narrowed in steps, so that the files of unaffected orgs are never read.
-    let mut multi_signer_rules = network.signature_rules();
-    multi_signer_rules.retain(|rule| rule.can_use_second_signer(&|_any_principal| true));
+    let multi_signer_rules = multi_signer_rules(network);
     for org in &network.orgs {
         let mut org_rules = multi_signer_rules.clone();
         org_rules
@@ -33,11 +33,8 @@ pub fn warn_of_keys_counted_twice(
         let renewed_certs = IssuedCerts::read_renewed(store, org, &msp)?;
         let mut affected_members = Vec::new();
         for member in Member::all(org) {
-            let affected_rule = org_rules.iter().find(|rule| {
-                rule.can_use_second_signer(&|principal| satisfies_principal(org, member, principal))
-            });
             let has_renewed_cert = || !renewed_certs.for_holder(member.common_name()).is_empty();
-            if let Some(rule) = affected_rule
+            if let Some(rule) = rule_counting_twice(&org_rules, org, member)
                 && has_renewed_cert()
             {
                 affected_members.push((member, rule));
@@ -53,17 +50,10 @@ pub fn warn_of_keys_counted_twice(
             first_member.common_name(),
             and_more(affected_members.len(), shown_count)
         );
-        let names: Vec<_> = affected_members
+        let names = affected_members
             .iter()
-            .map(|(member, _)| member.common_name())
-            .collect();
-        let help = advice!(
-            "run {}, which revokes both",
-            command::fabkube(format!(
-                "crypto renew --new-key --node {}",
-                names.join(" --node ")
-            ))
-        );
+            .map(|(member, _)| member.common_name());
+        let help = advice!("run {}, which revokes both", new_key_command(names));
         let place = store.place(&layout::certificate_path(
             org,
             first_member,
@@ -72,6 +62,32 @@ pub fn warn_of_keys_counted_twice(
         problems.report_at(Code::KeyCountsTwice, &place, message, help);
     }
     Ok(())
+}
+
+/// The network's rules that can need several signatures.
+pub fn multi_signer_rules(network: &Network) -> Vec<&Rule> {
+    let mut rules = network.signature_rules();
+    rules.retain(|rule| rule.can_use_second_signer(&|_any_principal| true));
+    rules
+}
+
+/// The first rule for which two certificates of this member would count as two signers.
+pub(crate) fn rule_counting_twice<'r>(
+    rules: &[&'r Rule],
+    org: &Org,
+    member: Member<'_>,
+) -> Option<&'r Rule> {
+    rules.iter().copied().find(|rule| {
+        rule.can_use_second_signer(&|principal| satisfies_principal(org, member, principal))
+    })
+}
+
+/// The command that gives these members new keys, and revokes their old certificates.
+pub(crate) fn new_key_command<'n>(names: impl Iterator<Item = &'n str>) -> SuggestedCommand {
+    let options: Vec<_> = names
+        .map(|name| format!("--node {}", shell_quoted(name)))
+        .collect();
+    command::fabkube(format!("crypto renew --new-key {}", options.join(" ")))
 }
 
 fn satisfies_principal(org: &Org, member: Member<'_>, principal: &Principal) -> bool {

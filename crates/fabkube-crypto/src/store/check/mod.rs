@@ -37,10 +37,7 @@ pub(crate) use pair::merge_missing_key_problems;
 use pair::reissue_help;
 use rayon::prelude::*;
 use std::path::Path;
-use time::{Duration, OffsetDateTime};
-
-/// A certificate that expires within this time is reported.
-const EXPIRY_WARNING_PERIOD: Duration = Duration::days(30);
+use time::OffsetDateTime;
 
 /// The checks of one org's stored certificates, keys and MSP folders.
 pub(crate) struct OrgCheck<'a> {
@@ -144,13 +141,7 @@ impl<'a> OrgCheck<'a> {
             // An invalid TLS CA breaks connections, so report it like an invalid node certificate.
             Usage::Tls => Code::NodeNotValidToday,
         };
-        let ca_name = usage.ca_name(self.org);
-        let renewal_help = advice!(
-            "if it is self-signed, renew it with {}; otherwise have it reissued by the CA that \
-             issued it",
-            command::fabkube(format!("crypto renew --ca {ca_name}"))
-        );
-        if let Some(problem) = self.validity_problem(pair, validity_code, &renewal_help) {
+        if let Some(problem) = self.start_problem(pair, validity_code) {
             problems.push(problem);
         }
         if let Some(problem) = self.key_mismatch_problem(pair, Severity::Warning) {
@@ -385,10 +376,7 @@ impl<'a> OrgCheck<'a> {
         });
         let is_issuer_known = issuer_problem.is_none();
 
-        let mut check_results = vec![
-            issuer_problem,
-            self.validity_problem(pair, validity_code, &reissue_help(member)),
-        ];
+        let mut check_results = vec![issuer_problem, self.start_problem(pair, validity_code)];
         if usage == Usage::Identity && member.has_hsm() {
             check_results.push(self.missing_hsm_cert_problem(member, pair));
         } else {

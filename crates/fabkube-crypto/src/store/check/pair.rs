@@ -1,6 +1,6 @@
 //! Checks a certificate and its private key.
 
-use super::{EXPIRY_WARNING_PERIOD, OrgCheck};
+use super::OrgCheck;
 use crate::store::layout;
 use crate::store::reader::{self, PairState, StoredPair};
 use crate::store::request::KeyRequirement;
@@ -44,42 +44,19 @@ impl OrgCheck<'_> {
         )
     }
 
-    /// The problem of a certificate that has expired, is not valid yet, or expires within 30 days.
-    /// `code_if_invalid` applies to the first two cases.
-    pub(super) fn validity_problem(
-        &self,
-        pair: &StoredPair,
-        code_if_invalid: Code,
-        renewal_help: &Advice,
-    ) -> Option<Problem> {
+    /// The problem of a certificate that is not valid yet. `store::expiry` checks its end.
+    pub(super) fn start_problem(&self, pair: &StoredPair, code: Code) -> Option<Problem> {
         let certificate = pair.certificate()?;
-        let not_before = certificate.not_before;
-        let not_after = certificate.not_after;
-        let (code, detail, help) = if self.now > not_after {
-            (
-                code_if_invalid,
-                format!("expired on {}", not_after.date()),
-                renewal_help.clone(),
-            )
-        } else if self.now < not_before {
-            let clock_help =
-                advice!("correct this machine's clock; if it is right, wait until then");
-            (
-                code_if_invalid,
-                format!("is not valid before {}", format_minute(not_before)),
-                clock_help,
-            )
-        } else if not_after - self.now < EXPIRY_WARNING_PERIOD {
-            (
-                Code::ExpiresSoon,
-                format!("expires on {}", not_after.date()),
-                renewal_help.clone(),
-            )
-        } else {
+        if self.now >= certificate.not_before {
             return None;
-        };
+        }
 
-        let message = format!("the certificate of `{}` {detail}", certificate.common_name);
+        let message = format!(
+            "the certificate of `{}` is not valid before {}",
+            certificate.common_name,
+            format_minute(certificate.not_before)
+        );
+        let help = "correct this machine's clock; if it is right, wait until then";
         Some(Problem::new(code, message).at(&self.place(pair)).help(help))
     }
 

@@ -165,14 +165,27 @@ pub(crate) fn preview_certificate(
     Certificate::planned(unsigned.as_bytes(), ca).map_err(Stop::Internal)
 }
 
+fn leaf_start(ca: &Certificate, now: OffsetDateTime) -> OffsetDateTime {
+    // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
+    backdated_start(now).max(ca.not_before)
+}
+
+/// The end of a certificate that `ca` issues at `now`, unless the CA ends earlier.
+pub(crate) fn leaf_end(
+    ca: &Certificate,
+    profile: &CertProfile,
+    now: OffsetDateTime,
+) -> OffsetDateTime {
+    leaf_start(ca, now) + profile.lifetime
+}
+
 fn leaf_params(
     ca: &Certificate,
     profile: &CertProfile,
     key: &PublicKey,
     now: OffsetDateTime,
 ) -> Result<CertificateParams, Stop> {
-    // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
-    let valid_from = backdated_start(now).max(ca.not_before);
+    let valid_from = leaf_start(ca, now);
     let mut params = certificate_params(profile, key, valid_from).map_err(Stop::Internal)?;
     // A certificate must not outlive its CA. An already expired CA is reported elsewhere.
     if ca.not_after > now {

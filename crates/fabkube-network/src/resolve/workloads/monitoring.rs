@@ -32,6 +32,8 @@ const PART_OF_LABEL: &str = "app.kubernetes.io/part-of";
 
 /// Grafana's limit for the uid of a dashboard.
 const MAX_DASHBOARD_UID_LENGTH: usize = 40;
+/// A century, which keeps all calculations with dates in range.
+const MAX_CERTIFICATE_DAYS: i64 = 36_500;
 
 /// Reports settings that contradict each other or are out of range.
 fn check_settings(cx: &Context<'_>) {
@@ -59,9 +61,9 @@ fn check_settings(cx: &Context<'_>) {
     }
 
     let days = &prometheus_rule.certificate_days;
-    if days.value < 1 {
+    if !(0..=MAX_CERTIFICATE_DAYS).contains(&days.value) {
         let message = format!("invalid number of days for certificate alerts: `{days}`");
-        let help = "write a number of at least 1, such as `30`";
+        let help = "write a number such as `30`, or `0` to let each certificate's lifetime decide";
         cx.report_at(Code::InvalidSetting, &days.place, message, help);
     }
 }
@@ -168,14 +170,18 @@ pub(crate) fn for_network(
         None => Vec::new(),
     };
 
+    let warning_days = prometheus_rule.certificate_days.value;
     Monitoring {
+        expiry_warning_period: (1..=MAX_CERTIFICATE_DAYS)
+            .contains(&warning_days)
+            .then(|| time::Duration::days(warning_days)),
         matchers: format!("network=\"{}\",{namespace_matcher}", cx.network_name),
         namespace_matcher,
         rule: prometheus_rule.enabled.value.then(|| NetworkRule {
             name: cx.network_name.clone(),
             namespace: first_namespace.clone(),
             labels: rule_labels,
-            certificate_days: prometheus_rule.certificate_days.value,
+            certificate_days: warning_days,
             volumes: kafka_claims,
             quorums: channels
                 .iter()

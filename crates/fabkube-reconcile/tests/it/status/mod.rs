@@ -396,10 +396,11 @@ fn an_expired_certificate_is_reported_once() {
         .project
         .certificates
         .push(desired::CertificateValidity {
-            not_before: OffsetDateTime::UNIX_EPOCH,
+            not_before: NOW - time::Duration::days(89),
             holder: "a.example.com".into(),
             role: EntryRole::Peer,
             not_after: expires,
+            is_self_signed: false,
         });
     case.expect("Healthy; CertificateExpiring a.example.com");
 
