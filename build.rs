@@ -1,4 +1,4 @@
-//! Gives `fabkube --version` the commit of the sources, in `FABKUBE_VERSION`.
+//! Gives `fabkube --version` and the check of `.fabkube-version` the commit of the sources.
 
 use std::path::Path;
 use std::process::Command;
@@ -7,7 +7,10 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     let version = env!("CARGO_PKG_VERSION");
     match commit() {
-        Some(commit) => println!("cargo::rustc-env=FABKUBE_VERSION={version} ({commit})"),
+        Some(commit) => {
+            println!("cargo::rustc-env=FABKUBE_VERSION={version} ({commit})");
+            println!("cargo::rustc-env=FABKUBE_COMMIT={commit}");
+        }
         None => println!("cargo::rustc-env=FABKUBE_VERSION={version}"),
     }
 }

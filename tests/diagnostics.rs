@@ -33,6 +33,12 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::ConsenterNeedsTwoEdits, "needs a running channel"),
     (Code::LockLacksOrderer, "needs a running channel"),
     (Code::SignerLeftFiles, "needs a running channel"),
+    (
+        Code::UnknownFabkubeCommit,
+        "needs a program without a commit",
+    ),
+    (Code::UnusableBase, "only in the report of `diff`"),
+    (Code::UnknownEffect, "only in the report of `diff`"),
     (Code::DeletedClaim, "needs a running pod"),
     (Code::VolumeNotGrown, "needs a running network"),
     (Code::ClashingBudget, "needs a running network"),

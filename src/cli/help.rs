@@ -16,7 +16,7 @@ const COMMAND_GROUPS: [(&str, &str); 8] = [
         "chaincode ledger ui bench connect profile",
     ),
     ("Adapt to your cluster", "images cluster templates flow"),
-    ("Inspect your files", "check show graph values schema"),
+    ("Inspect your files", "check diff show graph values schema"),
     ("Manage keys and channels", "crypto channel"),
     ("Work with other companies", "export import"),
     ("Get help", "explain help completions version"),

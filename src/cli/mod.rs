@@ -39,6 +39,7 @@ mod table;
 mod template_args;
 mod templates;
 mod terminal;
+mod version;
 
 use anyhow::Context;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -108,6 +109,16 @@ enum Command {
     /// Check the project for problems without writing anything
     #[command(after_help = "Examples:\n  fabkube check\n  fabkube check --deny-warnings")]
     Check(check::Args),
+    /// Show what a change will do and how to deploy it, offline
+    ///
+    /// Plans from BASE to your files, without private keys, and assumes that BASE runs and is
+    /// healthy. It ends with a verdict: `none`, `pipe`, `apply`, `destructive`, `impossible` or
+    /// `unknown`. Exits with 1 for `impossible`, and with 2 for `unknown`.
+    #[command(after_help = "Examples:\n  \
+                            fabkube diff\n  \
+                            fabkube diff origin/main -o markdown\n  \
+                            fabkube diff deployed --accept pipe")]
+    Diff(live::Diff),
     /// Show whether the running network works, and the cause of each problem
     ///
     /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything
@@ -248,8 +259,10 @@ enum Command {
     /// Print a completion script for your shell
     Completions(completions::Args),
     /// Print the version, as the tag of its release
-    #[command(after_help = "Examples:\n  fabkube version")]
-    Version,
+    #[command(
+        after_help = "Examples:\n  fabkube version\n  fabkube version --commit > .fabkube-version"
+    )]
+    Version(version::Args),
 }
 
 impl Command {
@@ -258,6 +271,7 @@ impl Command {
             self,
             Self::Init(_)
                 | Self::Check(_)
+                | Self::Diff(_)
                 | Self::Explain(_)
                 | Self::Channel(channel::Command::Inspect(_))
                 | Self::Agent(_)
@@ -265,7 +279,7 @@ impl Command {
                 | Self::Values
                 | Self::Schema
                 | Self::Completions(_)
-                | Self::Version
+                | Self::Version(_)
         )
     }
 }
@@ -348,6 +362,7 @@ fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<(
         Command::Destroy(args) => args.run(project_args),
         Command::Render(args) => args.run(project_args),
         Command::Check(args) => args.run(project_args),
+        Command::Diff(args) => args.run(project_args),
         Command::Status(args) => args.run(project_args),
         Command::History(args) => args.run(project_args),
         Command::Ledger(args) => args.run(project_args),
@@ -376,7 +391,7 @@ fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<(
             .map_err(anyhow::Error::msg)
             .and_then(|schema| print(format!("{schema:#}\n"))),
         Command::Completions(args) => args.run(),
-        Command::Version => print(format!("v{}\n", env!("CARGO_PKG_VERSION"))),
+        Command::Version(args) => args.run(),
     }
 }
 

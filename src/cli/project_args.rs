@@ -289,6 +289,7 @@ impl ProjectArgs {
             namespace: self.namespace.clone(),
             fabric_version: self.fabric_version.clone(),
             is_in_ci: ci::is_detected(),
+            program_version: Some(super::version::PROGRAM),
             ..Project::default()
         };
         if let Some(guessed_dir) = find::guess_crypto_dir(&project) {

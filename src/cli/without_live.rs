@@ -7,7 +7,7 @@ pub(super) use self::{
     Missing as Apply, Missing as Plan, Missing as Destroy, Missing as Repair, Missing as Ledger,
     Missing as Status, Missing as History, Missing as Ui, Missing as Bench, Missing as Logs,
     Missing as Connect, Missing as Agent, Missing as Call, Missing as Events, Missing as Fetch,
-    Missing as Approvals,
+    Missing as Approvals, Missing as Diff,
 };
 
 #[derive(Debug, clap::Args)]

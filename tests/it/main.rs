@@ -28,6 +28,7 @@ mod client;
 mod cluster;
 mod conformance;
 mod crypto;
+mod diff;
 mod docs;
 mod generated;
 mod git;

@@ -15,6 +15,7 @@ mod stages;
 mod state;
 mod target;
 pub mod controller;
+pub mod forecast;
 pub mod world_state;
 
 pub use apply::{apply, plan};

@@ -10,8 +10,8 @@ use fabkube_diagnostics::words::format_minute;
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_kubernetes::{Cluster, IN_CLUSTER, parse_unpruned_kind};
 use fabkube_network::{ChaincodeServer, Network};
-use fabkube_pipeline::Stores;
 use fabkube_pipeline::desired::{DesiredOrg, NamespacedName};
+use fabkube_pipeline::{Additions, Stores};
 use fabkube_project::lock::Replacements;
 use fabkube_reconcile::action::{Action, Effect, Step};
 use fabkube_reconcile::{Observed, Plan, PlanInput};
@@ -84,41 +84,12 @@ impl DeployTarget {
         }
 
         if let Some(Stores { additions, .. }) = &self.unsaved_stores {
-            for key_dir in &additions.keys {
-                plan.steps.push(generation_step("generate keys", key_dir));
-            }
-            for channel in additions.replaced_blocks.keys() {
-                let is_running = self
-                    .options
-                    .running_blocks
-                    .iter()
-                    .any(|block| block.content.channel == *channel);
-                let title = if is_running {
-                    "take back running genesis block"
-                } else {
-                    "replace genesis block"
-                };
-                plan.steps.push(generation_step(title, channel));
-            }
-            for block_file in &additions.blocks {
-                plan.steps
-                    .push(generation_step("generate genesis block", block_file));
-            }
+            plan.steps
+                .extend(generation_steps(additions, &self.options.running_blocks));
         }
 
         let chaincodes_to_build: Vec<_> = self.chaincodes_to_build(&observed).cloned().collect();
-        let images: BTreeSet<_> = chaincodes_to_build
-            .iter()
-            .map(|server| &server.image.reference)
-            .collect();
-        for image in images {
-            plan.steps.push(Step::new(
-                Action::DisplayOnly,
-                Effect::Add,
-                "build image",
-                image,
-            ));
-        }
+        plan.steps.extend(image_steps(&chaincodes_to_build));
         Ok((plan, chaincodes_to_build))
     }
 
@@ -245,6 +216,41 @@ impl DeployTarget {
             .managed_orgs()
             .any(DesiredOrg::is_replacing_ca)
     }
+}
+
+/// The plan steps for the keys and blocks that a build has generated, replaced or taken back.
+pub(crate) fn generation_steps(additions: &Additions, running_blocks: &[KeptBlock]) -> Vec<Step> {
+    let mut steps = Vec::new();
+    for key_dir in &additions.keys {
+        steps.push(generation_step("generate keys", key_dir));
+    }
+    for channel in additions.replaced_blocks.keys() {
+        let is_running = running_blocks
+            .iter()
+            .any(|block| block.content.channel == *channel);
+        let title = if is_running {
+            "take back running genesis block"
+        } else {
+            "replace genesis block"
+        };
+        steps.push(generation_step(title, channel));
+    }
+    for block_file in &additions.blocks {
+        steps.push(generation_step("generate genesis block", block_file));
+    }
+    steps
+}
+
+/// A plan step for each image that fabkube builds for these servers.
+pub(crate) fn image_steps<'a>(servers: impl IntoIterator<Item = &'a ChaincodeServer>) -> Vec<Step> {
+    let images: BTreeSet<_> = servers
+        .into_iter()
+        .map(|server| &server.image.reference)
+        .collect();
+    images
+        .into_iter()
+        .map(|image| Step::new(Action::DisplayOnly, Effect::Add, "build image", image))
+        .collect()
 }
 
 /// The plan step that generates a genesis block or keys. `path` is that of the block, or of a

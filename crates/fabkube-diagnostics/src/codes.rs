@@ -480,6 +480,10 @@ codes! {
     FK1201 Note SkippedTemplate
     FK1202 Warning GuessedSystemProfile
     FK1203 Warning ClashingBudget
+    FK1250 Error OtherFabkube {OnlyDeployments}
+    FK1251 Warning UnknownFabkubeCommit
+    FK1252 Error UnusableBase
+    FK1253 Error UnknownEffect
     FK1260 Error CaNeedsRenewal
     FK1261 Error RenewalWouldCountTwice
     FK1262 Error RenewalBreaksConsenter

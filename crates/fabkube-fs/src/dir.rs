@@ -112,7 +112,7 @@ impl Dir {
     }
 
     /// The root of the git work tree that contains this folder.
-    pub(crate) fn work_tree(&self) -> Option<&Path> {
+    pub fn work_tree(&self) -> Option<&Path> {
         links::work_tree(&self.real_path)
     }
 

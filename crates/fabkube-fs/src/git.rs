@@ -337,14 +337,10 @@ fn read_line(dir: &Path, name: &str) -> Option<String> {
     Some(str::from_utf8(&bytes).ok()?.trim_end().to_owned())
 }
 
-/// Runs git and returns its output. git runs at the root of the work tree: anywhere below, a pull
-/// request could have added a bare repository, whose configuration starts programs. An archive can
-/// even contain a `.git`, so git may neither start a monitor nor fetch missing objects.
-fn run_git(
-    work_tree: &Path,
-    arguments: &[&str],
-    paths: &[PathBuf],
-) -> std::result::Result<String, GitError> {
+/// git, at the root of the work tree: anywhere below, a pull request could have added a bare
+/// repository, whose configuration starts programs. An archive can even contain a `.git`, so git
+/// may neither start a monitor nor fetch missing objects.
+pub(crate) fn git_command(work_tree: &Path) -> Command {
     let mut command = Command::new("git");
     command.arg("-C").arg(work_tree);
     // The repository may be untrusted, so git must not start a monitor or fetch anything.
@@ -360,7 +356,16 @@ fn run_git(
     ] {
         command.env_remove(variable);
     }
+    command
+}
 
+/// Runs git for some paths, and returns its output.
+fn run_git(
+    work_tree: &Path,
+    arguments: &[&str],
+    paths: &[PathBuf],
+) -> std::result::Result<String, GitError> {
+    let mut command = git_command(work_tree);
     command.args(arguments).arg("--");
     // The prefix makes git match a path in any case, and without wildcards.
     for path in paths {

@@ -1,6 +1,6 @@
 //! Recognizes the paths at which private keys are kept.
 
-use crate::{TEMPORARY_PREFIX, parent};
+use crate::{TEMPORARY_PREFIX, VERSION_FILE, parent};
 use std::path::Path;
 
 /// Whether a path has a component `ordererOrganizations` or `peerOrganizations`, as in cryptogen's
@@ -34,8 +34,10 @@ pub fn is_key_file(path: &Path) -> bool {
     let is_backup_key = name == "backup.key" || name.ends_with(".backup.key");
     // An interrupted write can leave a key under a temporary name.
     let is_temporary = path.iter().any(|part| {
-        part.as_encoded_bytes()
-            .starts_with(TEMPORARY_PREFIX.as_bytes())
+        part != VERSION_FILE
+            && part
+                .as_encoded_bytes()
+                .starts_with(TEMPORARY_PREFIX.as_bytes())
     });
     let is_secret_manifest = name.ends_with(".secret.yaml");
     is_fabric_key || is_backup_key || is_temporary || is_secret_manifest

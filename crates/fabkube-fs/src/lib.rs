@@ -22,6 +22,7 @@ pub mod named;
 mod named_path;
 mod new_dir;
 mod redirected;
+mod revision;
 mod secret_bytes;
 mod size_limit;
 #[doc(hidden)]
@@ -43,6 +44,7 @@ pub use keys::KeyDir;
 pub use links::path_to_enclosing_project;
 pub use named_path::UserPath;
 pub use redirected::RedirectedFile;
+pub use revision::{Revision, RevisionError};
 pub use secret_bytes::SecretBytes;
 pub use size_limit::SizeLimit;
 pub use write::{FileMode, IfExists, NewFile, Staging};
@@ -52,6 +54,9 @@ use std::path::Path;
 /// The prefix of the names of temporary files and folders, which are renamed once they are
 /// complete.
 pub const TEMPORARY_PREFIX: &str = ".fabkube-";
+
+/// The file in which a project names its version of fabkube. It is not temporary.
+pub const VERSION_FILE: &str = ".fabkube-version";
 
 /// A path with `/` between its parts, on every system.
 pub fn to_slash_path(path: &Path) -> String {

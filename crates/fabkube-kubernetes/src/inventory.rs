@@ -492,15 +492,15 @@ impl Cluster {
     }
 }
 
-struct DryRunInput {
+pub(crate) struct DryRunInput {
     dry_run_manifest: Value,
     /// The names of the live claim templates, if the manifest changes these templates.
-    outdated_claim_templates: Option<Vec<String>>,
+    pub outdated_claim_templates: Option<Vec<String>>,
 }
 
 /// Prepares a manifest for a dry run, in which claim templates cannot change. If they differ from
 /// those of the live StatefulSet, the live ones replace them.
-fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
+pub(crate) fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
     let mut input = DryRunInput {
         dry_run_manifest: manifest.clone(),
         outdated_claim_templates: None,

@@ -24,6 +24,7 @@ mod login;
 mod logs;
 mod manifests;
 mod objects;
+pub mod offline;
 mod proxy;
 mod records;
 mod scheduled_backups;

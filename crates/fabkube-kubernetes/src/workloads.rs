@@ -348,11 +348,14 @@ fn is_permanent_claim_failure(event: &Event) -> bool {
 }
 
 /// Whether a workload's pods are fabkube's. A user's workload has the label only on itself.
-fn is_managed_by_fabkube(workload: &objects::Workload) -> bool {
+pub(crate) fn is_managed_by_fabkube(workload: &objects::Workload) -> bool {
     workload.spec.template.metadata.label(MANAGED_BY_LABEL) == MANAGER_NAME
 }
 
-fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) -> ObservedWorkload {
+pub(crate) fn to_observed_workload(
+    workload: &objects::Workload,
+    pods: Vec<ObservedPod>,
+) -> ObservedWorkload {
     let objects::Workload {
         metadata,
         spec,

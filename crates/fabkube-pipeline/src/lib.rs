@@ -49,7 +49,7 @@ pub mod desired;
 pub mod commands;
 mod threads;
 
-pub use assemble::{Build, build, build_without_deploy_checks};
+pub use assemble::{Build, ComparableManifests, build, build_without_deploy_checks};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use load::environments::{Footprints, RenderedObjects};
 pub use load::load_network;

@@ -23,6 +23,7 @@ pub mod schema;
 pub mod sources;
 mod unread;
 pub mod values;
+pub mod version;
 pub mod watch;
 pub mod clock;
 pub mod lock;

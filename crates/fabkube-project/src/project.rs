@@ -1,6 +1,7 @@
 //! The paths of a project, and the command-line options that replace or extend its files. It reads
 //! no file.
 
+use crate::version::ProgramVersion;
 use fabkube_fs::{Dir, UserPath};
 use fabkube_yaml::SetKind;
 use std::collections::BTreeMap;
@@ -49,6 +50,8 @@ pub struct Project {
     pub address_form: AddressForm,
     /// Whether the command runs in a CI job, whose files are deleted when it ends.
     pub is_in_ci: bool,
+    /// The version that `.fabkube-version` must name; `None` to ignore that file.
+    pub program_version: Option<ProgramVersion>,
 }
 
 /// The form of addresses in channels.

@@ -39,7 +39,7 @@ pub use context::{
 pub use external_secrets::secret_store_entry;
 pub use manifest::Manifest;
 pub use object::Object;
-pub use print::{SecretsMode, into_manifests};
+pub use print::{SecretsMode, into_comparable_manifests, into_manifests};
 pub use scope::{Scope, ScopeKind};
 pub(crate) use templates::SOURCE_HEADER;
 pub use templates::{Template, TemplateOrigin, Templates};

@@ -81,6 +81,19 @@ pub fn into_manifests(
     Ok(manifests)
 }
 
+/// Turns objects into manifests in the same order, to compare them without private keys. Only the
+/// private values of Secrets are redacted: redacted pods lack the checksums that restart them.
+pub fn into_comparable_manifests(objects: Vec<Object>) -> Vec<Manifest> {
+    objects
+        .into_par_iter()
+        .map(|object| {
+            let mut manifest = object.manifest;
+            object.secret_data.redact(&mut manifest, str::to_owned);
+            manifest
+        })
+        .collect()
+}
+
 fn deployable_manifest(object: Object, secrets_mode: SecretsMode) -> Result<Manifest, Problem> {
     let mut manifest = object.manifest;
     if secrets_mode == SecretsMode::External {

@@ -131,6 +131,10 @@ const CHECK_ARGUMENTS: &str = r#"said=$("$@" 2>&1)
 const SSH_KEYGEN: &str = r#"file=${!#}; who=ci; [[ $file = */me* ]] && who=owner
 cp "$FIXTURES/age/$who.txt" "$file" && cp "$FIXTURES/age/$who.pub" "$file.pub""#;
 
+/// Lets `git commit` copy the project to a folder `HEAD`, which `fabkube diff` takes without git.
+const GIT: &str = r#"[[ $1 = commit ]] || exit 0
+cp -R . "$SCRATCH/commit" && ln -s "$SCRATCH/commit" HEAD"#;
+
 #[test]
 fn offline_commands_of_the_guides_work_in_one_project() {
     let project = Project::empty();
@@ -216,6 +220,7 @@ fn offline_terminal(project: &Project) -> Terminal {
     for name in OUTSIDE {
         terminal.stand_in(name, "cat > /dev/null");
     }
+    terminal.stand_in("git", GIT);
     terminal.stand_in("ssh-keygen", SSH_KEYGEN);
     terminal.stand_in("check-arguments", CHECK_ARGUMENTS);
     // Otherwise, fabkube would use the developer's cluster, or the one that it runs in.

@@ -16,7 +16,7 @@ use fabkube_crypto::{Certificate, MspFolder, Usage};
 use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
 use fabkube_network::{Channel, CreatedBy, Role};
 use fabkube_yaml::Mapping;
-use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::configtx::{Config, ConfigGroup};
 use prost::Message;
 use std::sync::Arc;
 
@@ -302,6 +302,28 @@ impl DesiredConfig {
             }
         }
         self
+    }
+
+    /// The configuration of a channel that has got these files. `block` is its newest known config
+    /// block; `None` if a transaction creates it. Fails like [`Self::into_target`].
+    pub fn as_deployed(
+        &self,
+        block: Option<&[u8]>,
+        problems: &mut Problems,
+    ) -> Result<Config, Stop> {
+        let mut start = match block {
+            Some(block) => RunningConfig::from_bytes(block, self.places.channel.clone(), problems)?,
+            None => RunningConfig::new(self.channel_name(), Config::default()),
+        };
+        if block.is_none() {
+            start.root_group.clone_from(self.root_group());
+        } else if self.is_followed() {
+            followed::admit_own_members(&mut start.root_group, self.root_group());
+        }
+        Ok(Config {
+            sequence: 1,
+            channel_group: Some(self.clone().into_target(&start, problems)?.root_group),
+        })
     }
 
     /// The configuration that the running channel should get. Unchanged parts keep the channel's

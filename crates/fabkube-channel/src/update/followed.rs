@@ -40,6 +40,19 @@ pub(super) fn with_own_members(
     target
 }
 
+/// Adds the members of `desired_config` that `config` lacks, as the other companies would.
+pub(super) fn admit_own_members(config: &mut ConfigGroup, desired_config: &ConfigGroup) {
+    let members = &mut config.groups.entry(APPLICATION.into()).or_default().groups;
+    for (name, org) in desired_config.subgroups_at(&[APPLICATION]) {
+        if members
+            .values()
+            .all(|member| msp_id_of(member) != msp_id_of(org))
+        {
+            members.insert(name.clone(), org.clone());
+        }
+    }
+}
+
 /// Whether a change decides who may do what, or concerns one of our members.
 pub(super) fn needs_consent(
     change: &ConfigChange,

@@ -43,6 +43,15 @@ pub struct Build {
     impossible_edit: Option<Problem>,
 }
 
+/// The result of [`Build::comparable_manifests`].
+#[derive(Default)]
+pub struct ComparableManifests {
+    /// The objects that `apply` creates.
+    pub network: BTreeMap<ObjectKey, Manifest>,
+    /// The Jobs, and the objects that only they need.
+    pub jobs: BTreeMap<ObjectKey, Manifest>,
+}
+
 /// Builds the keys, the blocks, the lock file and all objects of a network. Reports all problems,
 /// including what would not work after a deployment. Writes nothing.
 pub fn build(
@@ -53,6 +62,7 @@ pub fn build(
 ) -> Result<Build, Stop> {
     // Collect problems separately, so that `--deny-warnings` stops the run only after all stages.
     let mut stage_problems = Problems::new();
+    fabkube_project::version::check(options.project, problems)?;
     let result = build_without_deploy_checks(options, network, templates, &mut stage_problems);
     if options.is_dry_run || options.mode == BuildMode::Frozen {
         input_files::refuse_missing(&mut stage_problems);
@@ -345,6 +355,38 @@ impl Build {
             .cloned()
             .collect();
         fabkube_render::into_manifests(objects, secrets, &self.generated.network, problems)
+    }
+
+    /// The manifests of all objects, for a comparison with another build. They need no private
+    /// keys: Secrets are redacted, and all other objects are complete.
+    pub fn comparable_manifests(&self) -> ComparableManifests {
+        let (job_objects, network_objects) = self
+            .objects
+            .iter()
+            .cloned()
+            .partition(|object| object.is_for_jobs);
+        let by_key = |objects: Vec<Object>| {
+            let keys: Vec<_> = objects.iter().map(object_key).collect();
+            let manifests = fabkube_render::into_comparable_manifests(objects);
+            keys.into_iter().zip(manifests).collect()
+        };
+        ComparableManifests {
+            network: by_key(network_objects),
+            jobs: by_key(job_objects),
+        }
+    }
+
+    /// The problem that this build would stop a network that runs as `deployed` says, and that not
+    /// even `apply` can make the edit.
+    pub fn impossible_edit_since(&self, deployed: &Self) -> Option<Problem> {
+        let reason = outages::impossible_edit_since(&deployed.generated, &self.generated)?;
+        let message = format!("a running network cannot get this edit: {reason}");
+        Some(Problem::new(Code::HarmfulEdit, message).help(outages::UNDO_HELP))
+    }
+
+    /// Like [`Self::bundle`], from public files only. It lacks the chaincodes that cannot be packed.
+    pub fn public_bundle(&self) -> &Bundle {
+        &self.content.public_bundle
     }
 
     /// The desired network, the facts for its plans, and everything that actions send. `wallets`

@@ -11,6 +11,9 @@ use fabkube_network::addresses::normalize_host;
 use fabkube_network::{HostPort, Listener, Network, PreviousNode, previous_nodes};
 use fabkube_project::lock::{Lock, REMOVED_STATE, folder_key};
 
+pub(super) const UNDO_HELP: &str =
+    "undo the edit; `fabkube explain FK1122` has other ways, also for a new network";
+
 /// The problem that the manifests would stop a network that runs as it was last rendered: an error
 /// with pinned blocks, and a note with drafts, which may never have run. `None` does not mean that
 /// the manifests are harmless.
@@ -42,8 +45,7 @@ pub(super) fn impossible_edit(generated: &Generated, kept_blocks: &[KeptBlock]) 
         });
     }
 
-    let mut help =
-        advice!("undo the edit; `fabkube explain FK1122` has other ways, also for a new network");
+    let mut help = advice!("{UNDO_HELP}");
     if can_be_recorded {
         help += advice!(
             "\nif the earlier files had a typo that was never deployed, or the Job has refused them, \
@@ -60,6 +62,24 @@ pub(super) fn impossible_edit(generated: &Generated, kept_blocks: &[KeptBlock]) 
     }
     let message = format!("a running network cannot get this edit: {reason}");
     Some(Problem::new(Code::HarmfulEdit, message).help(help))
+}
+
+/// Why the manifests of `wanted` would stop a network that runs as `deployed` says. Unlike the lock
+/// file of `wanted`, `deployed` has not recorded the edit.
+pub(super) fn impossible_edit_since(deployed: &Generated, wanted: &Generated) -> Option<String> {
+    let old_lock = &deployed.stores.new_lock;
+    let old_blocks = deployed
+        .artifacts
+        .blocks
+        .iter()
+        .filter(|block| block.newest_block.is_none())
+        .flat_map(|block| read_genesis_block(&block.bytes))
+        .collect();
+    let edit = Edit::since(wanted, old_lock, old_blocks);
+    edit.unknown_capability()
+        .or_else(|| edit.changed_msp_id())
+        .or_else(|| edit.moved_orderer_host())
+        .or_else(|| edit.closed_port())
 }
 
 /// Records the MSP IDs of the channels' members, with which the next render compares its own.
@@ -91,10 +111,7 @@ struct Edit<'a> {
 impl<'a> Edit<'a> {
     fn new(generated: &'a Generated, kept_blocks: &[KeptBlock]) -> Self {
         let Generated {
-            network,
-            stores,
-            artifacts,
-            ..
+            stores, artifacts, ..
         } = generated;
         let old_lock = &stores.old_lock;
         let is_replaced = |channel: &String| stores.additions.replaced_blocks.contains_key(channel);
@@ -121,7 +138,14 @@ impl<'a> Edit<'a> {
                 old_blocks.push(block.content.clone());
             }
         }
+        Self::since(generated, old_lock, old_blocks)
+    }
 
+    /// The edit since the render that had this lock file and these blocks.
+    fn since(generated: &'a Generated, old_lock: &'a Lock, old_blocks: Vec<BlockContent>) -> Self {
+        let Generated {
+            network, stores, ..
+        } = generated;
         let (remaining_nodes, removed_nodes) = previous_nodes(old_lock)
             .into_iter()
             .partition(|old| network.nodes().any(|node| old.is_same_workload(node)));

@@ -22,6 +22,7 @@ pub fn render_flow(
 ) -> Result<(Network, Vec<Manifest>), Stop> {
     // A flow deploys the files, as `apply` does.
     problems.guard_deployment();
+    fabkube_project::version::check(project, problems)?;
     let network = load_network(project, problems)?;
     check_chaincode_names(&network, flow, problems);
     let Some(image) = network.agents.image.clone() else {

@@ -38,6 +38,16 @@ impl Bundle {
     /// Computes each channel's [`Digests`], and its [`GenesisFacts`] unless a transaction creates
     /// it. Fails if a genesis block is invalid.
     pub fn channel_facts(&self, problems: &mut Problems) -> Result<ChannelFacts, Stop> {
+        self.channel_facts_beside(&BTreeSet::new(), problems)
+    }
+
+    /// Like [`Self::channel_facts`], but faster: the channels that are known to be `running` get no
+    /// [`GenesisFacts::comparison`], which a plan needs only to start a channel.
+    pub fn channel_facts_beside(
+        &self,
+        running: &BTreeSet<&str>,
+        problems: &mut Problems,
+    ) -> Result<ChannelFacts, Stop> {
         let mut facts = ChannelFacts::default();
         for channel in &self.desired.channels {
             let name = &channel.name;
@@ -68,7 +78,11 @@ impl Bundle {
                     .unwrap_or_default()
                     .data_hash(),
                 settings: genesis_config.settings(),
-                comparison: genesis_config.compare(desired_config).ok(),
+                comparison: if running.contains(name.as_str()) {
+                    None
+                } else {
+                    genesis_config.compare(desired_config).ok()
+                },
             };
             facts.genesis.insert(name.clone(), genesis);
         }

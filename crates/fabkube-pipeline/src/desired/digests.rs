@@ -234,6 +234,10 @@ impl Digests {
         )
     }
 
+    pub(crate) fn subjects(&self) -> impl Iterator<Item = &str> {
+        self.0.keys().map(String::as_str)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

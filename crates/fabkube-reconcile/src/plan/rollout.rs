@@ -6,8 +6,7 @@ use crate::action::{Action, Effect, LifecycleCall, Step};
 use crate::observed::{self, Runnable};
 use fabkube_channel::definition_diff_lines;
 use fabkube_pipeline::desired::{DesiredChaincode, DesiredNode};
-use fabric_proto::common::Empty;
-use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition, LocalPackage};
+use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition};
 use std::collections::BTreeMap;
 
 /// One chaincode in one channel.
@@ -126,16 +125,7 @@ impl<'a> Planner<'a> {
         let package_ids_by_msp_id = self
             .facts
             .package_ids_of(rollout.view.name(), &chaincode.name);
-        let source = match package_ids_by_msp_id.get(msp_id).cloned() {
-            Some(package_id) => ChaincodeSource {
-                unavailable: None,
-                local_package: Some(LocalPackage { package_id }),
-            },
-            None => ChaincodeSource {
-                unavailable: Some(Empty {}),
-                local_package: None,
-            },
-        };
+        let source = ChaincodeSource::for_package(package_ids_by_msp_id.get(msp_id).cloned());
         Definition {
             sequence,
             source: Some(source),

@@ -139,3 +139,14 @@ impl StaticCollectionConfig {
         self.member_orgs_policy.as_ref()?.signature_policy.as_ref()
     }
 }
+
+impl ChaincodeSource {
+    /// The source in an org's approval: the package with this ID, or none if it does not run the
+    /// chaincode.
+    pub fn for_package(package_id: Option<String>) -> Self {
+        Self {
+            unavailable: package_id.is_none().then_some(Empty {}),
+            local_package: package_id.map(|package_id| LocalPackage { package_id }),
+        }
+    }
+}

@@ -6,10 +6,10 @@ use crate::cli::live::live_args;
 use crate::cli::live::user::Terminal;
 use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report::ErrorWithAdvice;
+use crate::cli::report::{ErrorWithAdvice, Reporter};
 use clap::ValueEnum;
 use fabkube_deploy::{DeployOptions, DeployTarget};
-use fabkube_diagnostics::{Stop, advice, command};
+use fabkube_diagnostics::{Problem, Stop, advice, command};
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::Effect;
 use serde_json::json;
@@ -101,23 +101,11 @@ impl Args {
 }
 
 fn plan_json(plan: &Plan, target: &DeployTarget, project_args: &ProjectArgs) -> serde_json::Value {
-    let mut steps = Vec::new();
-    for step in text::visible_steps(plan) {
-        let mut fields = json!(step);
-        fields["destructive"] = text::destructive_effects(step).into();
-        steps.push(fields);
-    }
-
-    let mut problems = Vec::new();
-    for problem in plan.problems() {
-        let code = problem.code.to_string();
-        let help = problem
-            .help
-            .as_ref()
-            .map(|help| project_args.reporter.format_advice(help));
-        problems.push(json!({"code": code, "message": problem.message, "help": help}));
-    }
-
+    let steps: Vec<_> = steps_json(plan).collect();
+    let problems: Vec<_> = plan
+        .problems()
+        .map(|problem| problem_json(problem, &project_args.reporter))
+        .collect();
     json!({
         "network": target.live.desired.name,
         "context": target.live.cluster.context,
@@ -126,4 +114,21 @@ fn plan_json(plan: &Plan, target: &DeployTarget, project_args: &ProjectArgs) -> 
         "unreadChannels": plan.unread_channels,
         "problems": problems,
     })
+}
+
+/// The visible steps of a plan, as JSON.
+pub(crate) fn steps_json(plan: &Plan) -> impl Iterator<Item = serde_json::Value> {
+    text::visible_steps(plan).into_iter().map(|step| {
+        let mut fields = json!(step);
+        fields["destructive"] = text::destructive_effects(step).into();
+        fields
+    })
+}
+
+pub(crate) fn problem_json(problem: &Problem, reporter: &Reporter) -> serde_json::Value {
+    let help = problem
+        .help
+        .as_ref()
+        .map(|help| reporter.format_advice(help));
+    json!({"code": problem.code.to_string(), "message": problem.message, "help": help})
 }

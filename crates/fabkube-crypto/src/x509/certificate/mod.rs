@@ -36,6 +36,22 @@ impl PartialEq for Certificate {
 
 impl Eq for Certificate {}
 
+impl Certificate {
+    /// Whether both certificates give the same key the same names and rights, from the same CA. A
+    /// renewal changes only the dates.
+    pub fn has_same_identity(&self, other: &Self) -> bool {
+        self.key_fingerprint == other.key_fingerprint
+            && self.subject == other.subject
+            && self.issuer == other.issuer
+            && self.authority_key_id == other.authority_key_id
+            && self.dns_names == other.dns_names
+            && self.ip_addresses == other.ip_addresses
+            && self.attributes == other.attributes
+            && self.extended_usage == other.extended_usage
+            && self.is_ca == other.is_ca
+    }
+}
+
 /// The content of a [`Certificate`].
 pub struct CertificateFields {
     /// The text that the certificate was parsed from: usually its whole file, with any further

@@ -1,24 +1,28 @@
-//! Which differences between a genesis block and the files the scripts of a Job can deploy.
+//! Which differences between a channel and the files the scripts of a Job can deploy.
 
 use super::chaincodes::SHARED_CHANNEL_REASON;
 use crate::desired::{Digests, org_joins_channel, sanitize_subject};
-use fabkube_channel::{
-    ChannelStart, DesiredConfig, EditablePart, Faults, RunningConfig, SettingPart,
-};
+use fabkube_channel::{ChannelStart, DesiredConfig, EditablePart, Faults, RunningConfig};
 use fabkube_diagnostics::Problems;
 use fabkube_network::{Channel, Consensus, CreatedBy, Network, Org, OrgKind, Rule};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+pub(super) const NO_SIGNERS_REASON: &str = "no namespace has all the keys that must sign";
 
 /// The edits that lead from the first configuration of a channel to the one in the files.
 pub(crate) struct JobEdits<'a> {
     channel: &'a Channel,
     /// Whether other companies are in the channel.
     is_shared: bool,
+    /// Whether peers cannot confirm a change of a chaincode within one version.
+    chaincodes_need_new_version: bool,
     pub faults: &'a Faults,
     pub initial_state: ChannelStart,
     /// The first namespace with all keys that must sign a change, in the order of
     /// `initial_state.editable_parts`; `None` if no namespace has them.
     signing_namespaces: Vec<Option<&'a str>>,
+    /// The index of each of `initial_state.editable_parts`, by its subject in the digests.
+    part_indexes: BTreeMap<String, usize>,
 }
 
 /// Whether the scripts can start a channel with `block`, and then bring it to `config`. `faults`
@@ -59,6 +63,7 @@ impl<'a> JobEdits<'a> {
         Self {
             channel,
             is_shared: !channel.external_msp_ids().is_empty(),
+            chaincodes_need_new_version: !network.fabric_version.features().can_query_approved,
             faults,
             signing_namespaces: signing_namespaces(
                 network,
@@ -66,6 +71,12 @@ impl<'a> JobEdits<'a> {
                 &members,
                 &initial_state.editable_parts,
             ),
+            part_indexes: initial_state
+                .editable_parts
+                .iter()
+                .enumerate()
+                .map(|(index, part)| (sanitize_subject(&part.key.to_string()), index))
+                .collect(),
             initial_state,
         }
     }
@@ -80,48 +91,141 @@ impl<'a> JobEdits<'a> {
     }
 
     /// The settings that differ between the genesis block and the files, and that the scripts
-    /// cannot change, each with the digest of its value in the files. `obstacle` in
-    /// `templates/job/_record.jq` has the same rules.
+    /// cannot change, each with the digest of its value in the files.
     pub(crate) fn refused_edits<'s>(&'s self, digests: &'s Digests) -> BTreeMap<&'s str, &'s str> {
-        let mut editable_subjects = BTreeSet::new();
-        let mut new_org_prefixes = Vec::new();
-        for (part, signing_namespace) in self.parts_with_signing_namespace() {
-            if self.is_compared_by_job(part)
-                && self.refusal_reason(part, signing_namespace).is_none()
-            {
-                editable_subjects.insert(sanitize_subject(&part.key.to_string()));
-            }
-            let is_new_org = part.key.part == SettingPart::Group;
-            if is_new_org {
-                new_org_prefixes.push(format!("{} ", part.key));
-            }
+        let ChannelStart {
+            differences,
+            consenter_identities,
+            ..
+        } = &self.initial_state;
+        let mut genesis_texts = differences.clone();
+        for (subject, identity) in consenter_identities {
+            genesis_texts.insert(identity_of(subject), Some(identity.clone()));
         }
+        let record = Digests::from_subjects(&genesis_texts);
 
         let mut edits = BTreeMap::new();
-        for subject in self.initial_state.differences.keys() {
-            let identity_subject = format!("identity of {subject}");
-            let genesis_identity = self.initial_state.consenter_identities.get(subject);
-            let is_renewed_consenter = genesis_identity
-                .is_some_and(|identity| digests.has_value(&identity_subject, Some(identity)));
-            let is_editable = editable_subjects.contains(&sanitize_subject(subject));
-            let is_in_new_org = new_org_prefixes
-                .iter()
-                .any(|prefix| subject.starts_with(prefix));
-            let is_deployable = is_renewed_consenter || is_editable || is_in_new_org;
-            // A value subject only repeats a setting, with its content instead of its digest.
-            let is_value_subject = subject.starts_with("value of ");
-            if !is_deployable && !is_value_subject {
+        for subject in differences.keys() {
+            if self.obstacle(&record, digests, subject).is_some() {
                 // Prefer the identity digest, so that renewing the certificate of an added
                 // consenter does not count as a new edit.
-                let digest_subject = if digests.lacks(&identity_subject) {
+                let identity = identity_of(subject);
+                let digest_subject = if digests.lacks(&identity) {
                     subject
                 } else {
-                    &identity_subject
+                    &identity
                 };
                 edits.insert(subject.as_str(), digests.digest_of(digest_subject));
             }
         }
         edits
+    }
+
+    /// Why the scripts cannot lead a channel with this `record` to the `digests` of the files, as
+    /// far as `subjects` go. The text is a clause such as "the Job cannot add a consenter".
+    pub(super) fn describe_refusal<'s>(
+        &self,
+        record: &Digests,
+        digests: &Digests,
+        subjects: impl Iterator<Item = &'s str>,
+    ) -> Option<String> {
+        let is_consenter = |subject: &str| subject.starts_with("/Channel/Orderer consenter ");
+        // Consenters come first, because they explain the changes of addresses.
+        let (subject, reason) = subjects
+            .filter(|subject| record.digest_of(subject) != digests.digest_of(subject))
+            .filter_map(|subject| Some((subject, self.obstacle(record, digests, subject)?)))
+            .min_by_key(|(subject, _)| !is_consenter(subject))?;
+
+        let edit = match subject {
+            "the first block" => "change the genesis block".to_owned(),
+            "the members" => "change the orderers that join a channel".to_owned(),
+            _ if !is_consenter(subject) => format!("change {subject}"),
+            _ if digests
+                .subjects()
+                .filter(|other| is_consenter(other))
+                .count()
+                > record
+                    .subjects()
+                    .filter(|other| is_consenter(other))
+                    .count() =>
+            {
+                "add a consenter".to_owned()
+            }
+            _ => "change a consenter".to_owned(),
+        };
+        Some(match reason {
+            "" => format!("the Job cannot {edit}"),
+            reason => format!("the Job cannot {edit}: {reason}"),
+        })
+    }
+
+    /// Why the scripts cannot change a subject from its digest in `record` to that in `digests`,
+    /// possibly as an empty text; `None` if they can. `obstacle` in `templates/job/_record.jq` has
+    /// the same rules.
+    fn obstacle(&self, record: &Digests, digests: &Digests, subject: &str) -> Option<&str> {
+        // These subjects only help to judge the others.
+        let is_auxiliary = ["value of ", "identity of ", "version ", "retired keys "]
+            .iter()
+            .any(|prefix| subject.starts_with(prefix));
+        if is_auxiliary {
+            return None;
+        }
+        if subject.starts_with("chaincode ") {
+            return self.chaincode_obstacle(record, digests, subject);
+        }
+
+        let is_added = |subject: &str| record.lacks(subject) && !digests.lacks(subject);
+        let identity = identity_of(subject);
+        let keeps_identity = !digests.lacks(&identity)
+            && record.digest_of(&identity) == digests.digest_of(&identity);
+        if keeps_identity || (subject.starts_with("peers of ") && is_added(subject)) {
+            return None;
+        }
+
+        let subject = sanitize_subject(subject);
+        let is_in_new_org = subject.match_indices(' ').any(|(end, _)| {
+            let group = &subject[..end];
+            self.compared_part(group).is_some() && record.lacks(group) && record.lacks(&subject)
+        });
+        if is_in_new_org {
+            return None;
+        }
+        match self.compared_part(&subject) {
+            Some((part, signing_namespace)) => self.refusal_reason(part, signing_namespace),
+            None => Some(""),
+        }
+    }
+
+    /// The part with this subject and its signing namespace, if Jobs compare it with the files.
+    pub(super) fn compared_part(&self, subject: &str) -> Option<(&EditablePart, Option<&'a str>)> {
+        let index = *self.part_indexes.get(subject)?;
+        let part = &self.initial_state.editable_parts[index];
+        self.is_compared_by_job(part)
+            .then(|| (part, self.signing_namespaces[index]))
+    }
+
+    /// Like [`Self::obstacle`], for a subject that begins with `chaincode NAME`.
+    fn chaincode_obstacle(
+        &self,
+        record: &Digests,
+        digests: &Digests,
+        subject: &str,
+    ) -> Option<&str> {
+        let name = subject.split(' ').nth(1)?;
+        // A chaincode that the files no longer have stays defined.
+        let version = digests.subjects().find(|other| {
+            other.starts_with("version ") && other.ends_with(&format!(" of {name}"))
+        })?;
+
+        if self.chaincodes_need_new_version && !record.lacks(version) {
+            Some("this Fabric needs a new version for that")
+        } else if record.lacks(subject) {
+            None
+        } else if subject.contains(" collection ") {
+            Some("a collection can only be added")
+        } else {
+            self.is_shared.then_some(SHARED_CHANNEL_REASON)
+        }
     }
 
     /// Whether Jobs compare a part with the files. In a shared channel, that is true only for the
@@ -147,11 +251,15 @@ impl<'a> JobEdits<'a> {
         } else if matches!(self.channel.config.consensus(), Some(Consensus::Bft { .. })) {
             Some("it is a BFT channel")
         } else if signing_namespace.is_none() {
-            Some("no namespace has all the keys that must sign")
+            Some(NO_SIGNERS_REASON)
         } else {
             self.faults.risk_of_changing(&part.key).map(String::as_str)
         }
     }
+}
+
+fn identity_of(subject: &str) -> String {
+    format!("identity of {subject}")
 }
 
 pub(super) fn has_ledger(network: &Network, org: &Org, channel: &Channel) -> bool {

@@ -7,6 +7,7 @@ mod document;
 pub(crate) mod edits;
 mod endorsers;
 mod files;
+mod refusals;
 
 pub(super) use channels::PreparedChannel;
 

@@ -1,0 +1,163 @@
+//! `fabkube diff`: what a change would do to each network, and what it takes to deploy it. It needs
+//! the planner, but no cluster.
+
+mod base;
+mod report;
+
+use crate::cli::project_args::ProjectArgs;
+use crate::cli::template_args::TemplateArgs;
+use crate::cli::{Exit, print, report as messages};
+use base::Base;
+use clap::ValueEnum;
+use fabkube_deploy::forecast::{Files, Forecast, Verdict, forecast};
+use fabkube_diagnostics::{Problems, Severity, Stop, WarningPolicy};
+use fabkube_project::{Project, version};
+use report::{NetworkForecast, Report};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The files that the network runs with: a git revision, or the folder of a project
+    #[arg(default_value = "HEAD")]
+    base: String,
+    /// Exit with 1 if the verdict is worse than this one
+    #[arg(long, value_enum, value_name = "VERDICT", ignore_case = true, default_value_t = Accepted::Destructive)]
+    accept: Accepted,
+    /// The output format
+    #[arg(short, long, value_enum, ignore_case = true, default_value_t = Format::Text)]
+    output: Format,
+    #[command(flatten)]
+    templates: TemplateArgs,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Accepted {
+    /// `fabkube render | kubectl apply -f -` deploys the change
+    Pipe,
+    /// `fabkube apply --yes` deploys the change
+    Apply,
+    /// `fabkube apply` deploys the change, with a person's consent
+    Destructive,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Format {
+    Text,
+    Json,
+    /// For pull requests
+    Markdown,
+}
+
+impl Args {
+    pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
+        let report = Report {
+            base: &self.base,
+            networks: self.forecast_networks(project_args)?,
+            reporter: &project_args.reporter,
+        };
+        print(match self.output {
+            Format::Text => report.text(),
+            Format::Json => format!("{:#}\n", report.json()).into(),
+            Format::Markdown => report.markdown().into(),
+        })?;
+
+        let accepted = match self.accept {
+            Accepted::Pipe => Verdict::Pipe,
+            Accepted::Apply => Verdict::Apply,
+            Accepted::Destructive => Verdict::Destructive,
+        };
+        let verdict = report.verdict();
+        if verdict <= accepted {
+            return Ok(());
+        }
+        // The report may have gone to a file, so the log of CI needs the reason too.
+        if !matches!(self.output, Format::Text) {
+            messages::print_error_or_warning(format!("error: {}", report.conclusion()));
+        }
+        Err(match verdict {
+            Verdict::Unknown => Exit::FAILURE,
+            _ => Exit::REFUSED,
+        }
+        .into())
+    }
+
+    fn forecast_networks(&self, project_args: &ProjectArgs) -> Result<Vec<NetworkForecast>, Stop> {
+        let projects = project_args.environment_projects()?;
+        let base = Base::open(&self.base, &project_args.project())?;
+
+        let mut networks = Vec::new();
+        for project in &projects {
+            let forecast = match &base {
+                Ok(base) => self.forecast_network(base, project, project_args)?,
+                Err(problem) => Forecast::unknown(problem.clone()),
+            };
+            networks.push(NetworkForecast {
+                environment: project.environment.clone(),
+                forecast,
+            });
+        }
+
+        if let Ok(base) = &base
+            && project_args.environment.is_none()
+        {
+            for environment in base.networks_missing_from(&projects) {
+                let reason = "your files no longer have this network, which keeps running until \
+                              you run `fabkube destroy` with the old ones";
+                networks.push(NetworkForecast {
+                    environment,
+                    forecast: Forecast::new(Verdict::Destructive, reason),
+                });
+            }
+        }
+        Ok(networks)
+    }
+
+    fn forecast_network(
+        &self,
+        base: &Base,
+        project: &Project,
+        project_args: &ProjectArgs,
+    ) -> Result<Forecast, Stop> {
+        let head = Files {
+            project: Project {
+                // Nothing is saved, so nothing is lost with a job of CI.
+                is_in_ci: false,
+                program_version: None,
+                ..project.clone()
+            },
+            templates_dir: self.templates.templates.clone(),
+        };
+        let base_files = match base.files_for(&head) {
+            Ok(files) => files,
+            Err(problem) => return Ok(Forecast::unknown(problem)),
+        };
+
+        // Warnings are for `check`, and say nothing about a change.
+        let problems = Problems::with_policy(WarningPolicy {
+            is_strict: false,
+            ..project_args.messages.warning_policy()
+        });
+        let mut forecast = forecast(base_files.as_ref(), &head, problems)?;
+
+        // The project's own fabkube may accept other files, and render other manifests.
+        let mut version_problems = Problems::new();
+        version_problems.guard_deployment();
+        version::check(project, &mut version_problems)?;
+        for problem in version_problems.iter() {
+            if problem.severity == Severity::Error {
+                forecast.doubt(problem.clone());
+            }
+        }
+        match &base_files {
+            Some(files) => {
+                if let Some(problem) = base::other_version_problem(&files.project, project)? {
+                    forecast.doubt(problem);
+                }
+            }
+            None if forecast.verdict == Verdict::Pipe => {
+                forecast.reason = format!("the network is new, and {}", forecast.reason);
+            }
+            None => {}
+        }
+        Ok(forecast)
+    }
+}

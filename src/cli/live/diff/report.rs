@@ -1,0 +1,195 @@
+//! The forecasts of `fabkube diff` as text, Markdown and JSON.
+
+use crate::cli::live::apply::{plan, text};
+use crate::cli::report::{Reporter, format_problem};
+use crate::cli::terminal::{self, Text, one_line};
+use anstyle::AnsiColor;
+use fabkube_deploy::forecast::{Forecast, Verdict};
+use fabkube_diagnostics::words::{count, format_minute};
+use serde_json::{Value, json};
+
+/// The forecast for one network of a project.
+pub(super) struct NetworkForecast {
+    /// `None` in a project without environments.
+    pub environment: Option<String>,
+    pub forecast: Forecast,
+}
+
+pub(super) struct Report<'a> {
+    /// BASE, as the user has named it.
+    pub base: &'a str,
+    pub networks: Vec<NetworkForecast>,
+    pub reporter: &'a Reporter,
+}
+
+impl Report<'_> {
+    /// The first network with the worst verdict.
+    fn worst(&self) -> Option<&NetworkForecast> {
+        self.networks
+            .iter()
+            .rev()
+            .max_by_key(|network| network.forecast.verdict)
+    }
+
+    pub(super) fn verdict(&self) -> Verdict {
+        self.worst()
+            .map_or(Verdict::Unknown, |network| network.forecast.verdict)
+    }
+
+    /// The verdict for all networks and its reason, as a sentence.
+    pub(super) fn conclusion(&self) -> String {
+        let Some(worst) = self.worst() else {
+            return String::new();
+        };
+        let sentence = conclusion(&worst.forecast);
+        let is_unanimous = self
+            .networks
+            .iter()
+            .all(|network| conclusion(&network.forecast) == sentence);
+        match &worst.environment {
+            Some(environment) if !is_unanimous => format!("{environment}: {sentence}"),
+            _ => sentence,
+        }
+    }
+
+    fn assumption(&self) -> String {
+        let base = one_line(self.base);
+        format!("assuming that the network runs with {base}, and is healthy")
+    }
+
+    pub(super) fn text(&self) -> Text {
+        let mut text = Text::from(format!("{}\n\n", self.assumption()));
+        let body = self.body();
+        if !body.is_empty() {
+            text.push(body).push("\n");
+        }
+        text.push(format!("{}\n", self.conclusion()));
+        text.wrapped(terminal::stdout_width())
+    }
+
+    /// The report for a pull request. Others control some texts, so these stay in a code block,
+    /// whose lines GitHub and GitLab color by their first character.
+    pub(super) fn markdown(&self) -> String {
+        let verdict = json!(self.verdict());
+        let body = self.body().to_string();
+        let gap = if body.is_empty() { "" } else { "\n" };
+        let block = format!("{}\n\n{body}{gap}{}", self.assumption(), self.conclusion());
+        format!(
+            "### fabkube diff: {}\n\n```diff\n{}\n```\n",
+            verdict.as_str().unwrap_or_default(),
+            block.replace("```", "'''")
+        )
+    }
+
+    /// The steps and problems of all networks. Each of several networks also gets its verdict.
+    fn body(&self) -> Text {
+        let mut body = Text::default();
+        for network in &self.networks {
+            let lines = self.lines(&network.forecast);
+            if self.networks.len() == 1 {
+                return lines;
+            }
+            if !body.is_empty() {
+                body.push("\n");
+            }
+            let name = network.environment.as_deref().unwrap_or("the project");
+            let heading = format!("# {name}: {}", conclusion(&network.forecast));
+            body.paint(anstyle::Style::new().bold(), &heading)
+                .push("\n")
+                .push(lines);
+        }
+        body
+    }
+
+    fn lines(&self, forecast: &Forecast) -> Text {
+        let mut lines = Text::default();
+        let renewal = &forecast.renewal;
+        if renewal.count > 0 {
+            let title = format!("~ renew {}", count(renewal.count, "certificate"));
+            lines.paint(AnsiColor::Yellow.on_default(), &title);
+            if renewal.changes_nothing_else {
+                lines.push(", and nothing else");
+            }
+            lines.push("\n");
+        }
+        if let Some(expiry) = renewal.listed_admin_expiry {
+            lines.push(format!(
+                "    a channel lists an administrator's old certificate, so run `fabkube apply` \
+                 before {}\n",
+                format_minute(expiry)
+            ));
+        }
+
+        lines.push(text::format_steps(&text::visible_steps(&forecast.plan)));
+        for question in &forecast.open_questions {
+            lines
+                .paint(
+                    AnsiColor::Cyan.on_default(),
+                    "? depends on the running network",
+                )
+                .push(format!(": {question}\n"));
+        }
+        for problem in &forecast.problems {
+            lines
+                .push("! ")
+                .push(format_problem(problem, self.reporter))
+                .push("\n");
+        }
+        lines
+    }
+
+    pub(super) fn json(&self) -> Value {
+        let mut steps = Vec::new();
+        let mut problems = Vec::new();
+        let mut networks = Vec::new();
+        for NetworkForecast {
+            environment,
+            forecast,
+        } in &self.networks
+        {
+            let in_environment = |mut fields: Value| {
+                fields["environment"] = json!(environment);
+                fields
+            };
+            steps.extend(plan::steps_json(&forecast.plan).map(in_environment));
+            for problem in &forecast.problems {
+                problems.push(in_environment(plan::problem_json(problem, self.reporter)));
+            }
+            networks.push(json!({
+                "environment": environment,
+                "verdict": forecast.verdict,
+                "reason": forecast.reason,
+                "onlyRenewal": forecast.renewal.count > 0 && forecast.renewal.changes_nothing_else,
+                "renewedCertificates": forecast.renewal.count,
+                "dependsOnRunningNetwork": forecast.open_questions,
+            }));
+        }
+
+        let forecasts = || self.networks.iter().map(|network| &network.forecast);
+        let renewed_count: usize = forecasts().map(|forecast| forecast.renewal.count).sum();
+        let changes_nothing_else =
+            forecasts().all(|forecast| forecast.renewal.changes_nothing_else);
+        json!({
+            "base": self.base,
+            "verdict": self.verdict(),
+            "reason": self.worst().map(|network| &network.forecast.reason),
+            "onlyRenewal": renewed_count > 0 && changes_nothing_else,
+            "renewedCertificates": renewed_count,
+            "networks": networks,
+            "steps": steps,
+            "problems": problems,
+        })
+    }
+}
+
+fn conclusion(forecast: &Forecast) -> String {
+    let statement = match forecast.verdict {
+        Verdict::None => "nothing needs to be deployed",
+        Verdict::Pipe => "the pipe can deploy this change",
+        Verdict::Apply => "this change needs `fabkube apply`",
+        Verdict::Destructive => "this change is destructive",
+        Verdict::Unknown => "the effect of this change is unknown",
+        Verdict::Impossible => "this change is impossible",
+    };
+    format!("{statement}, because {}", one_line(&forecast.reason))
+}
