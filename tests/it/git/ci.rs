@@ -1,6 +1,6 @@
 //! Committed manifests and the workflow of docs/getting-started/ci.md, with real git.
 
-use crate::support::{Project, Ran, program, read, root, unlines, write_program};
+use crate::support::{Project, Ran, program, read, root, write_program};
 use std::process::Command;
 
 const REDACT: &str = "render --output-dir manifests --secrets redact";
@@ -156,6 +156,8 @@ fn run_job(clone: &Project, job: &str) -> Ran {
         command
             .env("CI", "true")
             .env("GITHUB_JOB", job)
+            .env("GITHUB_BASE_REF", "main")
+            .env("GITHUB_STEP_SUMMARY", ".summary")
             .env("GITHUB_REF", "refs/heads/main")
             .env("GITHUB_SHA", commit.trim());
         for (name, value) in step["env"].as_mapping().into_iter().flatten() {
@@ -257,40 +259,133 @@ fn a_clean_checkout_has_the_tag_of_each_clone_or_a_warning_with_git() {
     assert_contains!(project.stdout("check"), "submodule `chaincode/lib`");
 }
 
+/// The lines with which each pipeline installs fabkube, followed by a call of that program.
+fn install_scripts() -> [String; 2] {
+    let github = pipeline("workflows/fabric.yml");
+    let github_lines = github["jobs"]["check"]["steps"][2]["run"].as_str().unwrap();
+    let gitlab = pipeline("yaml .gitlab-ci.yml");
+    let gitlab_lines = gitlab["default"]["before_script"][0].as_str().unwrap();
+    let variables = "export FABKUBE_SOURCE=file://$PWD/source GITHUB_PATH=~/path TMPDIR=~";
+    [
+        format!("{variables}\n({github_lines}); \"$(tail -n 1 $GITHUB_PATH)/fabkube\""),
+        format!("{variables}\n{gitlab_lines}test -f .fabkube-version; fabkube"),
+    ]
+}
+
 #[test]
 #[ignore = "needs curl and sha256sum"]
 fn both_pipelines_install_only_an_intact_release_with_curl() {
-    let github = pipeline("workflows/fabric.yml");
-    let github_lines = github["jobs"]["check"]["steps"][1]["run"].as_str().unwrap();
-    let gitlab = pipeline("yaml .gitlab-ci.yml");
-    let gitlab_lines = gitlab["default"]["before_script"].as_sequence().unwrap();
-    let gitlab_lines = unlines(gitlab_lines.iter().map(|line| line.as_str().unwrap()));
     assert_contains!(
         read(&root().join(".github/workflows/release.yml")),
         "fabkube-${{ matrix.target }}-v${{ needs.version.outputs.version }}.tar.gz"
     );
 
-    for script in [
-        format!("({github_lines}); \"$(<$GITHUB_PATH)/fabkube\""),
-        format!("{gitlab_lines}test -f .fabkube-version; fabkube"),
-    ] {
+    for script in install_scripts() {
         let project = Project::empty();
-        write_program(&project.join("fabkube"), "#!/bin/sh\necho released\n");
+        write_program(&project.join("built/fabkube"), "#!/bin/sh\necho released\n");
         let release = "fabkube version >.fabkube-version; tag=$(<.fabkube-version)
-            mkdir -p releases/download/$tag; cd releases/download/$tag
-            tar -czf fabkube-$(uname -m)-unknown-linux-musl-$tag.tar.gz -C ~ fabkube
+            mkdir -p source/releases/download/$tag; cd source/releases/download/$tag
+            tar -czf fabkube-$(uname -m)-unknown-linux-musl-$tag.tar.gz -C ~/built fabkube
             sha256sum *.tar.gz >SHA256SUMS";
         run(&project, release).ok();
 
-        let script =
-            format!("export FABKUBE_SOURCE=file://$PWD GITHUB_PATH=~/path TMPDIR=~\n{script}");
         assert_contains!(run(&project, &script).ok().stdout, "released");
         for damage in [
-            "printf '\\0' >>releases/*/*/*.tar.gz",
-            ": >releases/*/*/SHA256SUMS",
+            "printf '\\0' >>source/releases/*/*/*.tar.gz",
+            ": >source/releases/*/*/SHA256SUMS",
         ] {
-            run(&project, damage).ok();
+            run(&project, &format!("rm -rf fabkube .cache; {damage}")).ok();
             assert_lacks!(run(&project, &script).wrong().stdout, "released");
         }
     }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn both_pipelines_compile_each_commit_only_once_with_git() {
+    for script in install_scripts() {
+        let project = Project::empty();
+        let cargo = "#!/bin/bash\necho compiling; install -D program \"${!#}/bin/fabkube\"\n";
+        write_program(&project.join(".bin/cargo"), cargo);
+        let two_commits = "git init source; cd source
+            for name in first second; do
+              printf '#!/bin/sh\necho %s\n' $name >program
+              git add program; git -c user.name=A -c user.email=a@example.com commit -m $name
+            done";
+        run(&project, two_commits).ok();
+
+        for (revision, name) in [("HEAD~", "first"), ("HEAD", "second")] {
+            let pin = format!("git -C source rev-parse --short=12 {revision} >.fabkube-version");
+            run(&project, &pin).ok();
+            assert_eq!(
+                run(&project, &script).ok().stdout,
+                format!("compiling\n{name}\n")
+            );
+            assert_eq!(run(&project, &script).ok().stdout, format!("{name}\n"));
+        }
+
+        project.write(".fabkube-version", "0123456789ab");
+        let ran = run(&project, &script);
+        assert!(ran.code != 0 && ran.stdout.is_empty(), "{ran:?}");
+    }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn a_pull_request_shows_its_diff_and_an_upgrade_passes_with_git() {
+    let project = repository();
+    project.ok("render");
+    commit(&project);
+    let gitlab = pipeline("yaml .gitlab-ci.yml");
+    let gitlab_script = format!(
+        "CI_MERGE_REQUEST_DIFF_BASE_SHA=origin/main\n{}",
+        gitlab["diff"]["script"][0].as_str().unwrap()
+    );
+
+    let upgrade = "fabkube version >.fabkube-version; git add .fabkube-version";
+    let smaller = "echo 'orderer: {storage: {size: 1Mi}}' >>values.yaml";
+    let restart = "echo 'commonLabels: {team: a}' >>values.yaml";
+    let own_script = "fabkube templates eject job/_main.sh; echo true >>templates/job/_main.sh";
+    for (edit, verdict, code) in [
+        (restart, "pipe", 0),
+        (upgrade, "unknown", 0),
+        (own_script, "unknown", 1),
+        (smaller, "impossible", 1),
+        (&format!("{upgrade}; {smaller}"), "impossible", 1),
+    ] {
+        let branch = clone(&project);
+        run(&branch, edit).ok();
+        assert_eq!(run_job(&branch, "diff").code, code, "{edit}");
+        assert_contains!(
+            branch.read(".summary"),
+            &format!("### fabkube diff: {verdict}\n")
+        );
+        assert_eq!(run(&branch, &gitlab_script).code, code, "{edit}");
+    }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn the_guard_of_the_pipe_remembers_an_edit_that_was_not_deployed_with_git() {
+    let page = read(&root().join("docs/getting-started/ci.md"));
+    let (_, rest) = page.split_once("```bash\n").unwrap();
+    let script = rest.split_once("```").unwrap().0;
+    let project = repository();
+    project.ok("render");
+    commit(&project);
+    run(&project, "git remote add origin .").ok();
+    run(&project, script.lines().last().unwrap()).ok();
+    let deploy = |edit: &str| {
+        project.append("values.yaml", edit);
+        commit(&project);
+        let without_cluster = script.replace("fabkube status", ": status");
+        run(
+            &project,
+            &format!("kubectl() {{ grep -c kind:; }}\n{without_cluster}"),
+        )
+    };
+
+    deploy("commonLabels: {team: a}\n").ok();
+    deploy("orderer: {storage: {size: 99Gi}}\n").wrong();
+    deploy("commonAnnotations: {team: b}\n").wrong();
 }
