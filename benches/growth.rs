@@ -25,8 +25,11 @@ const DIMENSIONS: [(&str, usize); 6] = [
 const RECIPIENT: &str = include_str!("../tests/fixtures/age/owner.pub");
 const IDENTITY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/age/owner.txt");
 
+const COMMIT: &str =
+    "git init -q; git add --all; git -c user.name=A -c user.email=a@example.com commit -qm Deploy";
+
 /// The commands, in an order in which they all work in a new project. Each is timed.
-const COMMANDS: [&str; 25] = [
+const COMMANDS: [&str; 26] = [
     "crypto generate",
     "render",
     "render --frozen",
@@ -49,6 +52,8 @@ const COMMANDS: [&str; 25] = [
     "crypto list",
     "crypto verify",
     "crypto renew --org Org1",
+    // The last commit is from before that renewal.
+    "diff",
     "crypto revoke User1@org1.example.com",
     "crypto seal --to RECIPIENT",
     "crypto unseal -i IDENTITY",
@@ -86,6 +91,9 @@ fn medians(dimension: &str, size: usize) -> Vec<f64> {
     for _ in 0..shared::runs() {
         let project = project(dimension, size);
         for (command, times) in COMMANDS.iter().zip(&mut times) {
+            if command.starts_with("crypto renew") {
+                sh(project.path(), "", COMMIT);
+            }
             let mut fabkube = Command::new(shared::program());
             let arguments = command.split(' ').map(|word| match word {
                 "RECIPIENT" => RECIPIENT.trim(),
@@ -93,8 +101,8 @@ fn medians(dimension: &str, size: usize) -> Vec<f64> {
                 word => word,
             });
             fabkube.current_dir(&project).args(arguments);
-            // `check` reads all environments.
-            if dimension == "environments" && *command != "check" {
+            // These two read all environments.
+            if dimension == "environments" && !["check", "diff"].contains(command) {
                 fabkube.args(["-e", "e1"]);
             }
             // The commands that flush the disk must not wait for earlier ones.

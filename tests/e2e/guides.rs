@@ -61,7 +61,7 @@ fn ci(project: &mut Project) {
         panic!("the page has too few steps");
     };
     project.terminal.stand_in("cargo", "");
-    project.sh("git init --initial-branch main; fabkube chaincode invoke assets Create car1 Ada");
+    project.sh("fabkube chaincode invoke assets Create car1 Ada");
     for step in setup {
         project.follow_verbatim(step);
     }
@@ -139,6 +139,7 @@ impl Project {
         let checkout = format!(
             "git clone '{}' .
             KUBECONFIG=~/.kube/config CI=true
+            GITHUB_BASE_REF=main GITHUB_STEP_SUMMARY=/dev/null
             GITHUB_JOB={name} GITHUB_REF=refs/heads/main GITHUB_SHA=$(git rev-parse HEAD)",
             self.terminal.dir.display()
         );

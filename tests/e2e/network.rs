@@ -6,6 +6,7 @@ use crate::project::Project;
 use crate::watch::Watch;
 use serde_json::Value;
 use std::path::Path;
+use std::sync::Mutex;
 use std::time::Instant;
 
 /// How the files reach the network.
@@ -24,6 +25,8 @@ pub struct Network {
     pub files: Files,
     pub project: Project,
     pub way: Way,
+    /// The line with the verdict of `diff` for the last deployment; empty if it was not compared.
+    verdict: Mutex<String>,
 }
 
 impl Network {
@@ -45,6 +48,7 @@ impl Network {
             files,
             project,
             way: Way::Scripts,
+            verdict: Mutex::default(),
         };
         network.write();
         network
@@ -108,8 +112,18 @@ impl Network {
 
     /// Applies the manifests, and does not wait.
     pub fn start_pipe(&self) -> Result<String, String> {
+        self.compare_and_run("fabkube render | kubectl apply -f -")
+    }
+
+    /// Writes the files, checks that `diff` foresees their plan, and runs a command that deploys
+    /// them.
+    fn compare_and_run(&self, command: &str) -> Result<String, String> {
         self.write();
-        self.try_sh("fabkube render | kubectl apply -f -")
+        let verdict = self.sh("compare check");
+        self.verdict.lock().unwrap().clone_from(&verdict);
+        let output = self.try_sh(command)?;
+        self.sh("compare remember");
+        Ok(output)
     }
 
     /// Applies the manifests, and waits for their Jobs.
@@ -191,12 +205,15 @@ impl Network {
         });
     }
 
-    /// The deployment must fail, without a new block. Returns its reason.
+    /// The deployment must fail, without a new block, and `diff` must not have said `pipe`. Returns
+    /// the reason.
     #[track_caller]
     pub fn red(&self) -> String {
         let height = self.height();
         let reason = self.deploy().expect_err("the deployment is green");
         assert_eq!(self.height(), height, "{reason}");
+        // With unchanged files, the verdict is `none`, and the cause is in the cluster.
+        assert_ne!(self.verdict.lock().unwrap().trim(), "pipe", "{reason}");
         reason
     }
 
@@ -214,8 +231,7 @@ impl Network {
 
     /// Runs `fabkube apply`.
     pub fn apply(&self, options: &str) -> Result<String, String> {
-        self.write();
-        self.try_sh(&format!("fabkube apply --yes {options}"))
+        self.compare_and_run(&format!("fabkube apply --yes {options}"))
     }
 
     /// Runs commands for which Fabric's `peer` is the first org's administrator. `$ORDERER` has the

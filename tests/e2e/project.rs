@@ -8,8 +8,21 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Instant;
 
-/// `status --wait` and `apply` stop if a pod cannot run, but may otherwise wait much longer.
-const TIME_LIMIT: &str = r#"fabkube() { timeout --foreground 8m fabkube "$@"; }"#;
+/// Limits the time of each command: `status --wait` and `apply` stop if a pod cannot run, but may
+/// otherwise wait much longer. Before a plain `apply` or pipe, it compares `diff` with `plan`.
+const WRAPPER: &str = r#"fabkube() {
+  local deploys='^(apply|render)( -e [a-z]+)?( --(yes|frozen|allow-destructive))*$' environment
+  if [[ ($1 == apply || -p /dev/stdout) && $* =~ $deploys ]]; then
+    environment=${BASH_REMATCH[2]}
+    compare check $environment >/dev/null &&
+      timeout --foreground 8m fabkube "$@" && compare remember $environment
+  else
+    timeout --foreground 8m fabkube "$@"
+  fi
+}"#;
+
+/// The file in a test's folder in which `tests/e2e/compare` lists its results.
+const COMPARISONS: &str = "comparisons";
 
 /// Like `kubectl delete namespace`, but without waiting, and also for protected volume claims.
 const DELETE_NAMESPACES: &str = r#"delete_namespaces() {
@@ -62,7 +75,7 @@ impl Project {
         let script = format!(
             "{DELETE_NAMESPACES}
             (umask 077; kubectl config view --minify --flatten >../kubeconfig)
-            KUBECONFIG=$(realpath ../kubeconfig)
+            KUBECONFIG=$(realpath ../kubeconfig) COMPARISONS=$(realpath ..)/{COMPARISONS}
             # In this context, fabkube leaves the delivery of images to Docker, or to its stand-in.
             context=$(kubectl config current-context)
             if [[ $FABKUBE_PACK && $context != docker-desktop ]]; then
@@ -96,7 +109,7 @@ impl Project {
     /// Runs commands as if a page had them. Both results contain stdout and stderr.
     pub fn try_sh(&mut self, script: &str) -> Result<String, String> {
         self.terminal
-            .run(&format!("{TIME_LIMIT}\n{}", as_typed(script)))
+            .run(&format!("{WRAPPER}\n{}", as_typed(script)))
     }
 
     #[track_caller]
@@ -199,6 +212,10 @@ impl Project {
 
 impl Drop for Project {
     fn drop(&mut self) {
+        let comparisons = fs::read_to_string(self.folder.join(COMPARISONS)).unwrap_or_default();
+        for line in comparisons.lines() {
+            eprintln!("diff: {line}");
+        }
         if !std::thread::panicking() {
             self.sh_verbatim(&format!("delete_namespaces -l {}", self.label));
             fs::remove_dir_all(&self.folder).unwrap();
@@ -218,9 +235,11 @@ pub fn as_typed(script: &str) -> String {
 pub fn open_terminal(folder: &Path) -> Terminal {
     fs::create_dir_all(folder).unwrap();
     let mut terminal = Terminal::new(folder, &program());
+    terminal.stand_in("compare", include_str!("compare"));
     // The first folder in `PATH` has the terminal's stand-ins.
     let mut variables = format!(
         "PATH=${{PATH%%:*}}:'{}'
+        GIT_AUTHOR_NAME=Ada GIT_COMMITTER_NAME=Ada EMAIL=ada@example.com
         XDG_CONFIG_HOME=~/.config XDG_CACHE_HOME=~/.cache\n",
         search_path()
     );
@@ -238,7 +257,7 @@ pub fn open_terminal(folder: &Path) -> Terminal {
 
 #[track_caller]
 pub fn sh(terminal: &mut Terminal, script: &str) -> String {
-    match terminal.run(&format!("{TIME_LIMIT}\n{script}")) {
+    match terminal.run(&format!("{WRAPPER}\n{script}")) {
         Ok(output) => output,
         Err(output) => panic!("`{script}` failed in {}:\n{output}", terminal.dir.display()),
     }
