@@ -102,7 +102,7 @@ fn a_new_identity_in_another_environment_makes_it_more_than_a_renewal() {
 }
 
 #[test]
-fn an_administrator_whom_the_channel_lists_needs_apply_before_the_expiry() {
+fn an_administrator_whom_the_channel_lists_needs_apply() {
     let base = Project::sample();
     base.replace(
         "crypto-config.yaml",
@@ -116,6 +116,5 @@ fn an_administrator_whom_the_channel_lists_needs_apply_before_the_expiry() {
     pair.head.ok("crypto renew --node Admin@org2.example.com");
 
     let text = pair.diff("--accept pipe").wrong().stdout;
-    assert_contains!(text, "so run `fabkube apply` before 2036-");
-    assert_eq!(pair.json()["onlyRenewal"], true);
+    assert_contains!(text, "cannot change /Channel/Application/Org2MSP MSP");
 }
