@@ -6,6 +6,7 @@ use fabkube_diagnostics::Place;
 use fabkube_project::choices::Language;
 use fabkube_project::sources::{BuildSources, Dockerfile, SourceFolder};
 use fabkube_yaml::{Spanned, Value};
+use fabric_proto::names::{DEFAULT_ENDORSEMENT_PLUGIN, DEFAULT_VALIDATION_PLUGIN};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -109,12 +110,16 @@ pub struct ChaincodePlugins {
 impl ChaincodePlugins {
     /// The name of the endorsement plugin; Fabric's own if none is set.
     pub fn endorsement_or_default(&self) -> &str {
-        self.endorsement.as_deref().unwrap_or("escc")
+        self.endorsement
+            .as_deref()
+            .unwrap_or(DEFAULT_ENDORSEMENT_PLUGIN)
     }
 
     /// The name of the validation plugin; Fabric's own if none is set.
     pub fn validation_or_default(&self) -> &str {
-        self.validation.as_deref().unwrap_or("vscc")
+        self.validation
+            .as_deref()
+            .unwrap_or(DEFAULT_VALIDATION_PLUGIN)
     }
 }
 

@@ -10,6 +10,7 @@ use fabric_proto::common::{
 use fabric_proto::effects::Effects;
 use fabric_proto::error::required;
 use fabric_proto::msp::SerializedIdentity;
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use fabric_proto::peer::{
     self, ChaincodeActionPayload, ChaincodeEndorsedAction, ChaincodeHeaderExtension, ChaincodeId,
     ChaincodeInput, ChaincodeInvocationSpec, ChaincodeProposalPayload, ChaincodeSpec, Endorsement,
@@ -22,7 +23,7 @@ use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The chaincodes that are built into a peer, and that clients can call.
-const SYSTEM_CHAINCODES: [&str; 4] = ["_lifecycle", "cscc", "lscc", "qscc"];
+const SYSTEM_CHAINCODES: [&str; 4] = [LIFECYCLE_CHAINCODE, "cscc", "lscc", "qscc"];
 
 /// A call of a chaincode. It cannot be printed, because transient data is secret.
 #[derive(Clone, Default)]

@@ -1,6 +1,7 @@
 //! The definition of a chaincode, as the state of its channel stores it.
 
 use crate::effects::StateKey;
+use crate::names::LIFECYCLE_CHAINCODE;
 use crate::peer::{ApplicationPolicy, ChaincodeSpec};
 use crate::policies::SignaturePolicyEnvelope;
 use crate::rpc::lifecycle::{
@@ -36,7 +37,7 @@ impl StoredDefinition {
         };
         let lifecycle_field = |name: &str| {
             let key = format!("namespaces/fields/{chaincode}/{name}");
-            let stored_value = get_public_state("_lifecycle", key)?;
+            let stored_value = get_public_state(LIFECYCLE_CHAINCODE, key)?;
             Ok(try_decode::<StateData>(stored_value))
         };
         let lifecycle_message = |name| Ok(lifecycle_field(name)?.map(|data| data.bytes));

@@ -20,6 +20,7 @@ mod go_maps;
 pub mod ledger;
 mod lenient;
 pub mod msp;
+pub mod names;
 pub mod orderer;
 pub mod peer;
 pub mod pem;

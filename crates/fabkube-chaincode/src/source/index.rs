@@ -5,6 +5,7 @@ use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problems};
 use fabkube_network::Chaincode;
 use fabkube_project::sources::SourceFolder;
+use fabric_proto::names::IMPLICIT_COLLECTION_PREFIX;
 use serde_json::Value;
 use std::path::Path;
 
@@ -60,7 +61,7 @@ pub(crate) fn check_index_locations(
         let (reason, help) = match segments[..] {
             ["couchdb", "indexes", _] => continue,
             ["couchdb", "collections", collection, "indexes", _]
-                if collection.starts_with("_implicit_org_") =>
+                if collection.starts_with(IMPLICIT_COLLECTION_PREFIX) =>
             {
                 (
                     "an implicit collection cannot have indexes".to_owned(),

@@ -5,6 +5,7 @@
 use super::definition_lines::{collections, definition_diff_lines};
 use crate::config::policy::{decode_policy, encode_endorsement, signature_policy, signature_rule};
 use fabkube_network::{Policy, Rule};
+use fabric_proto::names::{DEFAULT_ENDORSEMENT_PLUGIN, DEFAULT_VALIDATION_PLUGIN};
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::policies::{self, POLICY_SIGNATURE, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::Definition;
@@ -15,10 +16,10 @@ use prost::Message;
 pub fn decode_definition_argument(argument: &[u8]) -> Option<Definition> {
     let mut definition = Definition::decode(argument).ok()?;
     if definition.endorsement_plugin.is_empty() {
-        "escc".clone_into(&mut definition.endorsement_plugin);
+        DEFAULT_ENDORSEMENT_PLUGIN.clone_into(&mut definition.endorsement_plugin);
     }
     if definition.validation_plugin.is_empty() {
-        "vscc".clone_into(&mut definition.validation_plugin);
+        DEFAULT_VALIDATION_PLUGIN.clone_into(&mut definition.validation_plugin);
     }
     if definition.validation_parameter.is_empty() {
         definition.validation_parameter = encode_endorsement(None);

@@ -2,6 +2,7 @@
 //! two definitions in these keys.
 
 use crate::config::policy::{decode_policy, encode_endorsement, signature_rule};
+use fabric_proto::names::{DEFAULT_ENDORSEMENT_PLUGIN, DEFAULT_VALIDATION_PLUGIN};
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::policies::{POLICY_SIGNATURE, Policy, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
@@ -88,8 +89,8 @@ fn default_definition(version: &str) -> Definition {
     Definition {
         version: version.to_owned(),
         validation_parameter: encode_endorsement(None),
-        endorsement_plugin: "escc".to_owned(),
-        validation_plugin: "vscc".to_owned(),
+        endorsement_plugin: DEFAULT_ENDORSEMENT_PLUGIN.to_owned(),
+        validation_plugin: DEFAULT_VALIDATION_PLUGIN.to_owned(),
         ..Definition::default()
     }
 }

@@ -10,6 +10,7 @@ use fabric_client::Error;
 use fabric_client::peer::{EndorserGroup, PeerClient};
 use fabric_client::proposal::{EndorsedTransaction, EndorserResponse, Invocation, Proposal};
 use fabric_proto::msp::SerializedIdentity;
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 
 impl Caller {
     /// Collects the endorsements for a proposal, and returns the transaction without sending it to
@@ -91,7 +92,7 @@ impl Caller {
     /// The endorsement policy of a chaincode; `None` if this user cannot read it.
     async fn read_endorsement_rule(&self, peer: &PeerClient, chaincode: &str) -> Option<Rule> {
         let config = peer.config(&self.channel).await.ok()?;
-        if chaincode == "_lifecycle" {
+        if chaincode == LIFECYCLE_CHAINCODE {
             return config.channel_group.as_ref().map(commit_policy);
         }
         let policy = peer.endorsement_policy(&self.channel, chaincode).await;

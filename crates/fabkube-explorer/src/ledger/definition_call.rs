@@ -3,10 +3,10 @@
 use fabkube_channel::{decode_definition_argument, definition_yaml_lines};
 use fabkube_fs::key_detection::truncate_redacted;
 use fabric_proto::block::BlockTransaction;
+use fabric_proto::names::{IMPLICIT_COLLECTION_PREFIX, LIFECYCLE_CHAINCODE};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 
-const LIFECYCLE: &str = "_lifecycle";
 const APPROVE: &[u8] = b"ApproveChaincodeDefinitionForMyOrg";
 const COMMIT: &[u8] = b"CommitChaincodeDefinition";
 
@@ -50,7 +50,9 @@ fn package_id(definition: Definition) -> Option<String> {
 /// The function and the argument of a call of `_lifecycle`.
 fn lifecycle_call(transaction: &BlockTransaction) -> Option<(&[u8], &[u8])> {
     match transaction.arguments.as_slice() {
-        [function, argument] if transaction.chaincode == LIFECYCLE => Some((function, argument)),
+        [function, argument] if transaction.chaincode == LIFECYCLE_CHAINCODE => {
+            Some((function, argument))
+        }
         _ => None,
     }
 }
@@ -59,10 +61,9 @@ fn lifecycle_call(transaction: &BlockTransaction) -> Option<(&[u8], &[u8])> {
 /// validate arguments, so it only counts if it writes where that organization's approvals are.
 pub(super) fn approval_argument(transaction: &BlockTransaction) -> Option<&[u8]> {
     let (function, argument) = lifecycle_call(transaction)?;
-    let own_collection = format!("_implicit_org_{}", transaction.creator.mspid);
-    let writes_approval =
-        transaction.effects.writes.iter().any(|write| {
-            write.key.chaincode == LIFECYCLE && write.key.collection == own_collection
-        });
+    let own_collection = format!("{IMPLICIT_COLLECTION_PREFIX}{}", transaction.creator.mspid);
+    let writes_approval = transaction.effects.writes.iter().any(|write| {
+        write.key.chaincode == LIFECYCLE_CHAINCODE && write.key.collection == own_collection
+    });
     (function == APPROVE && writes_approval).then_some(argument)
 }

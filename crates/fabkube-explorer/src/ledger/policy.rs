@@ -14,6 +14,7 @@ use fabkube_network::{PrincipalRole, Rule};
 use fabric_proto::block::BlockTransaction;
 use fabric_proto::configtx::Config;
 use fabric_proto::effects::{StateKey, decode_key_policy};
+use fabric_proto::names::{IMPLICIT_COLLECTION_PREFIX, LIFECYCLE_CHAINCODE};
 use std::collections::BTreeSet;
 
 /// Only this many writes are examined. An invalid transaction can have millions.
@@ -144,12 +145,13 @@ fn explain_inherited_policy(
     let collection_label = format!("the collection `{}`", key.collection);
     let chaincode_label = format!("the chaincode `{}`", key.chaincode);
     let channel_group = config.channel_group.as_ref();
-    let (owner_label, rule) = if let Some(msp_id) = key.collection.strip_prefix("_implicit_org_") {
+    let implicit_member = key.collection.strip_prefix(IMPLICIT_COLLECTION_PREFIX);
+    let (owner_label, rule) = if let Some(msp_id) = implicit_member {
         let rules_by_msp_id = channel_group
             .map(implicit_collection_policies)
             .unwrap_or_default();
         (collection_label, rules_by_msp_id.get(msp_id).cloned())
-    } else if key.chaincode == "_lifecycle" {
+    } else if key.chaincode == LIFECYCLE_CHAINCODE {
         (chaincode_label, channel_group.map(commit_policy))
     } else {
         let definition = index.chaincode_definition_before(&key.chaincode, transaction.height)?;

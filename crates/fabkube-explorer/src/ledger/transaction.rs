@@ -8,6 +8,7 @@ use fabkube_deploy::world_state::{LedgerKey, Value, describe_range, policy_text}
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::configtx::Config;
 use fabric_proto::effects::{Height, ValueUpdate, Write};
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use serde::Serialize;
 
 /// Everything about one transaction.
@@ -91,7 +92,8 @@ impl TransactionDetails {
         let effects = &transaction.effects;
         // Peers add a read of the chaincode's definition to each call. Hide that read.
         let chaincode_reads = effects.reads.iter().filter(|read| {
-            let is_lifecycle_key = matches!(read.key.chaincode.as_str(), "_lifecycle" | "lscc");
+            let is_lifecycle_key =
+                matches!(read.key.chaincode.as_str(), LIFECYCLE_CHAINCODE | "lscc");
             read.key.chaincode == transaction.chaincode || !is_lifecycle_key
         });
         let arguments_after_function = transaction.arguments.iter().skip(1);

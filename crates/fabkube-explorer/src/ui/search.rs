@@ -9,6 +9,7 @@ use crate::ledger::{
 };
 use fabkube_channel::Outline;
 use fabkube_deploy::world_state::{KeySelection, LedgerKey};
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -225,7 +226,7 @@ fn search_index(index: &LedgerIndex, channel: &str, query: &str) -> Result<Vec<M
     }
 
     for chaincode in index.chaincodes()? {
-        let is_system_chaincode = matches!(chaincode.as_str(), "_lifecycle" | "lscc");
+        let is_system_chaincode = matches!(chaincode.as_str(), LIFECYCLE_CHAINCODE | "lscc");
         if !is_system_chaincode {
             matches.extend(search_keys(index, channel, &chaincode, query)?);
         }

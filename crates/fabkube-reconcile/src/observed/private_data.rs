@@ -1,6 +1,7 @@
 //! Which private data peers have. Fabric has no call for that, so it comes from their volumes.
 
 use fabkube_pipeline::desired::NamespacedName;
+use fabric_proto::names::IMPLICIT_COLLECTION_PREFIX;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -37,7 +38,7 @@ impl CollectionId {
 
     /// The MSP ID of the only member, if this is the implicit collection of an organization.
     pub(crate) fn implicit_member(&self) -> Option<&str> {
-        self.name.strip_prefix("_implicit_org_")
+        self.name.strip_prefix(IMPLICIT_COLLECTION_PREFIX)
     }
 }
 

@@ -8,6 +8,7 @@ use crate::peer::PeerClient;
 use crate::proposal::{EndorsedTransaction, Invocation, Proposal};
 use fabric_proto::block::ValidationCode;
 use fabric_proto::error::required;
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use fabric_proto::rpc::gateway::{
     CommitStatusRequest, CommitStatusResponse, EndorseResponse, EvaluateResponse, Request,
 };
@@ -26,8 +27,11 @@ impl PeerClient {
     /// keeps listing a peer that has left the channel, as long as it runs. Only `_lifecycle` is
     /// called, and never a user's chaincode.
     pub async fn is_org_unreachable(&self, channel: &str, msp_id: &str) -> bool {
-        let invocation =
-            Invocation::new(channel, "_lifecycle", &[b"QueryChaincodeDefinitions", b""]);
+        let invocation = Invocation::new(
+            channel,
+            LIFECYCLE_CHAINCODE,
+            &[b"QueryChaincodeDefinitions", b""],
+        );
         // Without TLS, a gateway cannot call any other peer.
         let (Ok(proposal), Some(_)) = (invocation.sign(&*self.signer), &self.grpc.endpoint.tls)
         else {

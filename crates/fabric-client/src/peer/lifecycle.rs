@@ -3,6 +3,7 @@
 use crate::peer::{NO_CHANNEL, PeerClient};
 use crate::proposal::Invocation;
 use crate::{Error, Result};
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::{
     ApprovedResult, CheckCommitReadinessResult, CommittedChaincodes, CommittedResult, Definition,
@@ -153,7 +154,11 @@ impl Invocation {
 
 fn lifecycle_invocation(channel: &str, function: &str, arguments: &impl Message) -> Invocation {
     let arguments = arguments.encode_to_vec();
-    Invocation::new(channel, "_lifecycle", &[function.as_bytes(), &arguments])
+    Invocation::new(
+        channel,
+        LIFECYCLE_CHAINCODE,
+        &[function.as_bytes(), &arguments],
+    )
 }
 
 fn without_source(definition: &Definition) -> Definition {

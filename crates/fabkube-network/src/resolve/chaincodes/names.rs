@@ -5,10 +5,17 @@ use crate::{Chaincode, names};
 use fabkube_diagnostics::Code;
 use fabkube_project::place_or_fallback;
 use fabkube_yaml::Spanned;
+use fabric_proto::names::{DEFAULT_ENDORSEMENT_PLUGIN, DEFAULT_VALIDATION_PLUGIN};
 
 /// The names of Fabric's system chaincodes (fabric `core/chaincode/lifecycle/scc.go`,
 /// systemChaincodeNames).
-const SYSTEM_CHAINCODES: &[&str] = &["cscc", "escc", "lscc", "qscc", "vscc"];
+const SYSTEM_CHAINCODES: &[&str] = &[
+    "cscc",
+    DEFAULT_ENDORSEMENT_PLUGIN,
+    "lscc",
+    "qscc",
+    DEFAULT_VALIDATION_PLUGIN,
+];
 
 impl ChaincodeReader<'_> {
     /// Whether Fabric accepts the chaincode's name and version. Reports each one that it does not.

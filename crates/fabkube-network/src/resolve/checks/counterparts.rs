@@ -14,6 +14,9 @@ use crate::{
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Place, Problem, advice, command};
+use fabric_proto::names::{
+    DEFAULT_ENDORSEMENT_PLUGIN, DEFAULT_VALIDATION_PLUGIN, LIFECYCLE_CHAINCODE,
+};
 
 /// Warns of Fabric settings of nodes that contradict each other or the rest of the network.
 /// Messages name settings and not nodes, so that each mistake is reported once.
@@ -197,7 +200,7 @@ fn check_system_chaincodes_enabled(cx: &Context<'_>, overrides: &Overrides) {
     const ENABLED_VALUES: [&str; 6] = ["enable", "enabled", "true", "t", "1", "yes"];
 
     let lifecycle_chaincode = if cx.version.features().has_v2_lifecycle {
-        "_lifecycle"
+        LIFECYCLE_CHAINCODE
     } else {
         "lscc"
     };
@@ -384,8 +387,16 @@ fn check_plugins(
     overrides: &Overrides,
 ) {
     let plugins = [
-        (&channel.plugins.endorsement, "endorsers", "escc"),
-        (&channel.plugins.validation, "validators", "vscc"),
+        (
+            &channel.plugins.endorsement,
+            "endorsers",
+            DEFAULT_ENDORSEMENT_PLUGIN,
+        ),
+        (
+            &channel.plugins.validation,
+            "validators",
+            DEFAULT_VALIDATION_PLUGIN,
+        ),
     ];
     for (plugin, section, default_plugin) in plugins {
         let Some(plugin) = plugin else {

@@ -8,10 +8,8 @@ use crate::plan::view::ChannelView;
 use fabkube_diagnostics::words::{count, list_all};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The chaincode that keeps approvals as private data. `plan/approvals.rs` replaces lost ones.
-const LIFECYCLE_CHAINCODE: &str = "_lifecycle";
 
 /// Whose private data is at stake, and so which steps wait for it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
