@@ -46,6 +46,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::CollectionChangesHands, "needs a running peer"),
     (Code::UncheckedPrivateData, "needs a running peer"),
     (Code::PurgeBreaksRebuild, "needs a running peer"),
+    (Code::PrivateDataLoss, "needs a running peer"),
+    (Code::MemberBeforeClosing, "needs a running peer"),
     (Code::ForeignRightsInBlock, "needs an imported block"),
     (Code::UnusedImport, "needs the certificates of a partner"),
     (Code::CanEnrollAgain, "needs a certificate from another CA"),

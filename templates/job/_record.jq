@@ -88,6 +88,12 @@ def chaincode_obstacle($record; $subject):
     elif $subject | contains(" collection ") then "a collection can only be added"
     else $chaincode.risk // empty end;
 
+# Whether a definition that waits for other companies shuts outsiders out of a collection. The committed
+# one may not, so a new member has to wait too.
+def may_close_collection($record):
+  any(.chaincodes[]; $record["value of chaincode \(.name) awaited"]
+    and any(.definition.collections[]?; .member_only_read or .member_only_write));
+
 # Why the Job cannot change a subject (possibly ""), or nothing if it can.
 def obstacle($record; $subject):
   (first(.parts[] | select(.subject == $subject)) // null) as $part
@@ -97,6 +103,7 @@ def obstacle($record; $subject):
     # For example, a consenter has a renewed certificate for the same key.
     elif .digests[$identity] and (is_changed($record; $identity) | not) then empty
     elif ($subject | startswith("peers of ")) and is_added($record; $subject) then empty
+    elif $part.is_org and may_close_collection($record) then "a chaincode with a closed collection waits for approvals"
     elif $org and is_added($record; $org) and is_added($record; $subject) then empty
     elif $part then $part.risk // empty
     else "" end;

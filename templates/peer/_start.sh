@@ -1,18 +1,25 @@
 # Runs the steps that need a stopped peer, and then starts it.
-# Arguments: DATA_FOLDER REBUILD_FILE UNJOIN_FOLDER DATABASE [rebuild] STEP...
+# Arguments: DATA_FOLDER REBUILD_FILE UNJOIN_FOLDER DATABASE [rebuild] [no-purges] STEP...
 ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
-catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait snapshots=$1/snapshots/completed
+harmless_purges=$1/harmless-purges catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait snapshots=$1/snapshots/completed
 . ./_open-files.sh
 . ./_ledgers.sh
 . ./peer/_purges.sh
 check_block_folder "$1" "$ledgers/chains/chains"
 shift 4
+# Older releases have no purges, and the `grep` of their images cannot search for them.
+[ "$2" != no-purges ] || purged_channels() { :; }
 
 has_blocks() { ls -d "$ledgers"/chains/chains/* >/dev/null 2>&1; }
 # Drops the peer's databases, so that it rebuilds them from its blocks. Exits if that fails.
 rebuild() {
-  purged=$(purged_channels "$ledgers/chains/chains" | head -n 1)
-  if [ -n "$purged" ]; then
+  if ! purges=$(purged_channels "$ledgers/chains/chains"); then
+    echo "the blocks could not be searched for purges, so the volume stays as it is (FK1142)"
+    exit 1
+  fi
+  # fabkube notes the purges that it has found if the peer stores nothing of their collections.
+  if [ -n "$purges" ] && [ "$purges" != "$(cat "$harmless_purges" 2>/dev/null)" ]; then
+    purged=$(echo "$purges" | head -n 1 | cut -d ' ' -f 1)
     echo "a purge of private data in $purged prevents a rebuild, so the volume stays as it is (FK1142)"
     exit 1
   fi
@@ -49,6 +56,7 @@ if [ "$previous" != "$database" ]; then
   exit 1
 fi
 echo "$database" >"$marker"
+rm -f "$harmless_purges"
 
 # Before Fabric 2.4, only a restored peer has to catch up. Repeating that step does no harm.
 [ ! -d "$restored" ] || set -- "$@" catch-up

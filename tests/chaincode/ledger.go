@@ -37,10 +37,7 @@ var ledgerFunctions = map[string]func(stub shim.ChaincodeStubInterface, argument
 	},
 	// guard KEY MSP: from now on, only this organization endorses the key.
 	"guard": func(stub shim.ChaincodeStubInterface, arguments []string) (any, error) {
-		policy, _ := statebased.NewStateEP(nil)
-		_ = policy.AddOrgs(statebased.RoleTypePeer, arguments[1])
-		encoded, _ := policy.Policy()
-		return nil, stub.SetStateValidationParameter(arguments[0], encoded)
+		return nil, stub.SetStateValidationParameter(arguments[0], endorsedBy(arguments[1]))
 	},
 	// copy FROM TO DURATION: the pause lets another transaction overtake this one.
 	"copy": func(stub shim.ChaincodeStubInterface, arguments []string) (any, error) {
@@ -71,6 +68,31 @@ var ledgerFunctions = map[string]func(stub shim.ChaincodeStubInterface, argument
 		hash, err := stub.GetPrivateDataHash(arguments[0], arguments[1])
 		return hex.EncodeToString(hash), err
 	},
+	// private EDIT…: each edit is `put COLLECTION KEY TEXT`, `delete COLLECTION KEY -` or `guard COLLECTION KEY MSP`.
+	"private": func(stub shim.ChaincodeStubInterface, arguments []string) (any, error) {
+		var err error
+		for ; len(arguments) > 0 && err == nil; arguments = arguments[4:] {
+			switch collection, key, text := arguments[1], arguments[2], arguments[3]; arguments[0] {
+			case "put":
+				err = stub.PutPrivateData(collection, key, []byte(text))
+			case "delete":
+				err = stub.DelPrivateData(collection, key)
+			case "guard":
+				err = stub.SetPrivateDataValidationParameter(collection, key, endorsedBy(text))
+			}
+		}
+		return nil, err
+	},
+	// readable COLLECTION KEY…: the text of each such pair that this peer can read, by `COLLECTION KEY`.
+	"readable": func(stub shim.ChaincodeStubInterface, arguments []string) (any, error) {
+		texts := map[string]string{}
+		for ; len(arguments) > 0; arguments = arguments[2:] {
+			if text, err := stub.GetPrivateData(arguments[0], arguments[1]); err == nil {
+				texts[arguments[0]+" "+arguments[1]] = string(text)
+			}
+		}
+		return texts, nil
+	},
 	// history KEY: the ID of each transaction, and its value.
 	"history": func(stub shim.ChaincodeStubInterface, arguments []string) (any, error) {
 		found := [][2]any{}
@@ -81,6 +103,13 @@ var ledgerFunctions = map[string]func(stub shim.ChaincodeStubInterface, argument
 		}
 		return found, err
 	},
+}
+
+func endorsedBy(mspID string) []byte {
+	policy, _ := statebased.NewStateEP(nil)
+	_ = policy.AddOrgs(statebased.RoleTypePeer, mspID)
+	encoded, _ := policy.Policy()
+	return encoded
 }
 
 func pause(duration string) {

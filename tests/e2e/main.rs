@@ -39,6 +39,7 @@ mod faults;
 mod gitlab;
 mod gitops;
 mod guides;
+mod holders;
 mod k8s_builder;
 mod leak;
 mod leftovers;
@@ -88,6 +89,8 @@ fn main() -> ExitCode {
         trial(gitops::helm::long_typo_and_rollback),
         trial(guides::first_network_changes_and_ci),
         trial(guides::readme),
+        trial(holders::long_histories_with_fabric_2_5),
+        trial(holders::long_histories_with_fabric_3_1_and_couchdb),
         trial(k8s_builder::long_peers_start_and_upgrade_a_chaincode),
         trial(leak::long_new_cas_with_bft),
         trial(leftovers::long_five_upgrades_and_a_rollback),

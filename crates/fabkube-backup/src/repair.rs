@@ -2,6 +2,7 @@
 //! cure was enough.
 
 use crate::transfer::{BackupStore, Error, RepairOutcome, VolumeRun};
+use fabkube_deploy::controller::observe::{AfterSearch, PeerVolume};
 use fabkube_deploy::{CommandState, DeployTarget, Message, Question, UserInterface, run_until};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
@@ -153,7 +154,11 @@ async fn check_working_peer_can_rebuild(
         return Ok(());
     }
 
-    let purged_channels = target.live.purged_channels(key).await?;
+    let volume = PeerVolume::in_pod_of(key);
+    let purged_channels = target
+        .live
+        .purged_channels(&volume, AfterSearch::Nothing)
+        .await?;
     let Some(channel) = purged_channels.first() else {
         return Ok(());
     };
@@ -165,11 +170,11 @@ async fn check_working_peer_can_rebuild(
     Err(damage::purge_problem(key, channel).help(help).into())
 }
 
-/// Fails if a purge has prevented a rebuild. The next cure would empty the peer, which only a user
-/// who names it may decide.
+/// Fails if a purge, or a failed search for one, has prevented a rebuild. The next cure would empty
+/// the peer, which only a user who names it may decide.
 fn check_no_purge(unrebuilt_nodes: &[(NamespacedName, RepairOutcome)]) -> Result<(), Problem> {
     let mut nodes = unrebuilt_nodes.iter();
-    let Some((peer, _)) = nodes.find(|(_, outcome)| *outcome == RepairOutcome::HasPurge) else {
+    let Some((peer, _)) = nodes.find(|(_, outcome)| *outcome != RepairOutcome::LacksBlocks) else {
         return Ok(());
     };
     let message = format!("`{peer}` stays damaged, and its private data is untouched");
@@ -253,10 +258,17 @@ async fn apply_cures(
         let outcome = volume_run
             .apply_cure(cure, cures, &state.journal, user.interrupted())
             .await?;
-        let obstacle = match outcome {
+        let obstacle = match &outcome {
             RepairOutcome::Repaired => None,
-            RepairOutcome::LacksBlocks => Some("it has started from a snapshot, and lacks blocks"),
-            RepairOutcome::HasPurge => Some("private data was purged (`fabkube explain purge`)"),
+            RepairOutcome::LacksBlocks => {
+                Some("it has started from a snapshot, and lacks blocks".to_owned())
+            }
+            RepairOutcome::HasPurge => {
+                Some("private data was purged (`fabkube explain purge`)".to_owned())
+            }
+            RepairOutcome::SearchFailed(reason) => Some(format!(
+                "its blocks could not be searched for purges: {reason}"
+            )),
         };
         if let Some(obstacle) = obstacle {
             user.note(&format!(

@@ -29,7 +29,8 @@ pub struct WaitingProposal {
 }
 
 /// Shows what a proposal would do, and returns that review; `None` if the channel already has its
-/// changes. Fails if the proposal is outdated, or would break the channel.
+/// changes. Fails if the proposal is outdated, would break the channel, or would let a new member
+/// into a collection that the files close.
 pub(crate) async fn review(
     handler: &ProposalHandler<'_>,
     proposal: &SignableUpdate,
@@ -39,6 +40,11 @@ pub(crate) async fn review(
     if let Some(review) = &review {
         user.show(Message::Review(proposal, review));
         check_not_fatal(proposal, review)?;
+        if review.changes.iter().any(ConfigChange::adds_member)
+            && let Some(problem) = handler.admission_problem(&proposal.channel)
+        {
+            return Err(problem.into());
+        }
     }
     Ok(review)
 }

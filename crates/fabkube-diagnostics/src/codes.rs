@@ -480,6 +480,8 @@ codes! {
     FK1201 Note SkippedTemplate
     FK1202 Warning GuessedSystemProfile
     FK1203 Warning ClashingBudget
+    FK1220 Error PrivateDataLoss {AllowableOnce}
+    FK1221 Error MemberBeforeClosing
     FK1250 Error OtherFabkube {OnlyDeployments}
     FK1251 Warning UnknownFabkubeCommit
     FK1252 Error UnusableBase

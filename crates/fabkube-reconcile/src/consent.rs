@@ -4,6 +4,7 @@ use crate::Plan;
 use crate::action::{Action, Step};
 use crate::hazard::{Harm, HazardId};
 use fabkube_channel::SettingKey;
+use fabkube_diagnostics::{Code, Problem};
 use std::collections::BTreeSet;
 
 /// What the user has accepted.
@@ -75,6 +76,26 @@ impl Consent {
         let lacks_ledgers = |plan: &Plan| plan.has_silent_nodes || !plan.unread_channels.is_empty();
         matches!(self, Self::Shown { plan: shown_plan, .. } if lacks_ledgers(shown_plan))
             && lacks_ledgers(plan)
+    }
+}
+
+impl Plan {
+    /// The error for the steps that may lose private data; `None` if there are none.
+    /// `consent_options` are the options that would accept the plan.
+    pub fn private_data_problem(&self, consent_options: &str) -> Option<Problem> {
+        let mut remedies = BTreeSet::new();
+        for hazard in self.steps.iter().flat_map(|step| &step.hazards) {
+            if let Harm::MayLosePrivateData { remedy, .. } = hazard.harm {
+                remedies.insert(remedy.to_owned());
+            }
+        }
+        let remedies = remedies
+            .into_iter()
+            .reduce(|text, line| text + "\n" + &line)?;
+        let help = format!(
+            "{remedies}\nto accept each loss that is marked above, add `{consent_options}`"
+        );
+        Some(Problem::new(Code::PrivateDataLoss, "the plan may lose private data").help(help))
     }
 }
 

@@ -54,7 +54,12 @@ pub enum Harm {
     /// Empties a peer, and so loses the private data that no other peer has.
     LosesPrivateData,
     /// May take away the last copy of the private data that `data` names, for this `reason`.
-    MayLosePrivateData { data: String, reason: String },
+    /// `remedy` says how to keep it.
+    MayLosePrivateData {
+        data: String,
+        reason: String,
+        remedy: &'static str,
+    },
     /// The peer forks unless the user empties its external CouchDB, which a peer cannot do itself
     /// before Fabric 2.2.
     KeepsStaleState,
@@ -213,7 +218,7 @@ impl fmt::Display for Harm {
             ),
             Self::ChangesBackupKey => f.write_str("changes who can read new backups"),
             Self::LosesPrivateData => f.write_str("loses the private data that no other peer has"),
-            Self::MayLosePrivateData { data, reason } => {
+            Self::MayLosePrivateData { data, reason, .. } => {
                 write!(f, "may lose private data of {data}: {reason}")
             }
             Self::KeepsStaleState => {

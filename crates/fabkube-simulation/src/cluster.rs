@@ -14,7 +14,7 @@ use fabkube_kubernetes::{Cluster, REQUEST_TIMEOUT};
 use fabkube_network::names;
 use fabkube_pipeline::desired::{NamespacedName, ObjectKey, Payload};
 use fabkube_reconcile::action::{Action, Step};
-use fabkube_reconcile::observed::{PodState, PrivateStore};
+use fabkube_reconcile::observed::{PodState, PrivateStore, StoreError};
 use fabkube_reconcile::{Observed, RunMode};
 use fabric_client::Error;
 use futures_util::future::{LocalBoxFuture, join_all};
@@ -248,7 +248,7 @@ impl Nodes for Fake {
         &'a self,
         _: &'a NetworkClient,
         peer: &'a NamespacedName,
-    ) -> LocalBoxFuture<'a, Result<PrivateStore, String>> {
+    ) -> LocalBoxFuture<'a, Result<PrivateStore, StoreError>> {
         Box::pin(async move { self.api().controller.private_store(&peer.name) })
     }
 

@@ -4,7 +4,8 @@ use crate::files::{key, org};
 use crate::world::World;
 use fabkube_reconcile::action::{Action, LifecycleCall, Step};
 use fabkube_reconcile::observed::{
-    CollectionId, ObservedPrivateData, PrivateLedger, PrivateStore, TransactionPlace,
+    CollectionId, ObservedPrivateData, PrivateLedger, PrivateStore, StoreError, TransactionPlace,
+    Writes,
 };
 use std::collections::BTreeSet;
 
@@ -114,9 +115,9 @@ impl World {
     }
 
     /// What fabkube finds in the volume of a peer.
-    pub(crate) fn private_store(&self, peer: &str) -> Result<PrivateStore, String> {
+    pub(crate) fn private_store(&self, peer: &str) -> Result<PrivateStore, StoreError> {
         if !self.runs(peer) {
-            return Err("it does not run".to_owned());
+            return Err(StoreError::Unreadable("it does not run".to_owned()));
         }
 
         let volume = &self.volumes[peer];
@@ -127,13 +128,17 @@ impl World {
                 ..PrivateLedger::default()
             };
             for &block in self.channels[channel].private_writes.range(..height) {
-                let lists = if volume.private_data.contains(&(channel.clone(), block)) {
-                    &mut ledger.held
+                let prices = CollectionId::new("cc", "prices");
+                let place = TransactionPlace { block, index: 0 };
+                if volume.private_data.contains(&(channel.clone(), block)) {
+                    ledger
+                        .held
+                        .entry(prices)
+                        .or_default()
+                        .insert(place, Writes::Values);
                 } else {
-                    &mut ledger.missing
-                };
-                let places = lists.entry(CollectionId::new("cc", "prices")).or_default();
-                places.insert(TransactionPlace { block, index: 0 });
+                    ledger.missing.entry(prices).or_default().insert(place);
+                }
             }
             store.insert(channel.clone(), ledger);
         }

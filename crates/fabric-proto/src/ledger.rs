@@ -23,6 +23,12 @@ messages! {
         3 pvt_rwset_hash: Vec<u8>;
     }
 
+    /// The private writes of one collection, as peers store them. `rwset` is a [`KvRwSet`].
+    CollectionPvtReadWriteSet = "rwset.CollectionPvtReadWriteSet", part() {
+        1 collection_name: String;
+        2 rwset: Vec<u8>;
+    }
+
     KvRwSet = "kvrwset.KVRWSet" {
         1 reads: Vec<KvRead>;
         2 range_queries_info: Vec<RangeQueryInfo>;

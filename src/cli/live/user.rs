@@ -101,6 +101,39 @@ impl<'a> Terminal<'a> {
         }
     }
 
+    /// The error for a plan that may lose private data, unless `--allow` accepts that. Each removal
+    /// needs `--allow-destructive`, so that option says nothing about a loss.
+    fn unaccepted_loss(&self, plan: &Plan) -> Option<Problem> {
+        let code = Code::PrivateDataLoss;
+        if self.project_args.new_problems().is_allowed(code) {
+            return None;
+        }
+        let mut options = format!("--allow {code}");
+        if !self.allow_destructive {
+            options += " --allow-destructive";
+        }
+        if !self.assume_yes {
+            options += " --yes";
+        }
+        plan.private_data_problem(&options)
+    }
+
+    /// Asks for consent to a plan with this possible loss of private data, and to all else in it.
+    async fn ask_consent_to_loss(&self, loss: Problem) -> Result<(), Stop> {
+        if self.assume_yes || !terminal::is_interactive() {
+            return Err(loss.into());
+        }
+        let question = format!(
+            "This plan may lose private data ({}). Type `yes` to apply it: ",
+            loss.code
+        );
+        if read_answer(question).await? == "yes" {
+            Ok(())
+        } else {
+            Err(report_cancelled())
+        }
+    }
+
     fn no_consent_problem(&self, wording: &Wording, hazard_count: usize) -> Problem {
         let yes_flag = if self.assume_yes { "" } else { " --yes" };
         let message = format!(
@@ -158,8 +191,12 @@ impl UserInterface for Terminal<'_> {
             return Ok(Consent::Nothing);
         }
 
-        self.ask_consent(PLAN_WORDING, count_destructive(&plan.steps))
-            .await?;
+        if let Some(loss) = self.unaccepted_loss(plan) {
+            self.ask_consent_to_loss(loss).await?;
+        } else {
+            self.ask_consent(PLAN_WORDING, count_destructive(&plan.steps))
+                .await?;
+        }
         Ok(Consent::Shown {
             plan: plan.clone().into(),
             allows_destructive: self.allow_destructive,
@@ -177,6 +214,9 @@ impl UserInterface for Terminal<'_> {
         }
 
         self.show(Message::Plan(target, plan));
+        if let Some(loss) = self.unaccepted_loss(plan) {
+            return Err(loss.into());
+        }
         // With `--yes`, only a new step that is destructive or adds a member leads here.
         let is_destructive = plan.has_destructive_steps();
         let message = if is_destructive {

@@ -347,7 +347,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-f2c9ff5cde5b633ad0fe
+    checksum/manifest: sha256-53758c73d19e6d5a0634
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -690,7 +690,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-db0f7e73f05f155bd721
+    checksum/manifest: sha256-827dabefba0cab929953
 spec:
   replicas: 1
   strategy:
@@ -808,7 +808,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-762473f1f25649b6915d
+    checksum/manifest: sha256-82ea041eea72016c225e
 spec:
   replicas: 1
   strategy:

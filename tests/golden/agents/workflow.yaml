@@ -212,7 +212,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-1ad9e199c727a538eb47
+    checksum/manifest: sha256-dfec9cd16f66708ecdbc
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

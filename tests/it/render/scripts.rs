@@ -155,7 +155,36 @@ fn a_peer_keeps_its_databases_after_a_purge() {
     let said = start_peer(&volume, "leveldb rebuild");
     assert_contains!(said, "a purge of private data in trade");
     assert_eq!(said.lines().count(), 1);
-    assert_eq!(start_peer(&volume, "couchdb rebuild"), "start\n");
+
+    // The note of harmless purges covers no later one, and only one start.
+    volume.write("harmless-purges", "trade 40\n");
+    write_blocks("blockfile_000002", "\x12\x26\x0a\x20");
+    assert_contains!(start_peer(&volume, "leveldb rebuild"), "a purge of");
+    volume.write("harmless-purges", "trade 40\ntrade 40\n");
+    assert_eq!(
+        start_peer(&volume, "leveldb rebuild"),
+        "rebuild-dbs\nstart\n"
+    );
+    assert_contains!(start_peer(&volume, "couchdb rebuild"), "a purge of");
+    assert_eq!(start_peer(&volume, "leveldb rebuild"), "start\n");
+}
+
+#[test]
+fn a_failed_search_for_purges_forbids_a_rebuild() {
+    let volume = Project::empty();
+    // Unlike a file without permissions, root cannot read this either.
+    volume.write(
+        "ledgersData/chains/chains/trade/blockfile_000000/folder",
+        "",
+    );
+    assert_eq!(start_peer(&volume, "leveldb rebuild"), "start\n");
+    let said = start_peer(&volume, "couchdb rebuild");
+    assert_contains!(said, "could not be searched for purges");
+    assert_eq!(said.lines().count(), 1);
+    assert_eq!(
+        start_peer(&volume, "couchdb rebuild no-purges"),
+        "rebuild-dbs\nstart\n"
+    );
 }
 
 #[test]

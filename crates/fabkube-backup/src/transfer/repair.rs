@@ -3,9 +3,9 @@
 use super::{Error, VolumeRun, helper_script};
 use crate::plan::PART_SIZE;
 use fabkube_deploy::controller::Journal;
-use fabkube_deploy::controller::observe::FIND_PURGES_SCRIPT;
+use fabkube_deploy::controller::observe::{AfterSearch, PeerVolume};
 use fabkube_diagnostics::{Code, Problem};
-use fabkube_kubernetes::StatefulSet;
+use fabkube_kubernetes::{StatefulSet, VOLUME_HELPER};
 use fabkube_network::Role;
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::damage::{Cure, QuorumRecovery};
@@ -81,7 +81,7 @@ const ONLY_POD_ORDINAL: usize = 0;
 const WHOLE_VOLUME: &[&str] = &[];
 
 /// Whether the repair of a damaged node could be carried out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub(crate) enum RepairOutcome {
     /// The cure was carried out.
     Repaired,
@@ -89,6 +89,8 @@ pub(crate) enum RepairOutcome {
     LacksBlocks,
     /// A peer's blocks have a purge of private data, which a rebuild cannot pass. Nothing has changed.
     HasPurge,
+    /// A peer's blocks could not be searched for a purge, for this reason. Nothing has changed.
+    SearchFailed(String),
 }
 
 /// The folder that has one folder with block files for each channel.
@@ -199,13 +201,22 @@ impl VolumeRun<'_> {
                 return Ok(RepairOutcome::LacksBlocks);
             }
 
-            // Unlike a short script, this one may take minutes.
-            let search = helper_script(helper_pod, FIND_PURGES_SCRIPT, &["/volume"]);
-            let mut output = self.live.cluster.exec_reader(search).await?;
-            let purged_channels = output.read_to_end(PART_SIZE).await?;
-            output.finish().await?;
-            if !purged_channels.is_empty() {
-                return Ok(RepairOutcome::HasPurge);
+            let volume = PeerVolume {
+                pod: helper_pod.clone(),
+                container: VOLUME_HELPER,
+                path: "/volume",
+            };
+            match self
+                .live
+                .purged_channels(&volume, AfterSearch::Rebuild)
+                .await
+            {
+                Ok(channels) if channels.is_empty() => {}
+                Ok(_) => return Ok(RepairOutcome::HasPurge),
+                Err(fabkube_kubernetes::Error::Rejected(reason)) => {
+                    return Ok(RepairOutcome::SearchFailed(reason));
+                }
+                Err(error) => return Err(error.into()),
             }
 
             self.discard_couchdb_and_paths(stateful_set, helper_pod, &PEER_DATABASES)

@@ -55,6 +55,14 @@ pub enum ChangeKind {
 }
 
 impl ConfigChange {
+    /// Whether the change adds an application organization to its channel.
+    pub fn adds_member(&self) -> bool {
+        matches!(
+            (&self.element, &self.kind),
+            (ChangedElement::Group, ChangeKind::Added(_))
+        ) && matches!(&self.group_path[..], [section, _] if section == "Application")
+    }
+
     /// The change as a line of a plan, which begins with `~` if the element is neither added nor
     /// removed.
     pub fn to_plan_line(&self) -> String {

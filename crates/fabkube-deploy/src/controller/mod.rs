@@ -42,7 +42,7 @@ use fabkube_pipeline::desired::{
 };
 use fabkube_project::clock;
 use fabkube_reconcile::action::Step;
-use fabkube_reconcile::observed::PrivateStore;
+use fabkube_reconcile::observed::{PrivateStore, StoreError};
 use fabkube_reconcile::record::Record;
 use fabkube_reconcile::{Observed, PlanInput, RunLimits, RunScope};
 use fabric_client::deliver::{BlockPosition, BlockStream};
@@ -52,7 +52,7 @@ use fabric_client::peer::PeerClient;
 use fabric_client::{Error, Result};
 use fabric_proto::configtx::Config;
 use futures_util::future::LocalBoxFuture;
-use observe::private_data::{self, PrivateDataCache};
+use observe::private_data::PrivateDataCache;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::rc::Rc;
@@ -104,7 +104,7 @@ pub trait Nodes {
         &'a self,
         live: &'a NetworkClient,
         peer: &'a NamespacedName,
-    ) -> LocalBoxFuture<'a, std::result::Result<PrivateStore, String>>;
+    ) -> LocalBoxFuture<'a, std::result::Result<PrivateStore, StoreError>>;
 
     /// Carries out a step that calls peers or orderers, such as a join or a channel update.
     fn execute<'a>(
@@ -131,8 +131,8 @@ impl Nodes for FabricNodes {
         &'a self,
         live: &'a NetworkClient,
         peer: &'a NamespacedName,
-    ) -> LocalBoxFuture<'a, std::result::Result<PrivateStore, String>> {
-        Box::pin(private_data::read_store(&live.cluster, peer))
+    ) -> LocalBoxFuture<'a, std::result::Result<PrivateStore, StoreError>> {
+        Box::pin(live.read_store(peer))
     }
 
     fn execute<'a>(

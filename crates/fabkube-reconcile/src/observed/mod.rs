@@ -9,7 +9,8 @@ mod workload;
 pub use activity::{ClusterActivity, JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
 pub use chaincode::{ObservedChaincode, ObservedDefinition, OrgApprovals, collections_by_name};
 pub use private_data::{
-    CollectionId, ObservedPrivateData, PrivateLedger, PrivateStore, TransactionPlace,
+    CollectionId, ObservedPrivateData, PrivateLedger, PrivateStore, StoreError, TransactionPlace,
+    Writes,
 };
 pub use secrets::{Controller, SecretFault, StaleSecret};
 pub use workload::{ObservedPod, ObservedWorkload, PodState, Revision};

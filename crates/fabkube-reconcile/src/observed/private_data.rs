@@ -10,16 +10,25 @@ use std::fmt;
 pub struct ObservedPrivateData {
     /// The store of each peer that a plan has named in `Plan::unread_stores`, or why it cannot be
     /// read.
-    pub stores: BTreeMap<NamespacedName, Result<PrivateStore, String>>,
-    /// The channels whose blocks purge private data, by peer. Only running peers that get another
-    /// state database are searched.
+    pub stores: BTreeMap<NamespacedName, Result<PrivateStore, StoreError>>,
+    /// The channels in which a purge of private data forbids a rebuild, by peer. Only running peers
+    /// that get another state database are searched.
     pub purged_channels: BTreeMap<NamespacedName, Vec<String>>,
     /// The time of the observation by the cluster's clock, in seconds since 1970.
     pub time: i64,
 }
 
-/// A peer's private data, by channel name.
+/// A peer's private data in each channel that it has joined, by channel name.
 pub type PrivateStore = BTreeMap<String, PrivateLedger>;
+
+/// Why a peer's private data is unknown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StoreError {
+    /// The peer has replaced its files faster than they arrived. A later attempt can succeed.
+    KeepsChanging,
+    /// The store cannot be read, for this reason.
+    Unreadable(String),
+}
 
 /// A collection of a chaincode.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,28 +64,42 @@ pub struct TransactionPlace {
     pub index: u64,
 }
 
+/// What a transaction has written to a collection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Writes {
+    /// Values or deletions, and perhaps the endorsement policies of the same keys.
+    Values,
+    /// Values or deletions, and the endorsement policies of other keys.
+    ValuesAndOtherPolicies,
+    /// Only endorsement policies, or values that were purged. Peers never fetch the former later
+    /// (fabric `kvledger/hashcheck_pvtdata.go`).
+    NoValues,
+}
+
 /// A peer's private data in one channel.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PrivateLedger {
-    /// The number of blocks that the store has processed.
+    /// The number of blocks that the store has processed; 0 if it has no entries for the channel.
     pub height: u64,
     /// The number of blocks that the peer has skipped with a snapshot; 0 if it has none.
     pub snapshot_height: u64,
     /// The transactions whose private data the peer has.
-    pub held: BTreeMap<CollectionId, BTreeSet<TransactionPlace>>,
+    pub held: BTreeMap<CollectionId, BTreeMap<TransactionPlace, Writes>>,
     /// The transactions whose private data the peer lists as missing, as a member or not.
     pub missing: BTreeMap<CollectionId, BTreeSet<TransactionPlace>>,
+    /// The collections in which a key was purged, whether the peer is a member or not.
+    pub purged: BTreeSet<CollectionId>,
 }
 
 impl PrivateLedger {
-    /// Whether the peer has what it needs of a transaction. Of those before its snapshot, it needs
-    /// only the ones that it lists as missing, because the others were overwritten.
-    pub(crate) fn has(&self, collection: &CollectionId, place: TransactionPlace) -> bool {
-        let is_in = |lists: &BTreeMap<CollectionId, BTreeSet<_>>| {
-            lists
-                .get(collection)
-                .is_some_and(|places| places.contains(&place))
-        };
-        is_in(&self.held) || (place.block < self.snapshot_height && !is_in(&self.missing))
+    /// What a transaction has written; `None` if the peer lacks its private data.
+    pub(crate) fn writes(&self, id: &CollectionId, place: TransactionPlace) -> Option<Writes> {
+        self.held.get(id)?.get(&place).copied()
+    }
+
+    /// Whether the peer knows of purges, but stores nothing of their collections. A rebuild checks
+    /// only the private data that a peer stores (fabric `validation/batch_preparer.go`).
+    pub fn has_only_foreign_purges(&self) -> bool {
+        !self.purged.is_empty() && !self.purged.iter().any(|id| self.held.contains_key(id))
     }
 }

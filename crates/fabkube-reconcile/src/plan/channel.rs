@@ -68,6 +68,7 @@ impl<'a> Planner<'a> {
             self.plan_config_updates(view, &lost_orderers, draft);
             self.finish_migration(view, views, draft);
             self.plan_chaincodes(view, draft);
+            self.guard_admissions(view, draft);
             self.plan_health_waits(view, draft);
             let abandoned_waits = self.guard_private_data(view, draft, &mut combined.private_data);
 

@@ -12,6 +12,7 @@ mod planner;
 mod protection;
 mod view;
 
+mod admissions;
 mod agents;
 mod approvals;
 mod chaincodes;
@@ -43,6 +44,7 @@ mod unread;
 mod unrecorded;
 mod unused_servers;
 
+pub use admissions::proposed_admission_problem;
 pub use draft::Plan;
 pub use guards::{other_ledgers_problem, other_network_problem};
 pub use unused_servers::UnusedServer;

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-10bd2ad24ce2958d4038
+    checksum/manifest: sha256-b3db83647e9b97df1cfa
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -162,7 +162,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "241acfa84807088288db66c495d5d2e6adfcf538663496ed8220bb9e19c20241"
+            - "7ef245549e0c6be892e53817547c5077a0e59b59963533523360f5aaeb1c3319"
             - /var/hyperledger/production
             - /var/hyperledger/production/rebuild
             - /var/hyperledger/production/unjoin
@@ -327,7 +327,7 @@ spec:
                 path: awaited
         - name: fabkube-scripts
           configMap:
-            name: org2-peer-scripts-3a017d9efb
+            name: org2-peer-scripts-ead460a882
         - name: msp
           secret:
             secretName: org2-peer1-msp

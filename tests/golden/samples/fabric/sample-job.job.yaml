@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-b8f1f169c6
+  name: sample-job-4949d25c7d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "6136c2b543e9f001ed28e097f02f6cf8a39f6dc26a98680a44d480d55ec9c3ce"
+            - "9c197a37d33b451193270387b1c57fd24f1d716307d4fdb3338ea35324fdfbc4"
           env:
             - name: NAMESPACE
               value: fabric
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "1d1cf510ad0b0f616ac64ea57d8305a27080c01cc9eb9c86ae9ca3beaef4d905"
+              value: "c9b91d48b2ad1382b12fe68be3c840b06a7c3d8375b5a437c9614f96d558d914"
           resources:
             requests:
               cpu: 50m

@@ -10,6 +10,7 @@ mod updates;
 pub use proposals::ProposalHandler;
 
 use super::ledger::at_node;
+use super::observe::{AfterSearch, PeerVolume};
 use super::{ApplyInputs, NetworkClient};
 use crate::controller::NodeFailure;
 use fabkube_channel::Setting;
@@ -19,6 +20,7 @@ use fabkube_network::{Paths, Role};
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::action::{Action, Step, UpdateDelivery};
+use fabkube_reconcile::damage::purge_problem;
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use fabric_client::proposal::EndorsedTransaction;
 use std::collections::BTreeMap;
@@ -229,6 +231,17 @@ impl Executor<'_> {
         if observed_node.is_some_and(|node| !node.unloaded_channels.is_empty()) {
             let mut ended_pods = self.live.pods_ended_to_load_ledgers.borrow_mut();
             ended_pods.insert(node.key.clone(), pod_uid.to_owned());
+        }
+        if self.observed.awaits_risky_rebuild(&self.live.desired, node) {
+            let volume = PeerVolume::in_pod_of(&node.key);
+            let channels = self
+                .live
+                .purged_channels(&volume, AfterSearch::Rebuild)
+                .await?;
+            if let Some(channel) = channels.first() {
+                let reason = purge_problem(&node.key, channel).message;
+                return Err(fabkube_kubernetes::Error::Rejected(reason).into());
+            }
         }
         if channels_to_leave.is_empty() {
             return Ok(cluster.delete_pod(pod, pod_uid).await?);

@@ -3,10 +3,11 @@
 use super::{Error, Executor};
 use crate::controller::{ApplyInputs, Journal, NetworkClient};
 use fabkube_channel::{ProposalState, RunningConfig, SignableUpdate};
-use fabkube_diagnostics::{Place, Problems};
+use fabkube_diagnostics::{Place, Problem, Problems};
 use fabkube_network::Role;
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::action::{Action, Step};
+use fabkube_reconcile::plan::proposed_admission_problem;
 use fabric_proto::signer::Signer;
 use std::rc::Rc;
 use std::time::Duration;
@@ -33,6 +34,12 @@ impl<'a> ProposalHandler<'a> {
             observed,
         };
         Self { executor }
+    }
+
+    /// The refusal to sign a proposal that adds a member to this channel now, if there is one.
+    pub(crate) fn admission_problem(&self, channel: &str) -> Option<Problem> {
+        let Executor { live, observed, .. } = self.executor;
+        proposed_admission_problem(&live.desired, channel, observed)
     }
 
     /// Computes the channel update of a step as a proposal without signatures; `None` if the step

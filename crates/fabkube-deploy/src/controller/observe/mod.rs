@@ -10,11 +10,11 @@ mod operations;
 mod packages;
 mod partners;
 pub(super) mod private_data;
-mod private_store;
 mod secrets;
 mod status;
+pub(super) mod volume;
 
-pub use private_data::FIND_PURGES_SCRIPT;
+pub use volume::{AfterSearch, PeerVolume};
 
 use super::NetworkClient;
 use fabkube_channel::DesiredConfig;

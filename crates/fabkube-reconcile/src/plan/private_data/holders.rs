@@ -2,7 +2,7 @@
 
 use crate::action::{Action, Step};
 use crate::hazard::Harm;
-use crate::observed::{CollectionId, collections_by_name};
+use crate::observed::{CollectionId, PodState, collections_by_name};
 use crate::plan::planner::Planner;
 use crate::plan::view::ChannelView;
 use fabkube_channel::{SettingHazard, msp_ids};
@@ -20,6 +20,8 @@ pub(super) struct Collection<'a> {
     pub running_members: BTreeSet<String>,
     /// Whether a peer has reported the committed definition, or that there is none.
     pub is_observed: bool,
+    /// Whether the first definition may have had fewer members.
+    pub may_have_later_members: bool,
     pub block_to_live: u64,
     /// Where the files define its chaincode.
     pub place: &'a Place,
@@ -87,6 +89,7 @@ pub(super) fn collections<'a>(view: &ChannelView<'a>) -> BTreeMap<CollectionId, 
                 members: members_of(config),
                 running_members,
                 is_observed: observed.is_some(),
+                may_have_later_members: observed.is_none_or(|found| !found.is_first_version()),
                 block_to_live: config.block_to_live,
                 place: &chaincode.place,
             };
@@ -128,6 +131,20 @@ impl<'a> Planner<'a> {
                 collection: None,
             })
             .collect()
+    }
+
+    /// Whether a workload does not run yet, but nothing shows that it cannot.
+    pub(super) fn may_start(&self, key: &NamespacedName) -> bool {
+        let Some(workload) = self.observed.workloads.get(key) else {
+            return true;
+        };
+        match workload.pods.first() {
+            Some(pod) => matches!(
+                pod.state,
+                PodState::Starting | PodState::Stopping | PodState::UnboundClaims { .. }
+            ),
+            None => workload.replicas > 0,
+        }
     }
 
     /// The network's deployed peers with this MSP ID, whether the files have them or not.

@@ -3,9 +3,9 @@
 //!
 //! Before a peer is deleted, leaves a channel or leaves a collection, the members that remain must
 //! have all that it has. The steps wait while these fetch it. If that cannot be checked, or makes no
-//! progress, the steps need consent instead.
+//! progress, the steps are a possible loss, which needs its own consent.
 
-mod audit;
+mod check;
 mod holders;
 mod purges;
 
@@ -16,7 +16,7 @@ use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::hazard::Hazard;
 use crate::observed::CollectionId;
 use crate::record::PrivateDataWait;
-use audit::{Audit, Gap, Stake};
+use check::{Change, Check, PeerWait};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::CreatedBy;
 use fabkube_pipeline::desired::NamespacedName;
@@ -91,37 +91,37 @@ impl<'a> Planner<'a> {
             return Vec::new();
         }
 
-        let mut audit = Audit {
+        let mut check = Check {
             planner: self,
             view,
             collections: &collections,
-            gaps: Vec::new(),
+            waits: Vec::new(),
             losses: BTreeSet::new(),
             refusals: Vec::new(),
             unread_stores: BTreeSet::new(),
         };
-        self.check_holders(view, &narrowed, &mut audit);
-        let checked_snapshot_peers = self.check_snapshot_peers(view, draft, &mut audit);
-        draft.plan.refusals.append(&mut audit.refusals);
-        combined.unread_stores.append(&mut audit.unread_stores);
+        self.check_holders(view, &narrowed, &mut check);
+        let checked_snapshot_peers = self.check_snapshot_peers(view, draft, &mut check);
+        draft.plan.refusals.append(&mut check.refusals);
+        combined.unread_stores.append(&mut check.unread_stores);
 
-        let mut gaps = audit.gaps;
-        let mut losses = audit.losses;
-        draft.record.private_data_wait = self.next_wait(view, &gaps);
-        if let Some(wait) = &draft.record.private_data_wait {
-            combined.unfetched_count += wait.remaining;
-            if self.has_stalled(wait, &gaps) {
-                losses.extend(gaps.drain(..).map(|gap| (gap.stake, gap.hazard)));
+        let mut waits = check.waits;
+        let mut losses = check.losses;
+        draft.record.private_data_wait = self.next_wait(view, &waits);
+        if let Some(progress) = &draft.record.private_data_wait {
+            combined.unfetched_count += progress.remaining;
+            if self.has_stalled(progress, &waits) {
+                losses.extend(waits.drain(..).map(|wait| (wait.change, wait.hazard)));
             }
         }
 
         for peer in checked_snapshot_peers {
-            let stake = Stake::SnapshotPeer(peer.clone());
-            if !gaps.iter().any(|gap| gap.stake == stake) {
+            let change = Change::JoinBySnapshot(peer.clone());
+            if !waits.iter().any(|wait| wait.change == change) {
                 draft.record.snapshot_peers.remove(&peer.name);
             }
         }
-        wait_for_gaps(&gaps, &narrowed, &mut draft.plan, combined);
+        add_waits(&waits, &narrowed, &mut draft.plan, combined);
         ask_consent_to_losses(losses, &mut draft.plan, combined)
     }
 
@@ -130,25 +130,25 @@ impl<'a> Planner<'a> {
         &self,
         view: &ChannelView<'a>,
         narrowed: &[(&CollectionId, &Collection<'a>)],
-        audit: &mut Audit<'_, 'a>,
+        check: &mut Check<'_, 'a>,
     ) {
         let leaving_peers = self.leaving_peers(view);
         for holder in &leaving_peers {
-            audit.check_holder(holder);
+            check.check_holder(holder);
         }
 
         for (id, collection) in narrowed {
             if !collection.is_observed {
-                audit.await_definition(id);
+                check.await_definition(id);
             }
             for msp_id in collection.departing_members() {
                 let peers: Vec<_> = self.deployed_peers_of(msp_id).collect();
                 if peers.is_empty() {
-                    audit.check_external_holder(msp_id, id);
+                    check.check_external_holder(msp_id, id);
                 }
                 for key in peers {
                     if !leaving_peers.iter().any(|holder| holder.key == key) {
-                        audit.check_holder(&Holder {
+                        check.check_holder(&Holder {
                             key,
                             msp_id: Some(msp_id),
                             collection: Some(id),
@@ -165,7 +165,7 @@ impl<'a> Planner<'a> {
         &self,
         view: &ChannelView<'a>,
         draft: &mut Draft<'a>,
-        audit: &mut Audit<'_, 'a>,
+        check: &mut Check<'_, 'a>,
     ) -> Vec<&'a NamespacedName> {
         let recorded_peers = &mut draft.record.snapshot_peers;
         recorded_peers.retain(|name| view.peers.iter().any(|peer| peer.key.name == *name));
@@ -180,16 +180,16 @@ impl<'a> Planner<'a> {
         let mut checked_peers = Vec::new();
         for peer in self.managed_among(&view.peers) {
             if recorded_peers.contains(&peer.key.name) && self.synced_ledger(peer, view).is_some() {
-                audit.check_snapshot_peer(peer);
+                check.check_snapshot_peer(peer);
                 checked_peers.push(&peer.key);
             }
         }
         checked_peers
     }
 
-    /// The state of the wait for `gaps`. `None` if there are none, or a peer has yet to join.
-    fn next_wait(&self, view: &ChannelView<'a>, gaps: &[Gap]) -> Option<PrivateDataWait> {
-        if gaps.is_empty() {
+    /// The progress of `waits`. `None` if there are none, or one of them cannot stall yet.
+    fn next_wait(&self, view: &ChannelView<'a>, waits: &[PeerWait]) -> Option<PrivateDataWait> {
+        if waits.is_empty() {
             return None;
         }
         let old_wait = view
@@ -198,9 +198,9 @@ impl<'a> Planner<'a> {
         let height = view.private_data_height();
 
         let mut remaining = 0;
-        for gap in gaps {
-            let lacking_blocks = height.saturating_sub(gap.height?);
-            let lacking_transactions = gap.blocks.iter().filter(|block| **block < height).count();
+        for wait in waits {
+            let lacking_blocks = height.saturating_sub(wait.height?);
+            let lacking_transactions = wait.blocks.iter().filter(|block| **block < height).count();
             remaining = lacking_blocks
                 .saturating_add(lacking_transactions as u64)
                 .saturating_add(remaining);
@@ -216,20 +216,13 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// Whether the peers of `gaps` have had their time, also since their last start.
-    fn has_stalled(&self, wait: &PrivateDataWait, gaps: &[Gap]) -> bool {
-        let since = gaps
+    /// Whether the peers of `waits` have had their time, also since their last start.
+    fn has_stalled(&self, progress: &PrivateDataWait, waits: &[PeerWait]) -> bool {
+        let since = waits
             .iter()
-            .filter_map(|gap| {
-                self.observed
-                    .workloads
-                    .get(&gap.peer)?
-                    .pods
-                    .first()?
-                    .ready_since
-            })
-            .map(time::OffsetDateTime::unix_timestamp)
-            .fold(wait.since, i64::max);
+            .filter_map(|wait| self.observed.workloads.get(&wait.peer)?.pods.first())
+            .filter_map(|pod| Some(pod.ready_since?.unix_timestamp()))
+            .fold(progress.since, i64::max);
         self.observed.private_data.time.saturating_sub(since) > TIME_TO_FETCH
     }
 }
@@ -262,28 +255,28 @@ fn leave_narrowing_to_person(
     }
 }
 
-/// Adds a waiting step for each gap, and defers the steps that would keep it open. Deletions need
-/// no mention, because they wait for all other steps.
-fn wait_for_gaps(
-    gaps: &[Gap],
+/// Adds a waiting step for each awaited peer, and defers the steps that would cut it off. Deletions
+/// need no mention, because they wait for all other steps.
+fn add_waits(
+    waits: &[PeerWait],
     narrowed: &[(&CollectionId, &Collection<'_>)],
     plan: &mut Plan,
     combined: &mut PrivateDataPlan,
 ) {
-    let mut waits = BTreeSet::new();
-    for gap in gaps {
-        waits.insert((&gap.peer, &gap.reason));
-        match &gap.stake {
-            Stake::SnapshotPeer(_) => continue,
-            Stake::Peer(peer) => _ = combined.kept_peers.insert(peer.clone()),
-            Stake::Collection(_) => {}
+    let mut reasons = BTreeSet::new();
+    for wait in waits {
+        reasons.insert((&wait.peer, &wait.reason));
+        match &wait.change {
+            Change::JoinBySnapshot(_) => continue,
+            Change::RemovePeer(peer) => _ = combined.kept_peers.insert(peer.clone()),
+            Change::NarrowCollection(_) => {}
         }
         // An org serves no private data once it has left the channel or the collection.
         defer_steps(plan, |step| {
             removes_member(step) || narrowed.iter().any(|(id, _)| may_narrow(step, id))
         });
     }
-    for (peer, reason) in waits {
+    for (peer, reason) in reasons {
         plan.add(Step::wait_only(peer, reason));
     }
 }
@@ -297,20 +290,20 @@ fn defer_steps(plan: &mut Plan, must_wait: impl Fn(&Step) -> bool) {
 /// Gives the hazard of each loss to the step that causes it. Returns those of peers from snapshots,
 /// which belong to the record that stops waiting for them.
 fn ask_consent_to_losses(
-    losses: BTreeSet<(Stake, Hazard)>,
+    losses: BTreeSet<(Change, Hazard)>,
     plan: &mut Plan,
     combined: &mut PrivateDataPlan,
 ) -> Vec<Hazard> {
     let mut record_hazards = Vec::new();
-    for (stake, hazard) in losses {
-        match stake {
-            Stake::Peer(peer) => combined.hazards.entry(peer).or_default().push(hazard),
-            Stake::Collection(id) => {
+    for (change, hazard) in losses {
+        match change {
+            Change::RemovePeer(peer) => combined.hazards.entry(peer).or_default().push(hazard),
+            Change::NarrowCollection(id) => {
                 if let Some(step) = plan.steps.iter_mut().rfind(|step| may_narrow(step, &id)) {
                     step.hazards.push(hazard);
                 }
             }
-            Stake::SnapshotPeer(_) => record_hazards.push(hazard),
+            Change::JoinBySnapshot(_) => record_hazards.push(hazard),
         }
     }
     record_hazards

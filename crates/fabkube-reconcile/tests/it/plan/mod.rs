@@ -1,5 +1,6 @@
 //! Plans for a simulated network: the cases that random histories do not contain.
 
+mod admissions;
 mod agents;
 mod approvals;
 mod chaincodes;

@@ -2,7 +2,9 @@
 
 use super::*;
 use fabkube_pipeline::desired::CouchDbLocation;
-use fabkube_reconcile::observed::{CollectionId, PrivateLedger, TransactionPlace};
+use fabkube_reconcile::observed::{
+    CollectionId, PrivateLedger, StoreError, TransactionPlace, Writes,
+};
 use fabkube_reconcile::progress::{self, RunState};
 
 /// A running network in which only `holder` has one private write, before `edit`.
@@ -34,8 +36,42 @@ impl Case {
     fn fetch(&mut self, peers: &[&str]) {
         for peer in peers {
             let ledger = self.private_ledger(peer);
-            ledger.held = std::mem::take(&mut ledger.missing);
+            for (collection, places) in std::mem::take(&mut ledger.missing) {
+                let held = places.into_iter().map(|place| (place, Writes::Values));
+                ledger.held.insert(collection, held.collect());
+            }
         }
+    }
+
+    /// Says what each transaction of a peer has written.
+    fn set_writes(&mut self, peer: &str, writes: Writes) {
+        for held in self.private_ledger(peer).held.values_mut() {
+            for old in held.values_mut() {
+                *old = writes;
+            }
+        }
+    }
+
+    /// Lets peers have joined from a snapshot of all blocks so far.
+    fn join_by_snapshot(&mut self, peers: &[&str]) {
+        for peer in peers {
+            let ledger = self.private_ledger(peer);
+            ledger.snapshot_height = ledger.height;
+        }
+    }
+
+    fn fail_to_read(&mut self, peer: &str, error: StoreError) {
+        self.observed
+            .private_data
+            .stores
+            .insert(key(peer), Err(error));
+    }
+
+    /// The help of the error for a possible loss.
+    fn help_for_loss(&mut self) -> String {
+        let problem = self.plan().private_data_problem("OPTIONS").unwrap();
+        assert_eq!(problem.code, Code::PrivateDataLoss);
+        problem.help.unwrap().text_without_options()
     }
 
     fn losses(&mut self) -> Vec<String> {
@@ -69,7 +105,7 @@ fn a_peer_stays_until_the_remaining_members_have_its_data() {
 
     case.fetch(&["a0", "b0", "b1"]);
     assert_eq!(case.ready(), ["delete StatefulSet: a1"]);
-    assert_eq!(case.losses(), [""; 0]);
+    assert!(case.plan().private_data_problem("").is_none());
 }
 
 #[test]
@@ -135,31 +171,119 @@ fn a_member_leaves_the_channel_only_after_the_others_have_its_data() {
 }
 
 #[test]
-fn data_that_the_leaver_lacks_or_that_has_expired_holds_up_nothing() {
+fn data_that_the_leaver_lacks_or_that_has_no_values_holds_up_nothing() {
     let mut lacking = with_only_copy_at("b0", remove_a1);
     assert_eq!(lacking.ready(), ["delete StatefulSet: a1"]);
 
-    let mut expired = with_only_copy_at("a1", |world| {
-        remove_a1(world);
-        world.add_block("one");
-        world.add_block("one");
-        world.tick(|| true);
-    });
-    expired.collection().block_to_live = 2;
-    assert_eq!(expired.fetching_peers(), ["a0", "b0", "b1"]);
-    expired.collection().block_to_live = 1;
-    assert_eq!(expired.fetching_peers(), [""; 0]);
+    let mut valueless = with_only_copy_at("a1", remove_a1);
+    valueless.set_writes("a1", Writes::NoValues);
+    assert_eq!(valueless.ready(), ["delete StatefulSet: a1"]);
+    assert_eq!(valueless.losses(), [""; 0]);
+    valueless.set_writes("a1", Writes::ValuesAndOtherPolicies);
+    assert_eq!(valueless.ready(), [""; 0]);
 }
 
 #[test]
-fn an_empty_list_of_missing_data_is_enough_only_before_a_snapshot() {
+fn data_in_its_last_two_blocks_is_a_possible_loss_at_once() {
+    let with_life = |block_to_live| {
+        let mut case = with_only_copy_at("a1", |world| {
+            remove_a1(world);
+            world.add_block("one");
+            world.add_block("one");
+            world.tick(|| true);
+        });
+        case.collection().block_to_live = block_to_live;
+        case
+    };
+    let waits_and_losses = |case: &mut Case| (case.fetching_peers().len(), case.losses().len());
+    assert_eq!(waits_and_losses(&mut with_life(4)), (3, 0));
+    assert_eq!(waits_and_losses(&mut with_life(3)), (0, 1));
+    assert_eq!(waits_and_losses(&mut with_life(2)), (0, 1));
+    assert_eq!(waits_and_losses(&mut with_life(1)), (0, 0));
+
+    let mut case = with_life(2);
+    assert!(case.help_for_loss().contains("two more blocks"));
+    case.fetch(&["b0"]);
+    assert_eq!(waits_and_losses(&mut case), (0, 0));
+}
+
+#[test]
+fn a_peer_from_a_snapshot_is_a_copy_only_of_later_blocks() {
     let mut case = with_only_copy_at("a1", remove_a1);
-    case.fetch(&["b0", "b1"]);
-    case.private_ledger("a0").missing.clear();
-    assert_eq!(case.fetching_peers(), ["a0"]);
-    let ledger = case.private_ledger("a0");
-    ledger.snapshot_height = ledger.height;
-    assert_eq!(case.fetching_peers(), [""; 0]);
+    case.fetch(&["a0", "b0", "b1"]);
+    case.join_by_snapshot(&["a0", "b0"]);
+    assert_eq!(case.losses(), [""; 0]);
+
+    case.join_by_snapshot(&["b1"]);
+    assert!(case.losses()[0].contains("from later snapshots"));
+    assert!(case.help_for_loss().contains("`joinBy: genesis`"));
+    case.join_by_snapshot(&["a1"]);
+    assert!(!case.help_for_loss().contains("`joinBy: genesis`"));
+
+    // This snapshot ends just before the write.
+    case.private_ledger("b1").snapshot_height -= 1;
+    assert_eq!(case.losses(), [""; 0]);
+    case.private_ledger("b1").held.clear();
+    assert_eq!(case.fetching_peers(), ["b1"]);
+}
+
+#[test]
+fn peers_from_snapshots_can_hide_the_copy_of_a_later_holder() {
+    let losses = |snapshot_peers: &[&str]| {
+        let mut case = with_only_copy_at("a1", remove_a1);
+        case.chaincode().committed.as_mut().unwrap().sequence = Some(2);
+        case.fetch(&["a0", "b0", "b1"]);
+        case.join_by_snapshot(snapshot_peers);
+        case.losses().len()
+    };
+    assert_eq!(losses(&["a0"]), 1);
+    assert_eq!(losses(&["b0", "b1"]), 0);
+}
+
+#[test]
+fn consent_to_one_cause_of_a_loss_does_not_cover_another() {
+    let mut stalled = with_only_copy_at("a1", remove_a1);
+    stalled.pass_seconds(200);
+    let mut snapshots = with_only_copy_at("a1", remove_a1);
+    snapshots.join_by_snapshot(&["a0", "b0", "b1"]);
+    assert_ne!(stalled.hazards(), snapshots.hazards());
+}
+
+#[test]
+fn a_store_that_keeps_changing_is_waited_for_and_is_no_loss() {
+    for peer in ["a1", "a0"] {
+        let mut case = with_only_copy_at("a1", remove_a1);
+        case.fetch(&["a0", "b0", "b1"]);
+        case.join_by_snapshot(&["b0", "b1"]);
+        case.fail_to_read(peer, StoreError::KeepsChanging);
+        case.pass_seconds(1000);
+        assert!(case.ready().is_empty() && case.losses().is_empty());
+    }
+
+    let mut narrowing = with_only_copy_at("b0", narrow_to_a);
+    narrowing.fetch(&["a0", "a1"]);
+    narrowing.fail_to_read("b0", StoreError::KeepsChanging);
+    assert!(narrowing.ready().is_empty() && narrowing.losses().is_empty());
+}
+
+#[test]
+fn a_restart_of_a_holder_is_a_loss_only_if_it_never_ends() {
+    let mut case = with_only_copy_at("b0", narrow_to_a);
+    case.fetch(&["a0", "a1"]);
+    case.observed.workloads.get_mut(&key("b0")).unwrap().pods[0].state =
+        observed::PodState::Starting;
+    case.fail_to_read("b0", StoreError::Unreadable("it does not run".into()));
+    assert!(case.ready().is_empty() && case.losses().is_empty());
+    case.pass_seconds(200);
+    assert!(case.losses()[0].contains("cannot check `b0`"));
+}
+
+#[test]
+fn a_joined_channel_without_entries_is_a_possible_loss() {
+    let mut case = with_only_copy_at("a1", remove_a1);
+    *case.private_ledger("a1") = PrivateLedger::default();
+    assert_eq!(case.ready(), ["delete StatefulSet: a1"]);
+    assert!(case.losses()[0].contains("has no entries"));
 }
 
 #[test]
@@ -168,7 +292,7 @@ fn an_implicit_collection_needs_a_peer_of_its_own_org() {
         let mut case = Case::new(edit);
         let place = TransactionPlace { block: 1, index: 0 };
         let collection = CollectionId::new(chaincode, "_implicit_org_b");
-        case.private_ledger("b1").held = [(collection, [place].into())].into();
+        case.private_ledger("b1").held = [(collection, [(place, Writes::Values)].into())].into();
         case
     };
     let remove_b1 = |world: &mut World| _ = world.files.peers.insert("b", 1);
@@ -191,10 +315,9 @@ fn an_implicit_collection_needs_a_peer_of_its_own_org() {
 #[test]
 fn an_unreadable_leaver_needs_consent() {
     let mut case = with_only_copy_at("a1", remove_a1);
-    let stores = &mut case.observed.private_data.stores;
-    stores.insert(key("a1"), Err("it does not run".into()));
+    case.fail_to_read("a1", StoreError::Unreadable("it does not run".into()));
     assert_eq!(case.ready(), ["delete StatefulSet: a1"]);
-    assert!(case.losses()[0].contains("`prices` of `cc`, implicit collections in `one`"));
+    assert!(case.losses()[0].contains("cannot check `a1` (it does not run)"));
 }
 
 #[test]
@@ -239,6 +362,12 @@ fn a_member_of_another_company_leaves_only_after_our_peers_have_all_blocks() {
     assert_eq!(case.fetching_peers(), [""; 0]);
     case.private_ledger("a1").height -= 1;
     assert_eq!(case.fetching_peers(), ["a1"]);
+
+    case.private_ledger("a1").height += 1;
+    case.join_by_snapshot(&["a0"]);
+    assert_eq!(case.losses(), [""; 0]);
+    case.join_by_snapshot(&["a1"]);
+    assert!(case.losses()[0].contains("from later snapshots"));
 }
 
 #[test]
@@ -255,8 +384,7 @@ fn a_member_stays_in_the_channel_while_its_collections_are_unknown() {
 fn a_remaining_member_that_cannot_be_checked_is_named() {
     let mut case = with_only_copy_at("a1", remove_a1);
     case.fetch(&["a0", "b0", "b1"]);
-    let stores = &mut case.observed.private_data.stores;
-    stores.insert(key("b0"), Err("its store keeps changing".into()));
+    case.fail_to_read("b0", StoreError::Unreadable("a file is damaged".into()));
     assert!(case.losses()[0].contains("cannot check `b0`"));
 }
 
@@ -289,6 +417,13 @@ fn even_a_later_run_waits_for_the_private_data_of_a_snapshot_peer() {
     assert!(case.plan().is_empty());
     case.observed.inventory.records = joining.observed.inventory.records;
     assert_eq!(case.fetching_peers(), ["a1"]);
+
+    // Fabric may never give it a key whose policy was changed last.
+    for writes in [Writes::NoValues, Writes::ValuesAndOtherPolicies] {
+        case.set_writes("a0", writes);
+        assert_eq!(plan(&case.input, &case.observed).network_waits().count(), 0);
+    }
+    case.set_writes("a0", Writes::Values);
 
     case.pass_seconds(200);
     let stalled_plan = plan(&case.input, &case.observed);

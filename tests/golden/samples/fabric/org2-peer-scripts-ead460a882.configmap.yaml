@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: org2-peer-scripts-3a017d9efb
+  name: org2-peer-scripts-ead460a882
   namespace: fabric
   labels:
     app.kubernetes.io/component: peer
@@ -17,11 +17,11 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-502ad80c5700886c6961
+    checksum/manifest: sha256-f20f5841815a93232fe4
 data:
   start.sh: |
     ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
-    catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait snapshots=$1/snapshots/completed
+    harmless_purges=$1/harmless-purges catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait snapshots=$1/snapshots/completed
     if [ "$(ulimit -Sn)" -lt 65536 ]; then
       ulimit -Sn 65536 || ulimit -Sn "$(ulimit -Hn)"
     fi 2>/dev/null
@@ -41,23 +41,37 @@ data:
 
 
     purged_channels() {
-      for block_file in "$1"/*/blockfile_[0-9]*; do
-        LC_ALL=C grep -aboF "$(printf '\020\001\040\001')" "$block_file" 2>/dev/null | cut -d : -f 1 |
-          while read -r offset; do
-            case $(od -An -tx1 -j $((offset - 36)) -N 4 "$block_file" 2>/dev/null | tr -d ' ') in
-              12260a20) basename "$(dirname "$block_file")"; break ;;
+      [ -e "$1" ] || return 0
+      channels=$(LC_ALL=C ls "$1") || return
+      for channel in $channels; do
+        ls "$1/$channel" >/dev/null || return
+        for block_file in "$1/$channel"/blockfile_[0-9]*; do
+          [ "$block_file" != "$1/$channel/blockfile_[0-9]*" ] || continue
+          matches=$(LC_ALL=C grep -aboF "$(printf '\020\001\040\001')" "$block_file") || [ $? = 1 ] || return
+          offsets=$(echo "$matches" | cut -d : -f 1) || return
+          for offset in $offsets; do
+            [ "$offset" -ge 36 ] || continue
+            bytes=$(od -An -tx1 -j $((offset - 36)) -N 4 "$block_file") || return
+            case $bytes in
+              *12*26*0a*20*) echo "$channel $(echo "$offsets" | tail -n 1)"; break ;;
             esac
           done
-      done | uniq
+        done
+      done
     }
 
     check_block_folder "$1" "$ledgers/chains/chains"
     shift 4
+    [ "$2" != no-purges ] || purged_channels() { :; }
 
     has_blocks() { ls -d "$ledgers"/chains/chains/* >/dev/null 2>&1; }
     rebuild() {
-      purged=$(purged_channels "$ledgers/chains/chains" | head -n 1)
-      if [ -n "$purged" ]; then
+      if ! purges=$(purged_channels "$ledgers/chains/chains"); then
+        echo "the blocks could not be searched for purges, so the volume stays as it is (FK1142)"
+        exit 1
+      fi
+      if [ -n "$purges" ] && [ "$purges" != "$(cat "$harmless_purges" 2>/dev/null)" ]; then
+        purged=$(echo "$purges" | head -n 1 | cut -d ' ' -f 1)
         echo "a purge of private data in $purged prevents a rebuild, so the volume stays as it is (FK1142)"
         exit 1
       fi
@@ -90,6 +104,7 @@ data:
       exit 1
     fi
     echo "$database" >"$marker"
+    rm -f "$harmless_purges"
 
     [ ! -d "$restored" ] || set -- "$@" catch-up
     for step; do
