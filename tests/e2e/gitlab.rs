@@ -47,7 +47,7 @@ pub fn pipeline_promotes_an_image() {
     let failure = run_job(&project, "prod", "HEAD~").unwrap_err();
     assert!(failure.starts_with("git ls-remote"), "{failure}");
 
-    run_job(&project, "certificates", "HEAD").unwrap();
+    project.sh("git diff --quiet deployed-prod HEAD");
 }
 
 /// The steps of the page, with this test's namespaces and images.

@@ -126,7 +126,10 @@ impl Project {
         let text = fs::read_to_string(self.terminal.dir.join(WORKFLOW)).unwrap();
         let workflow: serde_yaml::Value = serde_yaml::from_str(&text).unwrap();
         for (name, job) in workflow["jobs"].as_mapping().unwrap() {
-            self.run_job(name.as_str().unwrap(), job);
+            // tests/it/git/renewal.rs runs the scheduled job.
+            if name.as_str() != Some("renewal") {
+                self.run_job(name.as_str().unwrap(), job);
+            }
         }
     }
 

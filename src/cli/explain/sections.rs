@@ -8,7 +8,7 @@ const SYNONYMS: &str = "<!-- also: ";
 
 /// A heading with its text, or a setting with its comment and its default.
 pub(super) struct Section {
-    /// The argument of `explain` that prints it: `keys`, `keys#renew-certificates`, `peer.storage`,
+    /// The argument of `explain` that prints it: `keys`, `keys#add-nodeous`, `peer.storage`,
     /// or `values#peer` for a top-level setting, whose name alone is a word to search for.
     pub address: String,
     /// The heading with its [`SYNONYMS`], or the last key of the setting.

@@ -6,7 +6,7 @@ use std::process::Command;
 const REDACT: &str = "render --output-dir manifests --secrets redact";
 
 /// Runs a script as GitHub does with `shell: bash`. Programs in the project's `.bin` come first.
-fn shell(project: &Project, script: &str) -> Command {
+pub(super) fn shell(project: &Project, script: &str) -> Command {
     let path = format!(
         "{}:{}:{}",
         project.join(".bin").display(),
@@ -25,11 +25,11 @@ fn shell(project: &Project, script: &str) -> Command {
     command
 }
 
-fn run(project: &Project, script: &str) -> Ran {
+pub(super) fn run(project: &Project, script: &str) -> Ran {
     Ran::new(shell(project, script).output().unwrap())
 }
 
-fn repository() -> Project {
+pub(super) fn repository() -> Project {
     let project = Project::empty();
     project.ok("init --peers 1 --orderers 1");
     run(
@@ -41,7 +41,7 @@ fn repository() -> Project {
 }
 
 /// Commits everything, and returns the names of all tracked files.
-fn commit(project: &Project) -> String {
+pub(super) fn commit(project: &Project) -> String {
     run(
         project,
         "git add -A; git commit -q --allow-empty -m edit; git ls-files",
@@ -122,12 +122,12 @@ fn real_secrets_are_never_committed_with_git() {
     assert_eq!(project.tree("manifests"), before);
 }
 
-fn age_key(name: &str) -> String {
+pub(super) fn age_key(name: &str) -> String {
     read(&root().join("tests/fixtures/age").join(name))
 }
 
 /// The block of docs/getting-started/ci.md whose first line ends with `file`.
-fn pipeline(file: &str) -> fabkube_yaml::Value {
+pub(super) fn pipeline(file: &str) -> fabkube_yaml::Value {
     let page = read(&root().join("docs/getting-started/ci.md"));
     let (_, rest) = page.split_once(&format!("{file}\n")).unwrap();
     serde_yaml::from_str(rest.split_once("```").unwrap().0).unwrap()
@@ -220,16 +220,6 @@ fn the_workflow_checks_and_unseals_two_environments_with_git() {
     let diff = run_job(&clone(&project), "check").wrong().stdout;
     assert_contains!(diff, "+++ manifests/prod/");
     assert_contains!(diff, "+    team: a\n");
-
-    run_job(&first, "certificates").ok();
-    project.append(
-        "environments/prod/values.yaml",
-        "certificates: {lifetime: 60d}\n",
-    );
-    project.ok("crypto renew -e prod --node peer0.org1.example.com");
-    commit(&project);
-    let expiring = run_job(&clone(&project), "certificates").wrong().stdout;
-    assert_contains!(expiring, "peer0.org1.example.com");
 
     // Somebody runs the pipeline of the first commit again.
     run_job(&first, "prod").wrong();

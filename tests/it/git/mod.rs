@@ -4,4 +4,5 @@ mod branches;
 mod ci;
 mod first_keys;
 mod merges;
+mod renewal;
 mod reviews;
