@@ -14,9 +14,13 @@ const OTHER_PLATFORM: [&str; 3] = [
     "no image found in",
 ];
 
-/// What builders print if they have not reached the registry, or if it has not looked for the tag.
-/// Such a text can also have a word of [`MISSING`], as in "connect: permission denied".
-const UNANSWERED: [&str; 11] = [
+/// What builders print if they have not reached the registry, if it has not looked for the tag, or
+/// if a pull has failed after finding it. Such a text can also have a word of [`MISSING`].
+const UNANSWERED: [&str; 15] = [
+    "blob",
+    "layer",
+    "image configuration",
+    "permission denied",
     "dial tcp",
     "dial unix",
     "daemon socket",
@@ -247,6 +251,8 @@ mod tests {
             "denied: toomanyrequests: try again later",
             "unexpected status: 503 Service Unavailable: upstream not found",
             "failed to authorize: 429: denied",
+            "reading blob sha256:ab: fetching blob: 403 Forbidden",
+            "open /var/lib/containers/storage: permission denied",
             "dial tcp 127.0.0.1:443: connect: permission denied",
             "error getting credentials - err: exec: executable file not found in $PATH",
         ] {

@@ -2,6 +2,7 @@
 //! renders them.
 
 use crate::ScopeKind;
+use crate::engine::nesting::keyword;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command, resembles};
 use fabkube_fs::UserPath;
 use fabkube_project::Project;
@@ -91,9 +92,11 @@ impl Template {
 }
 
 fn is_plain_manifest(name: &str) -> bool {
-    Path::new(name)
-        .extension()
-        .is_some_and(|extension| extension == "yaml" || extension == "yml" || extension == "json")
+    Path::new(name).extension().is_some_and(|extension| {
+        ["yaml", "yml", "json"]
+            .iter()
+            .any(|known| extension.eq_ignore_ascii_case(known))
+    })
 }
 
 /// Whether a text is a kustomization, or fabkube's own output. Helm's output begins alike, but names
@@ -102,8 +105,14 @@ fn is_kustomization_or_output(text: &str) -> bool {
     let source = text
         .strip_prefix(SOURCE_HEADER)
         .and_then(|rest| rest.lines().next());
-    text.lines()
-        .any(|line| line.starts_with("apiVersion: kustomize.config.k8s.io/"))
+    let versions: Vec<_> = text
+        .lines()
+        .filter(|line| line.starts_with("apiVersion:"))
+        .collect();
+    (!versions.is_empty()
+        && versions
+            .iter()
+            .all(|line| line.contains("kustomize.config.k8s.io/")))
         || source.is_some_and(|source| source.ends_with(TEMPLATE_EXTENSION))
 }
 
@@ -384,12 +393,21 @@ fn may_have_objects(template: &Template) -> bool {
         .name
         .strip_suffix(TEMPLATE_EXTENSION)
         .is_some_and(|name| is_plain_manifest(name) || !name.contains('.'));
-    let uses_other_template = text.split("{%").skip(1).any(|tag| {
-        let keyword = tag.trim_start_matches(['-', '+']).split_whitespace().next();
-        matches!(keyword, Some("include" | "import" | "from" | "extends"))
+    let uses_other_template = text
+        .split("{%")
+        .skip(1)
+        .any(|block| matches!(keyword(block), "include" | "import" | "from" | "extends"));
+    let mut tags = text
+        .split('{')
+        .skip(1)
+        .filter_map(|rest| Some(rest.split_once('}')?.0));
+    let uses_custom = tags.any(|tag| {
+        let mut names = tag.split(|c: char| c.is_whitespace() || "([,|".contains(c));
+        names.any(|name| name.split('.').next() == Some("custom"))
     });
-    let uses_custom = text.contains("custom.") || text.contains("custom[");
+    let has_key = |key| text.lines().any(|line| line.starts_with(key));
     text.to_ascii_lowercase().contains("apiversion")
+        || (has_key("kind:") && has_key("metadata:"))
         || (renders_yaml && (uses_other_template || uses_custom))
 }
 

@@ -17,6 +17,11 @@ type LineAndMessage = (u32, String);
 /// Kubernetes, and `<<` is an ordinary key. Fails for invalid YAML, duplicate keys, tags, and keys
 /// that are not scalars, with the line (counted from 1, or 0 if it is unknown) and a message.
 pub fn parse_documents(text: &str) -> Result<Vec<Value>, LineAndMessage> {
+    if let Some(line) = crate::parse::line_of_binary_value(text) {
+        let line = u32::try_from(line).unwrap_or(UNKNOWN_LINE);
+        return Err((line, "unexpected tag `!!binary`".into()));
+    }
+
     let mut values = Vec::new();
     for document in Deserializer::from_str(text) {
         let mut value = Value::deserialize(document).map_err(|error| line_and_message(&error))?;
@@ -146,5 +151,11 @@ mod tests {
         );
         assert!(parse_documents("1: x\n'1': y\n").is_err());
         assert!(parse_documents("a: !x y\n").is_err());
+        assert_eq!(
+            parse_documents("a: '!!binary'\nb: !!binary aGk=")
+                .unwrap_err()
+                .0,
+            2
+        );
     }
 }

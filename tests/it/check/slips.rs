@@ -86,3 +86,16 @@ fn each_setting_is_read_or_reported() {
         }
     }
 }
+
+#[test]
+fn other_commands_than_deployments_warn_of_skipped_text() {
+    let project = Project::sample_with_stores();
+    project.append(
+        "values.yaml",
+        "custom: {a: {{ x }} }\n---\nmutualTls: true\n",
+    );
+    assert_count!(project.stderr("show"), "warning[FK1200]", 2);
+    let refusal = project.refusal("render");
+    assert_count!(refusal, "error[FK1200]", 2);
+    assert_lacks!(refusal, "warning[FK1200]");
+}

@@ -62,6 +62,7 @@ fn a_long_chain_in_a_template_is_refused_before_it_overflows_the_stack() {
         ]
     };
     for text in chains(100_000) {
+        let text = format!("{{% raw %}}# endraw {{#\n{{% endraw %}}{text}");
         project.write("templates/peer/own.yaml.j2", &text);
         assert_contains!(
             project.refusal("render"),

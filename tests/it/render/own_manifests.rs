@@ -41,13 +41,17 @@ fn the_files_of_a_chart_and_of_other_tools_are_not_deployed() {
     let before = project.stdout("render");
     project.write("templates/playbook.yaml", "- hosts: all\n");
     project.write(
+        "templates/app.yaml.j2",
+        "host: custom.example.com\nport: {{ port }}\n",
+    );
+    project.write(
         "templates/rendered.yaml",
         &before[..before.find("\n---").unwrap()],
     );
     assert_eq!(project.stdout("render --deny-warnings"), before);
     assert_contains!(
         project.stdout("check"),
-        "no `apiVersion`: `templates/playbook.yaml`\n"
+        "no `apiVersion`: `templates/app.yaml.j2`, `templates/playbook.yaml`\n"
     );
 
     project.write("Chart.yaml", "name: other\n");

@@ -3,7 +3,7 @@
 use super::ScopeBuilder;
 use crate::scope::variable;
 use crate::{BinaryFile, Scope, ScopeKind};
-use fabkube_network::agent::{Agent, admin_folder};
+use fabkube_network::agent::{Agent, AgentKind, admin_folder};
 use fabkube_network::{OrgId, names};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -126,7 +126,7 @@ impl ScopeBuilder<'_> {
         let admins: Vec<_> = agent
             .admin_orgs
             .iter()
-            .map(|org| self.mounted_admin(*org))
+            .map(|org| self.mounted_admin(*org, agent))
             .collect();
         let bundle_json = json!({
             "checksum": bundle.checksum,
@@ -197,7 +197,7 @@ impl ScopeBuilder<'_> {
         self.workload_scope(ScopeKind::Job, &agent.workload, variables)
     }
 
-    fn mounted_admin(&self, org: OrgId) -> Value {
+    fn mounted_admin(&self, org: OrgId, agent: &Agent) -> Value {
         let org = self.network.org(org);
         let mut admin = self.admin_mount(org);
         admin["secrets"] = json!(org.secrets);
@@ -207,7 +207,11 @@ impl ScopeBuilder<'_> {
             .iter()
             .filter_map(|node| node.operations.client_ca_secret())
             .collect();
-        admin["client_ca_secrets"] = json!(client_ca_secrets);
+        // A backup must not wait for them, because it deploys nothing.
+        admin["client_ca_secrets"] = match agent.kind {
+            AgentKind::Backup { .. } => json!([]),
+            _ => json!(client_ca_secrets),
+        };
         admin
     }
 }

@@ -3,7 +3,7 @@
 
 pub(crate) mod expressions;
 mod helm;
-mod nesting;
+pub(crate) mod nesting;
 #[cfg(test)]
 mod tests;
 

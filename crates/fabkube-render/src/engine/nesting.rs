@@ -33,23 +33,28 @@ fn find_long_chain(mut rest: &str) -> Option<&str> {
         let Some(tag) = rest.strip_prefix(['{', '%', '#']) else {
             continue;
         };
-        let is_block = rest.starts_with('%');
-        let mut words = tag
-            .trim_start_matches(['-', '+'])
-            .trim_start()
-            .split(|c: char| !c.is_alphanumeric());
-        match words.next() {
-            _ if rest.starts_with('#') => rest = tag.split_once("#}")?.1,
-            Some("raw") if is_block => rest = tag.split_once("endraw")?.1,
-            keyword => {
-                branches += usize::from(is_block && keyword == Some("elif"));
-                match skip_expression(tag) {
-                    Some(after) if branches <= MAX_CHAIN => rest = after,
-                    _ => return Some(tag),
-                }
+        let keyword = rest.strip_prefix('%').map(keyword);
+        if rest.starts_with('#') {
+            rest = tag.split_once("#}")?.1;
+        } else if keyword == Some("raw") {
+            let mut blocks = tag.match_indices("{%").map(|(start, _)| &tag[start + 2..]);
+            rest = blocks.find(|block| self::keyword(block) == "endraw")?;
+        } else {
+            branches += usize::from(keyword == Some("elif"));
+            match skip_expression(tag) {
+                Some(after) if branches <= MAX_CHAIN => rest = after,
+                _ => return Some(tag),
             }
         }
     }
+}
+
+/// The first word of the text after a `{%`.
+pub(crate) fn keyword(block: &str) -> &str {
+    let text = block.trim_start_matches(['-', '+']).trim_start();
+    text.split(|c: char| !c.is_alphanumeric())
+        .next()
+        .unwrap_or_default()
 }
 
 /// The length of a chain at an open bracket, and of the longest one within the bracket.

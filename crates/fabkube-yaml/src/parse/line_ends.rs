@@ -28,6 +28,10 @@ pub(super) fn without_trailing(text: &str) -> Cow<'_, str> {
     cleaned.into()
 }
 
+fn is_comment_line(text: &str) -> bool {
+    text.trim_start_matches([' ', '\t']).starts_with('#')
+}
+
 struct LineEnd {
     character: char,
     /// The number of characters before it in the file.
@@ -35,8 +39,8 @@ struct LineEnd {
     place: Place,
 }
 
-/// The unusual line ends that the parser has not passed yet. They are only allowed in quotes, where
-/// they cannot hide a key.
+/// The unusual line ends that the parser has not passed yet. They are only allowed in quotes and
+/// between two comments, where they cannot hide a key.
 pub(super) struct UnusualLineEnds(VecDeque<LineEnd>);
 
 impl UnusualLineEnds {
@@ -46,10 +50,13 @@ impl UnusualLineEnds {
             return Self(found);
         }
         let mut line = 1;
-        for (index, character) in text.chars().enumerate() {
+        let mut is_comment = is_comment_line(text);
+        for (index, (offset, character)) in text.char_indices().enumerate() {
+            let rest = &text[offset + character.len_utf8()..];
             if character == '\n' {
                 line += 1;
-            } else if LINE_ENDS.contains(&character) {
+                is_comment = is_comment_line(rest);
+            } else if LINE_ENDS.contains(&character) && !(is_comment && is_comment_line(rest)) {
                 found.push_back(LineEnd {
                     character,
                     index,

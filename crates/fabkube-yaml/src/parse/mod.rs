@@ -12,7 +12,7 @@ use fabkube_diagnostics::{Code, Place, Problem, Problems};
 use fabkube_fs::conflict::MergeConflict;
 use granit_parser::{ErrorKind, Event, Options, Parser, ScalarStyle, ScanError, Span};
 use line_ends::UnusualLineEnds;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::path::Path;
 
@@ -132,6 +132,9 @@ struct TreeBuilder<'a> {
     open_collections: Vec<OpenCollection>,
     anchors: BTreeMap<usize, MeasuredNode>,
     size: usize,
+    /// The problems of text that has no effect, each with the anchor whose use would excuse it.
+    unread: Vec<(usize, Problem)>,
+    used_anchors: BTreeSet<usize>,
 }
 
 impl<'a> TreeBuilder<'a> {
@@ -143,6 +146,8 @@ impl<'a> TreeBuilder<'a> {
             open_collections: Vec::new(),
             anchors: BTreeMap::new(),
             size: 0,
+            unread: Vec::new(),
+            used_anchors: BTreeSet::new(),
         }
     }
 
@@ -179,14 +184,22 @@ impl<'a> TreeBuilder<'a> {
 
             let place = self.span_place(span);
             if self.kind == FileKind::Own {
-                problems.extend(unread::problem_in_event(&event, span, &place));
+                self.unread
+                    .extend(unread::problem_in_event(&event, span, &place));
             }
             if let Some(root) = self.handle_event(event, span, place)? {
                 let rest = self.problem_in_rest(std::iter::from_fn(|| parser.next_event()));
                 if rest.is_none() {
                     line_ends.check_before(usize::MAX)?;
                 }
-                problems.extend(rest);
+                self.unread
+                    .retain(|(anchor_id, _)| !self.used_anchors.contains(anchor_id));
+                problems.extend(
+                    self.unread
+                        .into_iter()
+                        .map(|(_, problem)| problem)
+                        .chain(rest),
+                );
                 return Ok(root);
             }
         }
@@ -240,6 +253,7 @@ impl<'a> TreeBuilder<'a> {
                     let message = "this alias refers to the value that contains it";
                     return Err(Problem::new(Code::InvalidAlias, message).at(&place).into());
                 };
+                self.used_anchors.insert(anchor_id);
                 self.size += anchored_value.size;
                 self.add_value(anchored_value, NO_ANCHOR)
             }
@@ -295,11 +309,8 @@ impl<'a> TreeBuilder<'a> {
         };
         // Fabric's files may have such a key where nothing reads it; `read` reports the others.
         if self.kind == FileKind::Own && parent.expects_key() && measured.node.text().is_none() {
-            let message = "a key is a map or a list, as in an unfilled `{{ placeholder }}`";
-            let help = "replace the placeholder with its value; if the braces are text, put the \
-                        whole value in quotes";
-            let problem = Problem::new(Code::InvalidYaml, message);
-            return Err(problem.at(&measured.node.place).help(help).into());
+            let problem = unread::placeholder_problem(&measured.node.place);
+            self.unread.push((NO_ANCHOR, problem));
         }
         parent.add_child(measured);
         Ok(None)
@@ -410,6 +421,18 @@ impl<'a> TreeBuilder<'a> {
         let heading = lines.rfind(|text| text.starts_with(|c: char| c.is_ascii_alphabetic()))?;
         Some(heading.split_once(':')?.0)
     }
+}
+
+/// The line of the first `!!binary` value in a text, which serde_yaml would not decode.
+pub(crate) fn line_of_binary_value(text: &str) -> Option<usize> {
+    memchr::memmem::find(text.as_bytes(), b"!!binary")?;
+    let mut parser = Parser::new_from_str(text);
+    std::iter::from_fn(|| parser.next_event()?.ok()).find_map(|(event, span)| match event {
+        Event::Scalar(.., Some(tag)) if tag.to_string().ends_with(":binary") => {
+            Some(span.start.line())
+        }
+        _ => None,
+    })
 }
 
 /// Replaces a `!!binary` scalar with the text that it encodes, as Go's YAML libraries do.

@@ -127,21 +127,31 @@ fn comments_and_empty_documents_at_the_end_need_no_message() {
 }
 
 #[test]
-fn a_placeholder_is_refused_at_any_depth() {
+fn a_placeholder_is_reported_at_any_depth() {
     for value in ["{{ x }}", "{c: {{ .Values.x }} }", "[{{x}}]", "{[x]: 1}"] {
-        assert!(problem(&format!("a: 1\nb: {value}\n")).starts_with("FK0101 a.yaml:2 a key is"));
+        assert!(problem(&format!("a: 1\nb: {value}\n")).starts_with("FK1200 a.yaml:2 a key is"));
     }
     assert!(parsed("a: '{{ x }}'").1.is_empty());
 }
 
 #[test]
 fn a_word_that_becomes_a_tag_or_an_anchor_is_reported() {
-    for value in ["!secret", "&secret", "!include other.yaml", "!merge [x]"] {
+    for value in [
+        "!secret",
+        "&secret",
+        "!include other.yaml",
+        "!merge [x]",
+        "!!Pa55",
+    ] {
         let text = format!("a: 1\nb: {value}\nc: 3\n");
         assert!(problem(&text).starts_with("FK1200 a.yaml:2"), "{value}");
         assert!(parsed_as(FileKind::Fabric, &text).1.is_empty());
     }
-    assert!(parsed("a: !!str 1\nb: &b ''\nc: !!map {}\n").1.is_empty());
+    assert!(
+        parsed("a: !!str 1\nb: &b ''\nc: !!map {}\nd: &d\ne: *d\n")
+            .1
+            .is_empty()
+    );
 }
 
 #[test]
@@ -166,7 +176,7 @@ fn a_line_end_of_go_cannot_hide_a_key() {
             let text = format!("a: 'é_'\n{line}_d: 4\n").replace('_', end);
             assert!(problem(&text).contains("invisible character"), "{text:?}");
         }
-        let (node, problems) = parsed(&"# remark_\na: x_\nb: \"é_y\"\n".replace('_', end));
+        let (node, problems) = parsed(&"# remark_ # more_\na: x_\nb: \"é_y\"\n".replace('_', end));
         assert!(problems.is_empty(), "{problems:?}");
         assert_eq!(node.unwrap().get("a").unwrap().text(), Some("x"));
     }

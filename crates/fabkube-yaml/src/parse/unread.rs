@@ -60,9 +60,34 @@ fn text_after_end_problem(code: Code, place: &Place) -> Problem {
     Problem::new(code, message).at(place).help(help)
 }
 
+pub(super) fn placeholder_problem(place: &Place) -> Problem {
+    let message = "a key is a map or a list, as in an unfilled `{{ placeholder }}`";
+    let help = "replace the placeholder with its value; if the braces are text, put the whole \
+                value in quotes";
+    Problem::new(Code::UnreadText, message).at(place).help(help)
+}
+
 /// The problem of a word that YAML takes for a tag or an anchor, although it was probably meant as
-/// a value, such as the password `!secret`, or as a command, such as `!include`.
-pub(super) fn problem_in_event(event: &Event<'_>, span: Span, place: &Place) -> Option<Problem> {
+/// a value, such as the password `!secret`, or as a command, such as `!include`. The number is the
+/// anchor, which is no problem if an alias uses it.
+pub(super) fn problem_in_event(
+    event: &Event<'_>,
+    span: Span,
+    place: &Place,
+) -> Option<(usize, Problem)> {
+    const KNOWN_TAGS: [&str; 10] = [
+        "binary",
+        "bool",
+        "float",
+        "int",
+        "map",
+        "merge",
+        "null",
+        "seq",
+        "str",
+        "timestamp",
+    ];
+
     let (Event::Scalar(_, _, anchor_id, tag)
     | Event::SequenceStart(_, anchor_id, tag)
     | Event::MappingStart(_, anchor_id, tag)) = event
@@ -70,19 +95,30 @@ pub(super) fn problem_in_event(event: &Event<'_>, span: Span, place: &Place) -> 
         return None;
     };
     let is_empty = matches!(event, Event::Scalar(_, ScalarStyle::Plain, ..)) && span.is_empty();
-    let is_unknown_tag = tag
-        .as_ref()
-        .is_some_and(|tag| !tag.to_string().starts_with("tag:yaml.org,2002:"));
+    let is_unknown_tag = tag.as_ref().is_some_and(|tag| {
+        let tag = tag.to_string();
+        let name = tag.strip_prefix("tag:yaml.org,2002:");
+        name.is_none_or(|name| !KNOWN_TAGS.contains(&name))
+    });
 
     // The word can be a password, so the message does not quote it.
-    let message = if is_unknown_tag {
-        "the word that begins with `!` is ignored, because YAML takes it for a tag"
+    let (anchor_id, message) = if is_unknown_tag {
+        (
+            NO_ANCHOR,
+            "the word that begins with `!` is ignored, because YAML takes it for a tag",
+        )
     } else if is_empty && *anchor_id != NO_ANCHOR {
-        "the word that begins with `&` is ignored, because YAML takes it for an anchor"
+        (
+            *anchor_id,
+            "the word that begins with `&` is ignored, because YAML takes it for an anchor",
+        )
     } else {
         return None;
     };
     let help =
         "if the word is the value, put it in quotes; otherwise, write the value in its place";
-    Some(Problem::new(Code::UnreadText, message).at(place).help(help))
+    Some((
+        anchor_id,
+        Problem::new(Code::UnreadText, message).at(place).help(help),
+    ))
 }
