@@ -56,11 +56,12 @@ namespaces:
   of: {}
   # The namespaces in which fabkube may create Services that redirect to the nodes of other companies (`fabkube explain parties`).
   partners: []
-  # Whether to include the Namespace objects in the manifests.
+  # Whether to include the Namespace objects in the manifests. With `mode: single`, you must set this for a new namespace, unless its name
+  # contains `fabric`, is the network's NAME, or begins with `NAME-`. Write `false` if other applications run there.
   create: true
 
 # Whether a finalizer keeps the volume claims of the network when kubectl deletes them or their namespace (`fabkube explain teardown`).
-# No value: it is added if the project has sealed keys. `false` removes it.
+# No value: it is added if the genesis blocks are pinned, or the project has environments. `false` removes it.
 protectVolumes:
 
 # Network policies, which limit who can connect to the network's pods (`fabkube explain security`). Each list takes Kubernetes
@@ -72,7 +73,7 @@ networkPolicies:
   # if you may not create NetworkPolicies.
   protectServers: true
   # Who can connect to peers, gateways, orderers and Fabric CAs, besides the network's own pods. Empty list: everyone, also from outside
-  # the cluster. If you set it and expose nodes, also list where these connections come from (`fabkube explain security`).
+  # the cluster. It needs `enabled`. If you set it and expose nodes, also list where these connections come from (`fabkube explain security`).
   clients: []
   # Who can connect to the operations ports (metrics and log levels), besides the kubelet, Jobs and operators.
   monitoring:
@@ -159,8 +160,8 @@ peer:
     tag: ""
     # Pin the image to this digest (`sha256:…`); the tag is then ignored. Works for every image.
     digest: ""
-  # The log level (FABRIC_LOGGING_SPEC). `info` adds several lines for each call. At `debug`, a peer also logs its environment with
-  # CouchDB's password; `debug:nodeCmd=info` prevents that.
+  # The log level (FABRIC_LOGGING_SPEC). `info` adds several lines for each call. At `debug`, fabkube leaves out the logger that
+  # would print CouchDB's password.
   logSpec: info:grpc,comm.grpc.server,endorser,gateway=warning
   # The log format (FABRIC_LOGGING_FORMAT): `json`, `logfmt` or a Fabric format string. Empty: colored text.
   logFormat: ""
@@ -462,8 +463,8 @@ operations:
     # do not. Without TLS, every pod can make a peer log private data (`fabkube explain monitoring`).
     enabled: true
     # The name of your Secret with Prometheus's client certificate (`tls.crt`, `tls.key`) and its CA (`ca.crt`), in each org's namespace.
-    # Nodes then accept only client certificates from this CA. Empty: they accept those from their org's TLS CA, and a ServiceMonitor
-    # gets a generated one.
+    # Nodes then accept client certificates from this CA too. Empty: they accept only the generated one in the Secret
+    # `<org>-prometheus`.
     clientSecret: ""
 
 # Objects for the Prometheus operator and Grafana (`fabkube explain monitoring`).

@@ -51,7 +51,7 @@ impl Network {
         network.sh(&format!(
             "kubectl delete namespace $NS --ignore-not-found; find . -mindepth 1 -delete
             fabkube init -q --org Org1 --peers 1 --orderers 1 --chaincode assets=assets:1.0
-            printf 'namespaces: {{name: %s}}\\npeer: {{stateDatabase: {database}}}\\n' $NS >values.yaml
+            printf 'namespaces: {{name: %s, create: true}}\\nprotectVolumes: false\\npeer: {{stateDatabase: {database}}}\\n' $NS >values.yaml
             fabkube apply -q --yes; mkdir backups"
         ));
         network

@@ -124,7 +124,7 @@ fn project(dimension: &str, size: usize) -> TempDir {
         count("peers", 2),
         count("channels", 1),
     );
-    sh(dir.path(), "growth", &script);
+    sh(dir.path(), "fabric-growth", &script);
 
     let users = format!("Users: {{Count: {}}}", count("users", 1));
     replace(
@@ -144,7 +144,7 @@ fn project(dimension: &str, size: usize) -> TempDir {
     for number in 1..=count("environments", 0) {
         let folder = dir.path().join(format!("environments/e{number}"));
         fs::create_dir_all(&folder).unwrap();
-        let values = format!("namespaces: {{name: e{number}}}");
+        let values = format!("namespaces: {{name: fabric-e{number}}}");
         fs::write(folder.join("values.yaml"), values).unwrap();
         if number > 1 {
             sh(dir.path(), "", &format!("fabkube render -q -e e{number}"));

@@ -62,7 +62,8 @@ impl Network {
         network.sh(&format!(
             "kubectl delete namespace $NS --ignore-not-found; find . -mindepth 1 -delete
             fabkube init -q -n $NS $(seq -f '--org Org%g' {orgs}) $(seq -f '--channel ch%g' {channels}) \
-                --peers 1 --orderers 1 --database leveldb --chaincode assets=assets:1.0"
+                --peers 1 --orderers 1 --database leveldb --chaincode assets=assets:1.0
+            echo 'protectVolumes: false' >>values.yaml"
         ));
         network
     }

@@ -47,9 +47,9 @@ pub(super) struct Args {
     /// The consensus protocol; BFT needs Fabric 3, which has no Kafka
     #[arg(long, value_enum, ignore_case = true, default_value_t = ConsensusArg::Raft)]
     consensus: ConsensusArg,
-    /// The state database of the peers
-    #[arg(long, value_enum, ignore_case = true, default_value_t = DatabaseArg::Couchdb)]
-    database: DatabaseArg,
+    /// The state database of the peers (default: couchdb; `--join` needs that of the channel)
+    #[arg(long, value_enum, ignore_case = true)]
+    database: Option<DatabaseArg>,
     /// A channel with all organizations, or only with those after `=`; repeatable (default:
     /// mychannel)
     #[arg(long = "channel", value_name = "NAME[=ORG,ORG]", value_parser = parse_channel)]
@@ -180,9 +180,19 @@ fn reject_unsavable_options(project_args: &ProjectArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn database_not_chosen_problem() -> Problem {
+    let message = "your peers need the same state database as the other peers of the channel";
+    Problem::new(Code::DatabaseNotChosen, message)
+        .at(&Place::cli_option("--join"))
+        .help("ask its members, and add `--database couchdb` or `--database leveldb`")
+}
+
 impl Args {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         reject_unsavable_options(project_args)?;
+        if self.join && self.database.is_none() {
+            return project_args.run_and_report(|_| Err(database_not_chosen_problem().into()));
+        }
 
         let dir = self.project_dir(project_args.dir());
         let choices = self.scaffold_choices(project_args, &dir)?;
@@ -266,8 +276,8 @@ impl Args {
             },
             channels: self.channels_or_default(),
             database: match self.database {
-                DatabaseArg::Couchdb => DatabaseKind::CouchDb,
-                DatabaseArg::Leveldb => DatabaseKind::LevelDb,
+                Some(DatabaseArg::Couchdb) | None => DatabaseKind::CouchDb,
+                Some(DatabaseArg::Leveldb) => DatabaseKind::LevelDb,
             },
             chaincode: self.chaincode_choice(dir)?,
             sample: self.sample.map(|language| match language {

@@ -81,7 +81,7 @@ enum Command {
     #[command(after_help = "Examples:\n  \
                             fabkube init my-network --sample node\n  \
                             fabkube init --org Acme --org Bolt --channel trade\n  \
-                            fabkube init mill --join")]
+                            fabkube init mill --join --database couchdb")]
     Init(init::Args),
     /// Make the running network equal to your files
     ///

@@ -135,6 +135,14 @@ impl ProjectArgs {
         Problems::with_policy(self.messages.warning_policy())
     }
 
+    /// Like [`Self::new_problems`], for a stage that does not load the project. It also follows
+    /// `allow` in values.yaml.
+    pub(super) fn new_problems_for_project(&self) -> Problems {
+        let mut problems = self.new_problems();
+        problems.set_allowed_by_values(fabkube_project::allowed_codes(&self.project()));
+        problems
+    }
+
     /// The project folder: that of `-C`, the one that `find_project` has found, or else `.`.
     pub(super) fn dir(&self) -> &Path {
         self.dir.as_deref().unwrap_or(Path::new("."))

@@ -2,14 +2,14 @@
 
 use super::terminal;
 use fabkube_diagnostics::{Code, Problem, Stop};
-use fabkube_fs::RedirectedFile;
 use fabkube_fs::key_detection::contains_private_key;
+use fabkube_fs::{Dir, RedirectedFile};
 use fabkube_project::Project;
 use fabkube_render::{Manifest, SecretsMode};
 
-/// Prepares stdout for `manifests`, if it is a file. In the project's repository, a file with real
-/// Secrets becomes private, and git ignores it. Returns a note for any other file with private
-/// keys. Fails if git would commit the Secrets.
+/// Prepares stdout for `manifests`, if it is a file. A file with real Secrets becomes private, and
+/// git ignores it. Returns a note for a file with private keys where that is not certain. Fails if
+/// git would commit the Secrets.
 pub(super) fn protect_stdout(
     project: &Project,
     manifests: &[Manifest],
@@ -22,13 +22,13 @@ pub(super) fn protect_stdout(
     let has_real_secrets = matches!(secrets_mode, SecretsMode::Include | SecretsMode::Only)
         && secrets().next().is_some();
 
-    if let Some(file) = RedirectedFile::in_repository_of(&project.open_dir()?) {
+    if let Some(file) = RedirectedFile::stdout() {
         if !has_real_secrets {
             // The file can be committed again. If this fails, `git add` says why it is ignored.
             let _ = file.stop_excluding_if_empty();
             return Ok(None);
         }
-        if protect(&file)? {
+        if protect(&file, &project.open_dir()?)? {
             return Ok(None);
         }
     }
@@ -43,9 +43,8 @@ pub(super) fn protect_stdout(
     }))
 }
 
-/// Returns false if the user lacks the right to protect the file. Fails if no rule of fabkube can
-/// make git ignore it.
-fn protect(file: &RedirectedFile) -> Result<bool, Stop> {
+/// Returns whether the file is now private and ignored. Fails if its repository would commit it.
+fn protect(file: &RedirectedFile, project_dir: &Dir) -> Result<bool, Stop> {
     let refusal = |reason: &str| {
         let message = format!(
             "{reason} `{}`, so git would commit the real Secrets",
@@ -60,9 +59,17 @@ fn protect(file: &RedirectedFile) -> Result<bool, Stop> {
         return Err(refusal("the repository tracks"));
     }
 
-    let has_rule = file.exclude_from_git().is_ok();
-    if has_rule && file.is_ignored().is_ok_and(|is_ignored| !is_ignored) {
-        return Err(refusal("a rule with `!` in a .gitignore includes"));
+    if file.is_in_repository() {
+        let has_rule = file.exclude_from_git().is_ok();
+        if !file.is_ignored().unwrap_or(has_rule) {
+            return Err(refusal(if has_rule {
+                "a rule with `!` in a .gitignore includes"
+            } else {
+                "`.git/info/exclude` cannot get a rule for"
+            }));
+        }
     }
-    Ok(file.restrict_to_owner().is_ok() && has_rule)
+
+    let is_ignored_later = file.ignore_after_git_init(project_dir).unwrap_or(false);
+    Ok(file.restrict_to_owner().is_ok() && (file.is_in_repository() || is_ignored_later))
 }

@@ -167,10 +167,10 @@ mark_volumes() {
 
 # Gives the claims of the network's StatefulSets their finalizer, or takes it away. A deleted claim takes
 # no new finalizer, and may live only by this one. A pending one may have to be deleted, for another class.
+# The finalizer is only taken from the listed version of a claim, which may have been deleted since.
 protect_volumes() {
   local namespace list answer name patch patch_type=application/strategic-merge-patch+json
   has protection.finalizer || return 0
-  patch=$(get .protection.patch)
   for namespace in $(get '.protection.claims | keys[]'); do
     list=/api/v1/namespaces/$namespace/persistentvolumeclaims
     if ! answer=$(api GET "$list" 2>&1); then
@@ -180,9 +180,10 @@ protect_volumes() {
     fi
     get '.protection as $wanted | $list[0].items[]? | select(.status.phase != "Pending").metadata
       | select(.deletionTimestamp == null and (.name | IN($wanted.claims[$namespace][])))
-      | select(any(.finalizers[]?; . == $wanted.finalizer) != $wanted.is_on).name' \
+      | select(any(.finalizers[]?; . == $wanted.finalizer) != $wanted.is_on)
+      | .name, ($wanted.patch * {metadata: (if $wanted.is_on then {} else {resourceVersion} end)} | tojson)' \
       --arg namespace "$namespace" --slurpfile list /dev/stdin <<<"$answer" |
-      while read -r name; do api PATCH "$list/$name" --data "$patch" >/dev/null; done
+      while read -r name && read -r patch; do api PATCH "$list/$name" --data "$patch" >/dev/null; done
   done
 }
 

@@ -108,6 +108,11 @@ impl Files {
         let mut values = self.values.clone();
         values["fabric"]["version"] = self.fabric.into();
         values["network"]["name"] = name.into();
+        // These tests delete volumes with kubectl, and have namespaces that are not named after them.
+        values["protectVolumes"] = false.into();
+        if values["namespaces"]["create"].is_null() {
+            values["namespaces"]["create"] = true.into();
+        }
         if values["namespaces"]["name"].is_null() {
             values["namespaces"]["name"] = name.into();
         }

@@ -24,16 +24,21 @@ const WRAPPER: &str = r#"fabkube() {
 /// The file in a test's folder in which `tests/e2e/compare` lists its results.
 const COMPARISONS: &str = "comparisons";
 
-/// Like `kubectl delete namespace`, but without waiting, and also for protected volume claims.
+/// `delete_namespaces` is like `kubectl delete namespace`, but does not wait, and also deletes
+/// protected volume claims. `unprotect` takes the finalizer from the claims of a namespace.
 const DELETE_NAMESPACES: &str = r#"delete_namespaces() {
-  local namespace claim
+  local namespace
   for namespace in $(kubectl get namespace "$@" --ignore-not-found -o name); do
     kubectl delete $namespace --wait=false
     kubectl -n ${namespace#*/} delete pvc --all --wait=false
-    for claim in $(kubectl -n ${namespace#*/} get pvc -o name); do
-      kubectl -n ${namespace#*/} patch $claim -p \
-        '{"metadata": {"$deleteFromPrimitiveList/finalizers": ["fabkube/run-fabkube-status-to-rescue-or-delete"]}}' || true
-    done
+    unprotect ${namespace#*/}
+  done
+}
+unprotect() {
+  local claim
+  for claim in $(kubectl -n $1 get pvc -o name); do
+    kubectl -n $1 patch $claim -p \
+      '{"metadata": {"$deleteFromPrimitiveList/finalizers": ["fabkube/run-fabkube-status-to-rescue-or-delete"]}}' || true
   done
 }"#;
 

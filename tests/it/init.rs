@@ -35,7 +35,7 @@ fn new_project_passes_check_and_is_not_overwritten() {
 #[test]
 fn a_joining_company_is_named_after_its_folder() {
     let folder = Project::empty();
-    folder.ok("init mill --join");
+    folder.ok("init mill --join --database couchdb");
     let export = folder
         .run_in("mill", &["export", "--same-cluster"])
         .ok()
@@ -162,7 +162,7 @@ fn completing_a_folder_loses_no_namespace_and_no_setting() {
 PeerOrgs: [{Name: Acme, Domain: acme.net, Template: {Count: 1}}]
 ";
     project.write("crypto-config.yaml", orgs);
-    project.ok("render -n prod");
+    project.ok("render -n prod --set namespaces.create=true");
     project.write("values.yaml", "");
     assert_contains!(project.refusal("init --database leveldb"), "cannot save");
 

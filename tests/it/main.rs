@@ -33,6 +33,7 @@ mod docs;
 mod generated;
 mod git;
 mod graph;
+mod guards;
 mod hostile;
 mod images;
 mod import;

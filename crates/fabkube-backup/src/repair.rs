@@ -123,6 +123,7 @@ async fn repair_until_healthy(
     }
 
     target.options.pin_blocks()?;
+    target.live.protect_volumes(&target.network, user).await;
     state.set_done();
     user.note(&format!(
         "the network `{}` shows no damage, and equals your files",

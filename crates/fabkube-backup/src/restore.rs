@@ -122,6 +122,7 @@ impl BackupSession {
             },
             updated_manifests: &updated_manifests,
             accepts_old_keys: adjustments.accepts_old_keys,
+            ca_revocations: &self.ca_revocations,
             unusable_copies,
         };
         let journal = CommandState::new(RunKind::Restore, &self.options.project).journal;
@@ -136,7 +137,7 @@ impl BackupSession {
                  if you have an overlay, deploy it again afterwards",
             );
         }
-        warn_of_forgotten_revocations(index, &restored_subset.targets, user);
+        live.protect_volumes(&self.network, user).await;
 
         if adjustments.accepts_old_keys
             && let Some(mut full_build) = full_build
@@ -276,21 +277,6 @@ fn advise_apply(applied_by: AppliedBy, user: &impl UserInterface) {
     )));
 }
 
-fn warn_of_forgotten_revocations(
-    index: &BackupIndex,
-    targets: &[plan::RestoreTarget<'_>],
-    user: &impl UserInterface,
-) {
-    for ca in fabric_ca_names(targets) {
-        user.note(&format!(
-            "warning: the Fabric CA `{ca}` has forgotten whom it has revoked since {}, so these \
-             users can enroll again; for each of them, run `fabric-ca-client revoke -e NAME` \
-             there, and deploy its list (`fabkube explain fabric-ca`)",
-            index.formatted_time()
-        ));
-    }
-}
-
 /// Makes a restored network equal to the files, as far as that needs no consent.
 async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> Result<(), Error> {
     user.note("the peers start when the channels have your new keys and revocations again");
@@ -319,15 +305,6 @@ fn announce_missing_workloads(workloads: &BTreeSet<&NamespacedName>, user: &impl
          add `--skip-manifests`",
         list_at_most(max_listed, workloads.iter().map(|key| &key.name))
     ));
-}
-
-/// The names of the Fabric CAs whose databases a restore replaces.
-fn fabric_ca_names<'a>(targets: &'a [plan::RestoreTarget<'_>]) -> impl Iterator<Item = &'a str> {
-    targets
-        .iter()
-        .map(|target| target.workload)
-        .filter(|set| set.component == names::CA)
-        .map(|set| set.key.name.as_str())
 }
 
 /// The text of the question before a restore: whose data it replaces, and which blocks are lost.
@@ -366,9 +343,11 @@ fn describe_data_loss(
         text += ", empty their external CouchDB";
     }
 
-    let restores_fabric_ca = fabric_ca_names(targets).next().is_some();
+    let restores_fabric_ca = targets
+        .iter()
+        .any(|target| target.workload.component == names::CA);
     if restores_fabric_ca {
-        text += ", undo the later registrations and revocations of Fabric CAs";
+        text += ", undo the later registrations of Fabric CAs";
     }
 
     let heights = &index.heights;

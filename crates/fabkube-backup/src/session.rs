@@ -1,9 +1,11 @@
 //! Creates, lists, verifies and deletes the backups of a project. `transfer` copies the data.
 
 use crate::plan::{BackupIndex, IndexFile, KeyedHash, SCHEDULED_PREFIX};
-use crate::transfer::{BackupStore, Error, VolumeRun, pool_folder, unfreed_parts_warning};
+use crate::transfer::{
+    BackupStore, CaRevocations, Error, VolumeRun, pool_folder, unfreed_parts_warning,
+};
 use fabkube_channel::KeptBlock;
-use fabkube_crypto::{BackupKey, Wallet};
+use fabkube_crypto::{BackupKey, Revocations, Wallet};
 use fabkube_deploy::controller::{LoadedAgent, NetworkClient};
 use fabkube_deploy::{
     DeployOptions, Message, Prepared, Question, UserInterface, discarding_warnings,
@@ -13,8 +15,8 @@ use fabkube_diagnostics::words::{list_at_most, timestamp};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Cluster;
 use fabkube_network::{Network, backup as settings};
-use fabkube_pipeline::commands;
 use fabkube_pipeline::desired::{NamespacedName, digest};
+use fabkube_pipeline::{Generated, commands};
 use fabkube_reconcile::{PlanInput, RunScope};
 use indicatif::HumanBytes;
 use rand_core::{OsRng, RngCore};
@@ -38,10 +40,30 @@ pub struct BackupSession {
     pub store: BackupStore,
     pub(crate) options: DeployOptions,
     pub(crate) network: Network,
+    /// What the project has revoked, by the StatefulSet of each Fabric CA.
+    pub(crate) ca_revocations: BTreeMap<NamespacedName, CaRevocations>,
     /// The genesis blocks that the project has replaced, newest first.
     kept_blocks: Vec<KeptBlock>,
     /// Access to the running network, or why there is none. Not every command needs a cluster.
     live: Result<NetworkClient, fabkube_kubernetes::Error>,
+}
+
+fn ca_revocations(generated: &Generated) -> BTreeMap<NamespacedName, CaRevocations> {
+    let mut revocations_by_ca = BTreeMap::new();
+    for org in &generated.network.orgs {
+        if let Some(ca) = &org.fabric_ca {
+            let crls = &generated.material.public().org(org.id).msp.crls;
+            let revocations = CaRevocations {
+                lists: crls
+                    .iter()
+                    .map(|crl| (crl.name.clone(), Revocations::serials_in(&crl.bytes)))
+                    .collect(),
+                registrar: ca.user.clone(),
+            };
+            revocations_by_ca.insert(NamespacedName::new(&ca.namespace, &ca.name), revocations);
+        }
+    }
+    revocations_by_ca
 }
 
 impl BackupSession {
@@ -62,6 +84,7 @@ impl BackupSession {
             ..
         } = prepared;
         let input = Rc::new(input);
+        let ca_revocations = ca_revocations(&generated);
         let network = generated.network;
 
         if matches!(access, BackupAccess::Create | BackupAccess::Restore) {
@@ -93,6 +116,7 @@ impl BackupSession {
             store,
             options,
             network,
+            ca_revocations,
             kept_blocks,
         })
     }
@@ -155,6 +179,7 @@ impl BackupSession {
 
         check_backup_key(self.live()?, &self.store).await?;
         self.options.pin_blocks()?;
+        self.live()?.protect_volumes(&self.network, user).await;
         let index = create_backup(self.live()?, &self.input, &self.store, name, user).await?;
         if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.location {
             user.note(&format!(

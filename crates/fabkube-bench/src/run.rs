@@ -338,7 +338,7 @@ impl<'a> Bench<'a> {
     }
 
     /// The metrics of each of the project's peers in the channel; `None` where they are unreadable.
-    /// Users can disable metrics, or reserve them for Prometheus.
+    /// Users can disable metrics, and may lack the right to read the Secret for them.
     async fn peer_metrics(&self) -> Vec<Option<NodeMetrics>> {
         let live = &self.caller.live;
         let peers = self.caller.channel_nodes(Role::Peer);

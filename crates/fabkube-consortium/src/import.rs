@@ -7,8 +7,8 @@ use crate::local_state::LocalState;
 use crate::organization::{self, Organization};
 use crate::party_file::{MAX_FILE_SIZE, PartyFile, SUPPORTED_FILES_HELP, file_too_large_problem};
 use crate::{
-    API_VERSION, ImportedFile, KIND, configtx, control, first_blocks, other_nodes, printed_org,
-    trust,
+    API_VERSION, ImportedFile, KIND, configtx, control, databases, first_blocks, other_nodes,
+    printed_org, trust,
 };
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -63,8 +63,8 @@ impl Import {
             .any(|node| node.real_address.is_some())
     }
 
-    /// Records genesis blocks and node addresses in the lock file. The addresses replace the old
-    /// ones of the same organization, unless its file contains none.
+    /// Records genesis blocks, node addresses and state databases in the lock file. The last two
+    /// replace the old ones of the same organization, unless its file contains none.
     pub fn record_in_lock(&mut self, lock: &mut Lock) {
         lock.channels.extend(self.channel_locks.clone());
         self.channel_changes.record_in_lock(lock);
@@ -75,6 +75,11 @@ impl Import {
             .iter()
             .filter(|org| org.configtxgen_org.is_none());
         for organization in orgs_to_lock {
+            if !organization.databases.is_empty() {
+                lock.external_databases
+                    .insert(organization.msp_id.clone(), organization.databases.clone());
+            }
+
             let org_key = lock::folder_key(&organization.dir());
             if organization.nodes.is_empty() {
                 let locked_nodes = lock.external_nodes.entry(org_key).or_default();
@@ -529,7 +534,10 @@ fn read_export(file: &Path, text: &str, problems: &mut Problems) -> Option<Impor
     }
 
     let merged_tree = tree?.apply_merges(Dialect::Strict, problems);
-    let export: ImportedFile = fabkube_yaml::read(&merged_tree, STRICT, problems)?;
+    let mut export: ImportedFile = fabkube_yaml::read(&merged_tree, STRICT, problems)?;
+    for Spanned { value: org, .. } in &mut export.organizations {
+        org.databases = databases::read(text, &org.msp_id);
+    }
 
     let version = &export.api_version;
     let kind = &export.kind;

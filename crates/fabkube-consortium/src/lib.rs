@@ -7,6 +7,7 @@
 mod blocks;
 mod configtx;
 mod control;
+mod databases;
 mod external_access;
 mod first_blocks;
 mod folder;
@@ -112,7 +113,7 @@ pub fn export(
 ) -> Result<Export, Stop> {
     let recipients = options.recipients;
     let selected_orgs = selection::select_orgs(network, blocks, options, problems);
-    let blocks = selection::select_blocks(blocks, options.channels, problems);
+    let blocks = selection::select_blocks(network, blocks, options, problems);
     problems.stop_on_errors()?;
 
     let omitted_orgs = network
@@ -148,14 +149,15 @@ pub fn export(
     }
     problems.stop_on_errors()?;
 
+    let mut yaml = databases::comments(&exported_orgs);
     let exported_file = ExportedFile {
         api_version: API_VERSION,
         kind: KIND,
         organizations: exported_orgs,
         channels,
     };
-    let yaml =
-        fabkube_yaml::to_text(&fabkube_yaml::to_value(&exported_file).map_err(Stop::Internal)?);
+    yaml +=
+        &fabkube_yaml::to_text(&fabkube_yaml::to_value(&exported_file).map_err(Stop::Internal)?);
     check_no_private_key(&yaml, &blocks)?;
     Ok(Export {
         yaml,
@@ -215,6 +217,7 @@ fn export_organization(
         files,
         nodes,
         former_cas: org_certs.retired_ca_fingerprints(),
+        databases: org.nodes.iter().filter_map(Node::database_engine).collect(),
         configtxgen_org: None,
     }
 }

@@ -3,10 +3,10 @@
 use fabkube_crypto::MspFolder;
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_network::{HostPort, Network, OrgKind, Policy, Role};
-use fabkube_project::lock::ExternalNodeLock;
+use fabkube_project::lock::{DatabaseEngine, ExternalNodeLock};
 use fabkube_yaml::Spanned;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// An organization in a party's file: its MSP ID, its public files and the addresses of its nodes.
@@ -25,6 +25,9 @@ pub(crate) struct Organization {
     /// still contain.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_cas: Vec<String>,
+    /// The state databases of the organization's peers; empty if the file does not name them.
+    #[serde(skip)]
+    pub databases: BTreeSet<DatabaseEngine>,
     /// What the JSON of `configtxgen -printOrg` adds; `None` if the organization comes from an
     /// export.
     #[serde(skip)]

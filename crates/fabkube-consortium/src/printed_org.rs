@@ -7,7 +7,7 @@ use fabkube_crypto::TrustedItem;
 use fabkube_network::{HostPort, OrgKind, Policy};
 use fabric_proto::policies::{POLICY_IMPLICIT_META, POLICY_SIGNATURE};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv6Addr;
 
 /// The lists of an MSP, each with its folder (fabric `msp/configbuilder.go`).
@@ -72,6 +72,7 @@ pub(crate) fn read(json: &str, bytes: &[u8], domain: &str) -> Result<Organizatio
             .map(|address| parse_node(address))
             .collect::<Result<_, _>>()?,
         former_cas: Vec::new(),
+        databases: BTreeSet::new(),
         configtxgen_org: Some(ConfigtxgenOrg {
             file_fingerprint: fabkube_channel::sha256(bytes),
             policies: read_policies(&group["policies"])?,

@@ -5,14 +5,16 @@ use fabkube_channel::ChannelBlock;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, advice, command};
 use fabkube_network::{Channel, Network, Org};
 
-/// The genesis blocks of the named channels. A project with blocks has to name them, or none.
+/// The genesis blocks of the named channels. A project with blocks has to name them, or none. Before
+/// its first block, a project with several channels has to choose at least its organizations.
 pub(crate) fn select_blocks<'b>(
+    network: &Network,
     blocks: &'b [ChannelBlock],
-    channels: Option<&[String]>,
+    options: ExportOptions<'_>,
     problems: &mut Problems,
 ) -> Vec<&'b ChannelBlock> {
     let known_names: Vec<_> = blocks.iter().map(|block| block.channel.as_str()).collect();
-    let Some(names) = channels else {
+    let Some(names) = options.channels else {
         if !blocks.is_empty() {
             let message = "choose the channels whose genesis blocks the other company gets";
             let help = format!(
@@ -20,6 +22,11 @@ pub(crate) fn select_blocks<'b>(
                  channel, add `--no-channels`",
                 known_names.join("`, `")
             );
+            problems.push(Problem::new(Code::ExportNotChosen, message).help(help));
+        } else if options.orgs.is_empty() && has_several_channels(network) {
+            let message = "your files have several channels, so choose the organizations that the \
+                           other company gets";
+            let help = org_option_help(network) + "; if you join its channel, add `--no-channels`";
             problems.push(Problem::new(Code::ExportNotChosen, message).help(help));
         }
         return Vec::new();
@@ -104,15 +111,22 @@ fn joining_orgs<'n>(
 
     orgs.extend(network.orgs.iter().filter(|org| org.has_peers()));
     if orgs.len() != 1 {
-        let names: Vec<_> = network.orgs.iter().map(|org| &*org.short_name).collect();
         let message = "all your organizations are in other channels, so choose those that join";
-        let help = format!(
-            "add `--org NAME` for each of `{}` that the other company needs",
-            names.join("`, `")
-        );
-        problems.push(Problem::new(Code::ExportNotChosen, message).help(help));
+        problems.push(Problem::new(Code::ExportNotChosen, message).help(org_option_help(network)));
     }
     orgs
+}
+
+fn org_option_help(network: &Network) -> String {
+    let names: Vec<_> = network.orgs.iter().map(|org| &*org.short_name).collect();
+    format!(
+        "add `--org NAME` for each of `{}` that the other company needs",
+        names.join("`, `")
+    )
+}
+
+fn has_several_channels(network: &Network) -> bool {
+    network.channels.len() - usize::from(network.system_channel().is_some()) > 1
 }
 
 /// Whether an org is in channels, but in none that the reader of the export needs.

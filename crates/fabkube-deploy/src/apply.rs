@@ -62,9 +62,12 @@ pub async fn apply(
         target,
         waiting_proposals: Vec::new(),
         growth_warnings: Vec::new(),
+        has_consent: false,
         user,
     };
     let result = run_until(stop_signal, Box::pin(apply_run.run(received_proposals))).await;
+    // The run may have created claims, however it has ended.
+    apply_run.protect_unplanned_volumes().await;
     apply_run.state.finish(&apply_run.target, result).await
 }
 
@@ -76,6 +79,8 @@ struct ApplyRun<'a, U> {
     waiting_proposals: Vec<WaitingProposal>,
     /// The warnings about volumes that were still too small in the latest plan.
     growth_warnings: Vec<Problem>,
+    /// Whether the user has agreed to a plan, so that the run may change the cluster.
+    has_consent: bool,
     user: &'a U,
 }
 
@@ -119,6 +124,17 @@ impl<U: UserInterface> ApplyRun<'_, U> {
 
         self.target.warn_of_leftovers(self.user).await;
         self.report_outcome(foreign_rights_problems)
+    }
+
+    /// Protects the volumes if the plans have left them alone, because the blocks were still drafts.
+    async fn protect_unplanned_volumes(&self) {
+        let target = &self.target;
+        if self.has_consent && target.input.facts.protection.is_none() {
+            target
+                .live
+                .protect_volumes(&target.network, self.user)
+                .await;
+        }
     }
 
     /// Records and reports how the run has ended, after its last stage.
@@ -200,6 +216,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         self.report_problems(&plan)?;
         self.growth_warnings = growth_warnings(&plan);
         let mut consent = user.confirm_plan(&self.target, &plan).await?;
+        self.has_consent = true;
 
         self.save_generated_files(&plan)?;
         if !plan.is_empty() {

@@ -172,7 +172,8 @@ pub fn rendered_files(
     )?;
     let checksums = build.checksums();
     let objects = build.object_keys();
-    let job_names = build.job_names().map(str::to_owned).collect();
+    let mut job_names = build.job_names().map(str::to_owned).collect();
+    add_job_names_before_pin(&build, &options, &mut job_names)?;
     let input = prepare_from_build(build, options, problems)?.input;
     Ok(RenderedFiles {
         desired: input.desired,
@@ -182,6 +183,32 @@ pub fn rendered_files(
         secret_files: input.facts.secret_files,
         job_names,
     })
+}
+
+/// Adds the names that the Jobs had while the blocks were drafts. A pin makes the next Job protect
+/// the volumes, but is no edit that waits for a deployment.
+fn add_job_names_before_pin(
+    build: &Build,
+    options: &DeployOptions,
+    job_names: &mut BTreeSet<String>,
+) -> Result<(), Stop> {
+    let network = &build.generated.network;
+    let is_protected_by_pin = build.generated.protects_volumes != network.protects_volumes
+        && options.project.environment.is_none();
+    if is_protected_by_pin && !job_names.is_empty() {
+        let draft_options = fabkube_pipeline::BuildOptions {
+            leaves_volumes_alone: true,
+            ..options.build_options()
+        };
+        let draft_build = fabkube_pipeline::build_without_deploy_checks(
+            draft_options,
+            network.clone(),
+            &options.templates,
+            &mut Problems::new(),
+        )?;
+        job_names.extend(draft_build.job_names().map(str::to_owned));
+    }
+    Ok(())
 }
 
 /// Derives the wallets, the [`PlanInput`] and the [`ApplyInputs`] from a build.

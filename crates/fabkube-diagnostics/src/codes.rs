@@ -420,7 +420,7 @@ codes! {
     FK1078 Note KeysEndWithJob [ByEveryRender]
     FK1079 Note BlockDiffers [Always]
     FK1080 Error UnusableBlock
-    FK1081 Error InputFileGone {OnlyDeployments}
+    FK1081 Error InputFileGone {OnlyDeployments, AllowableOnce}
     FK1082 Warning CanEnrollAgain
     FK1083 Error ReplacedKey
     FK1084 Error CannotAdopt
@@ -454,7 +454,7 @@ codes! {
     FK1125 Error MemberLacksPolicy
     FK1126 Error MspWithBothRoles
     FK1127 Warning WrongDiscoveryPort
-    FK1128 Warning IgnoredSourcesIncluded
+    FK1128 Error IgnoredSourcesIncluded {OnlyDeployments}
     FK1129 Note AuditorAnchorPeers
     FK1130 Error DeletedClaim
     FK1131 Error UnloadedLedger
@@ -486,6 +486,10 @@ codes! {
     FK1251 Warning UnknownFabkubeCommit
     FK1252 Error UnusableBase
     FK1253 Error UnknownEffect
+    FK1230 Error ForeignNamespace {OnlyDeployments}
+    FK1231 Error DeletedAdmin {OnlyDeployments, AllowableOnce}
+    FK1232 Error ClientsNotEnforced {OnlyDeployments}
+    FK1233 Error DatabaseNotChosen
     FK1260 Error CaNeedsRenewal
     FK1261 Error RenewalWouldCountTwice
     FK1262 Error RenewalBreaksConsenter

@@ -206,8 +206,13 @@ impl Problems {
     /// were added so far, and all later ones.
     pub fn guard_deployment(&mut self) {
         self.guards_deployment = true;
-        let errors = std::mem::take(&mut self.deployment_errors);
+        let errors = self.take_deployment_errors();
         self.extend(errors);
+    }
+
+    /// Removes and returns the errors that wait for [`Self::guard_deployment`].
+    pub fn take_deployment_errors(&mut self) -> Vec<Problem> {
+        std::mem::take(&mut self.deployment_errors)
     }
 
     /// Adds a problem, unless it is already there: the same one can be found twice, for example

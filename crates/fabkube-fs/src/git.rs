@@ -14,8 +14,8 @@ use std::process::{Command, Stdio};
 /// The rules that only one clone has, relative to its `.git`.
 const EXCLUDE_FILE: &str = "info/exclude";
 
-/// The comment above each group of rules that fabkube adds to [`EXCLUDE_FILE`].
-const EXCLUDE_HEADER: &str = "\n# Written by fabkube: private keys\n";
+/// The comment above each group of rules that fabkube adds to [`EXCLUDE_FILE`] or a `.gitignore`.
+pub(crate) const EXCLUDE_HEADER: &str = "\n# Written by fabkube: private keys\n";
 
 /// The error when git fails and the repository's files cannot be read directly either.
 #[derive(Debug, thiserror::Error)]
@@ -268,11 +268,15 @@ impl Dir {
         }
     }
 
-    /// Undoes [`Dir::exclude_from_git`].
+    /// Undoes [`Dir::exclude_from_git`], unless the repository has other work trees. They share the
+    /// rule, and may have keys under the same name.
     pub(crate) fn stop_excluding_from_git(&self, file: &Path) -> Result<()> {
         let Some((git_dir, rules)) = self.git_common_dir().zip(self.exclude_rules_for(file)) else {
             return Ok(());
         };
+        if !git_dir.list("worktrees".as_ref())?.is_empty() {
+            return Ok(());
+        }
         let mut contents = git_dir.read(EXCLUDE_FILE.as_ref())?.unwrap_or_default();
         let Some(start) = memchr::memmem::find(&contents, rules.as_bytes()) else {
             return Ok(());

@@ -1,10 +1,12 @@
 //! The file to which the shell has redirected stdout, as in `fabkube render > all.yaml`.
 
 use crate::error::Result;
+use crate::git::EXCLUDE_HEADER;
+use crate::gitignore::{GitRules, rule_for_path};
 use crate::{Dir, GitError, parent};
 use std::collections::BTreeSet;
 use std::fs::File;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A regular file that is this process's stdout.
 pub struct RedirectedFile {
@@ -14,11 +16,11 @@ pub struct RedirectedFile {
 }
 
 impl RedirectedFile {
-    /// `None` unless stdout is a regular file in the git work tree of `project`. Always `None` on
-    /// other systems than Linux and macOS.
-    pub fn in_repository_of(project: &Dir) -> Option<Self> {
+    /// `None` unless stdout is a regular file that has a name. Always `None` on other systems than
+    /// Linux and macOS.
+    pub fn stdout() -> Option<Self> {
         let (file, path) = stdout_file()?;
-        if !file.metadata().ok()?.is_file() || !path.starts_with(project.work_tree()?) {
+        if !file.metadata().ok()?.is_file() {
             return None;
         }
         Some(Self {
@@ -26,6 +28,40 @@ impl RedirectedFile {
             folder: Dir::at_any_path(parent(&path)).ok()?,
             name: path.file_name()?.into(),
         })
+    }
+
+    /// Whether the file is in a git work tree, which need not be that of the project.
+    pub fn is_in_repository(&self) -> bool {
+        self.folder.work_tree().is_some()
+    }
+
+    /// Makes the project's `.gitignore` match the file, if `git init` may still make the project a
+    /// repository that contains it. Returns whether such a repository would ignore the file. The
+    /// rule is never removed, because other clones can need it.
+    pub fn ignore_after_git_init(&self, project: &Dir) -> Result<bool> {
+        let path = self.path();
+        let Ok(relative_path) = path.strip_prefix(project.real_path()) else {
+            return Ok(false);
+        };
+        // A repository that tracks nothing of the project may merely surround it.
+        let has_own_repository = self.folder.work_tree().is_some_and(|tree| {
+            tree.starts_with(project.real_path())
+                || !project.tracked_files().is_ok_and(|files| files.is_empty())
+        });
+        if has_own_repository {
+            return Ok(false);
+        }
+
+        let is_ignored =
+            || GitRules::new(project.real_path())?.ignores_below(&path, project.real_path());
+        let file = Path::new(".gitignore");
+        let mut rules = project.read(file)?.unwrap_or_default();
+        let rule = format!("{EXCLUDE_HEADER}{}\n", rule_for_path(relative_path));
+        if !is_ignored()? && !rules.ends_with(rule.as_bytes()) {
+            rules.extend(rule.bytes());
+            project.write(file, &rules, crate::FileMode::Public)?;
+        }
+        is_ignored()
     }
 
     /// The file's absolute path.
@@ -51,7 +87,8 @@ impl RedirectedFile {
         self.folder.exclude_from_git(&self.name)
     }
 
-    /// Undoes [`Self::exclude_from_git`], unless the output is appended to earlier content.
+    /// Undoes [`Self::exclude_from_git`], unless the output is appended to earlier content, or
+    /// another work tree shares the rule.
     pub fn stop_excluding_if_empty(&self) -> Result<()> {
         if self
             .file

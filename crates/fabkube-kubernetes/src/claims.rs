@@ -3,12 +3,13 @@
 use crate::labels::{CLAIM_OWNER_LABEL, array_items, name_of};
 use crate::manifests::{Manifests, resource_api};
 use crate::write::WriteMode;
-use crate::{Cluster, Error, objects, unexpected_error};
+use crate::{Backoff, Cluster, Error, objects, unexpected_error};
 use fabkube_network::{names, parse_quantity};
 use fabkube_pipeline::desired::{
     DesiredVolume, NamespacedName, ObjectKey, VolumeMark, protection_patch,
 };
 use fabkube_reconcile::observed::Claim;
+use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
@@ -38,14 +39,55 @@ impl Cluster {
             .await
     }
 
-    /// Takes fabkube's finalizer from a volume claim. If the claim was deleted, this loses its data.
+    /// Takes fabkube's finalizer from a volume claim, unless somebody has deleted the claim.
     pub async fn unprotect_claim(
         &self,
         network: &str,
         claim: &NamespacedName,
     ) -> Result<(), Error> {
-        self.patch_finalizers(claim, protection_patch(network, false))
+        self.remove_finalizer_if(network, claim, |seen| seen.deletion_timestamp.is_none())
             .await
+    }
+
+    /// Takes fabkube's finalizer from a deleted volume claim, which loses its data. A new claim
+    /// with the same name keeps its finalizer.
+    pub async fn release_deleted_claim(
+        &self,
+        network: &str,
+        claim: &NamespacedName,
+    ) -> Result<(), Error> {
+        self.remove_finalizer_if(network, claim, |seen| seen.deletion_timestamp.is_some())
+            .await
+    }
+
+    /// Removes the finalizer only from a version of the claim that `is_expected` has accepted.
+    async fn remove_finalizer_if(
+        &self,
+        network: &str,
+        claim: &NamespacedName,
+        is_expected: fn(&objects::Metadata) -> bool,
+    ) -> Result<(), Error> {
+        // Agents may list claims, but not get them.
+        let url = resource_api("v1", "PersistentVolumeClaim", &claim.namespace).url_path;
+        let by_name = ListParams::default().fields(&format!("metadata.name={}", claim.name));
+        let backoff = Backoff::new(RETRY_TIME_LIMIT);
+        loop {
+            let live_claims: Vec<objects::PersistentVolumeClaim> =
+                self.list(url.clone(), &by_name).await?;
+            let Some(seen) = live_claims
+                .iter()
+                .find(|live| live.metadata.name == claim.name && is_expected(&live.metadata))
+            else {
+                return Ok(());
+            };
+
+            let mut patch = protection_patch(network, false);
+            patch["metadata"]["resourceVersion"] = seen.metadata.resource_version.as_str().into();
+            let result = self.patch_finalizers(claim, patch).await;
+            if !matches!(result, Err(Error::Conflict(_))) || !backoff.wait_for_retry().await {
+                return result;
+            }
+        }
     }
 
     async fn patch_finalizers(&self, claim: &NamespacedName, patch: Value) -> Result<(), Error> {
@@ -56,7 +98,7 @@ impl Cluster {
             &PatchParams::default(),
             &Patch::Strategic(patch),
         );
-        match self.send::<IgnoredAny>(request).await {
+        match self.send_conditional::<IgnoredAny>(request).await {
             Err(Error::NotFound(_)) => Ok(()),
             result => result.map(drop),
         }

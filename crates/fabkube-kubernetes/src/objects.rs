@@ -16,6 +16,7 @@ pub(crate) struct List<T> {
 pub(crate) struct Metadata {
     pub name: String,
     pub uid: String,
+    pub resource_version: String,
     pub generation: u64,
     pub labels: Labels,
     pub annotations: BTreeMap<String, String>,

@@ -9,6 +9,7 @@ use fabkube_yaml::{Spanned, Value};
 use fabric_proto::names::{DEFAULT_ENDORSEMENT_PLUGIN, DEFAULT_VALIDATION_PLUGIN};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// One version of a chaincode: its packages, and the channels that run it.
@@ -23,6 +24,10 @@ pub struct Chaincode {
     /// Versions can share a folder with the indexes of these collections.
     #[serde(skip)]
     pub collection_names: BTreeSet<String>,
+    /// The folder from which fabkube or the peers build this version; `None` if it has an image, or
+    /// if no org installs it.
+    #[serde(skip)]
+    pub source_folder: Option<Spanned<PathBuf>>,
     /// The package of each org that installs the chaincode, in the user's order.
     pub installs: Vec<Install>,
     /// Where the user wrote it.

@@ -127,6 +127,7 @@ pub use write_access::{APPROVALS_RESOURCE, ReadOnlyMembers};
 
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
+use fabkube_yaml::Spanned;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -148,6 +149,10 @@ pub struct Network {
     /// Whether volume claims get a finalizer; `None` if the user has not decided.
     #[serde(skip)]
     pub protects_volumes: Option<bool>,
+    /// The common namespace, if it is rendered only by default although its name suggests that other
+    /// applications run there.
+    #[serde(skip)]
+    pub possibly_foreign_namespace: Option<Spanned<String>>,
     pub addressing: Addressing,
     /// The context in the user's kubeconfig, if the files name one.
     #[serde(skip)]

@@ -1,7 +1,6 @@
 //! Compares the network with the lock file: new nodes and renamed nodes.
 
 use crate::{Network, Node, Org, names};
-use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{
     Code, Problem, Problems, ValuesFile, advice, help_with_new_network_hint,
 };
@@ -51,30 +50,6 @@ impl Org {
 }
 
 impl Network {
-    /// A warning before the first deployment to a namespace whose name suggests another purpose:
-    /// other applications there would get the network's Pod Security level. `None` in all other
-    /// cases. Only the cluster knows whether the namespace exists already.
-    pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<Advice> {
-        let namespace_name = self.common_namespace.as_ref()?;
-        let namespace = self
-            .namespaces
-            .iter()
-            .find(|namespace| namespace.name == *namespace_name)?;
-        let is_new = !lock
-            .namespaces()
-            .any(|recorded_name| recorded_name == namespace_name);
-        let is_dedicated_to_fabric = *namespace_name == self.name || namespace_name == "fabric";
-        let may_affect_other_applications = is_new && namespace.create && !is_dedicated_to_fabric;
-        may_affect_other_applications.then(|| {
-            advice!(
-                "if other applications run in `{namespace_name}`, write `namespaces: {{create: \
-                 false}}` in {}, or their pods get the Pod Security level `{}`, too",
-                ValuesFile,
-                namespace.pod_security.as_str()
-            )
-        })
-    }
-
     /// Warns about nodes that would get empty volumes, or those of another node, because names have
     /// changed since the lock file was written.
     pub fn check_renamed_nodes(&self, lock: &Lock, problems: &mut Problems) {

@@ -13,10 +13,10 @@ pub struct OperationsPort {
 impl OperationsPort {
     /// Whether fabkube can read the node's metrics without the key of an administrator.
     pub fn has_readable_metrics(&self) -> bool {
-        self.metrics == MetricsConfig::Prometheus && self.client_ca_secret().is_none()
+        self.metrics == MetricsConfig::Prometheus
     }
 
-    /// The Secret with the CA of clients, if that is not the node's own TLS CA.
+    /// The user's Secret with a further CA of clients.
     pub fn client_ca_secret(&self) -> Option<&str> {
         self.tls.as_ref()?.client_secret.as_deref()
     }
@@ -52,13 +52,12 @@ impl MetricsConfig {
 /// kubelet's probes would fail.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OperationsTls {
-    /// The user's Secret with the CA of clients; `None`: the node's own TLS CA.
+    /// The user's Secret with a CA of clients, which the port trusts beside its own.
     pub client_secret: Option<String>,
-    /// Whether the port also trusts the CA of the certificate that is generated for Prometheus.
-    pub trusts_prometheus_ca: bool,
 }
 
 impl OperationsTls {
-    /// The file in a node's TLS Secret with the CA of Prometheus's generated certificate.
+    /// The file in a node's TLS Secret with the port's own CA. The org's TLS CA is not trusted,
+    /// because each client can set the log level, and TLS ignores revocations.
     pub const PROMETHEUS_CA_FILE: &str = "prometheus-ca.crt";
 }

@@ -142,6 +142,12 @@ impl Org {
             .and_then(|id| self.nodes.get(id.index()))
     }
 
+    /// The Secret with which clients read the metrics of its nodes; `None` if they need none.
+    pub fn prometheus_secret(&self) -> Option<String> {
+        let has_tls = self.nodes.first()?.operations.tls.is_some();
+        has_tls.then(|| crate::names::prometheus_secret(&self.name))
+    }
+
     /// Where its peers run chaincodes, which is the same for all of them.
     pub fn chaincode_runtime(&self) -> Option<&ChaincodeRuntime> {
         self.nodes

@@ -35,6 +35,8 @@ pub const NO_LOCK: &Lock = &Lock {
     node_ports: BTreeMap::new(),
     chaincodes: BTreeMap::new(),
     external_nodes: BTreeMap::new(),
+    state_databases: BTreeMap::new(),
+    external_databases: BTreeMap::new(),
     addressing: String::new(),
     system_channel: String::new(),
 };

@@ -1,7 +1,9 @@
 //! The state database of a peer.
 
-use crate::{EnvVar, Image, Resources, Storage};
+use crate::{Channel, EnvVar, Image, Network, Node, Resources, Storage};
+use fabkube_project::lock::{DatabaseEngine, Lock};
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// The kinds of state databases; templates read `kind`.
 #[derive(Clone, Debug, Serialize)]
@@ -15,6 +17,44 @@ pub enum StateDatabase {
     LevelDb,
     /// A CouchDB that fabkube does not run.
     External(ExternalCouchDb),
+}
+
+impl Node {
+    /// The engine of a peer's state database; `None` for an orderer.
+    pub fn database_engine(&self) -> Option<DatabaseEngine> {
+        Some(match self.state_database.as_ref()? {
+            StateDatabase::LevelDb => DatabaseEngine::LevelDb,
+            StateDatabase::CouchDb(_) | StateDatabase::External(_) => DatabaseEngine::CouchDb,
+        })
+    }
+}
+
+impl Network {
+    /// The project's peers in a channel, each with the engine of its state database.
+    pub(crate) fn peers_with_engines(&self, channel: &Channel) -> Vec<(&Node, DatabaseEngine)> {
+        channel
+            .members
+            .iter()
+            .flat_map(|id| &self.org(*id).nodes)
+            .filter_map(|node| Some((node, node.database_engine()?)))
+            .collect()
+    }
+
+    /// Updates [`Lock::state_databases`]. A channel without peers keeps its entry, because its blocks
+    /// were validated with that database.
+    pub fn record_state_databases(&self, lock: &mut Lock) {
+        let databases = &mut lock.state_databases;
+        databases.retain(|name, _| self.channel(name).is_some());
+        for channel in &self.channels {
+            let peers = self.peers_with_engines(channel);
+            let engines: BTreeSet<_> = peers.iter().map(|(_, engine)| *engine).collect();
+            if engines.len() > 1 {
+                databases.remove(&channel.name);
+            } else if let Some(engine) = engines.first() {
+                databases.insert(channel.name.clone(), *engine);
+            }
+        }
+    }
 }
 
 /// CouchDB in a peer's pod.

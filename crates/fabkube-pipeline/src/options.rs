@@ -50,6 +50,8 @@ pub struct BuildOptions<'a> {
     pub running_blocks: &'a [KeptBlock],
     /// The orderers that the cluster still runs, if the lock file does not know all of them.
     pub removed_orderers: Option<&'a RemovedOrderers>,
+    /// Whether only `protectVolumes` protects volumes, as it was before the blocks were pinned.
+    pub leaves_volumes_alone: bool,
     pub progress: &'a dyn Progress,
 }
 
@@ -66,6 +68,7 @@ impl<'a> BuildOptions<'a> {
             drafts: DraftPolicy::Keep,
             running_blocks: &[],
             removed_orderers: None,
+            leaves_volumes_alone: false,
             progress: &NoProgress,
         }
     }

@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 /// A client of an operations port. With TLS, only metrics need a client certificate.
 pub struct OperationsClient {
     http: Http,
-    /// The same port with the other of HTTP and HTTPS, until the node has answered.
-    fallback: Option<Http>,
+    /// The other ways to connect to the same port, until the node has answered.
+    fallbacks: Vec<Http>,
 }
 
 impl OperationsClient {
@@ -19,27 +19,36 @@ impl OperationsClient {
     pub fn new(endpoint: Endpoint) -> Self {
         Self {
             http: Http::new(endpoint),
-            fallback: None,
+            fallbacks: Vec::new(),
         }
     }
 
-    /// A client that finds out whether the port has TLS, and begins as `endpoint` says. A node keeps
-    /// its old setting until it restarts.
-    pub fn with_either_scheme(endpoint: &Endpoint, tls: ClientTls) -> Self {
-        let (first, second) = if endpoint.tls.is_some() {
-            (Some(tls), None)
+    /// A client that finds out whether the port has TLS, and which of `tls_choices` it accepts. It
+    /// begins with TLS if `endpoint` has that. A node keeps its old settings until it restarts.
+    pub fn with_any_scheme(
+        endpoint: &Endpoint,
+        tls_choices: impl Iterator<Item = ClientTls>,
+    ) -> Self {
+        let mut choices: Vec<_> = tls_choices.map(Some).collect();
+        let position_of_plain = if endpoint.tls.is_some() {
+            choices.len()
         } else {
-            (None, Some(tls))
+            0
         };
-        let with_tls = |tls| {
-            Http::new(Endpoint {
-                tls,
-                ..endpoint.clone()
+        choices.insert(position_of_plain, None);
+
+        let mut fallbacks: Vec<_> = choices
+            .into_iter()
+            .map(|tls| {
+                Http::new(Endpoint {
+                    tls,
+                    ..endpoint.clone()
+                })
             })
-        };
+            .collect();
         Self {
-            http: with_tls(first),
-            fallback: Some(with_tls(second)),
+            http: fallbacks.remove(0),
+            fallbacks,
         }
     }
 
@@ -48,15 +57,19 @@ impl OperationsClient {
         let may_have_other_scheme = match &answer {
             // Go answers a plain request to a TLS port with this status.
             Ok(response) => response.status == StatusCode::BAD_REQUEST,
-            Err(error) => matches!(error, Error::Malformed(_) | Error::Connection(_)),
+            Err(error) => matches!(
+                error,
+                Error::Malformed(_) | Error::Connection(_) | Error::Tls(_)
+            ),
         };
-        if let Some(mut fallback) = self.fallback.take()
-            && may_have_other_scheme
-            && let Ok(response) = fallback.get(path).await
-            && response.status != StatusCode::BAD_REQUEST
-        {
-            self.http = fallback;
-            return Ok(response);
+        for mut fallback in std::mem::take(&mut self.fallbacks) {
+            if may_have_other_scheme
+                && let Ok(response) = fallback.get(path).await
+                && response.status != StatusCode::BAD_REQUEST
+            {
+                self.http = fallback;
+                return Ok(response);
+            }
         }
         answer
     }

@@ -30,7 +30,8 @@ impl Args {
             .reporter
             .set_kube_context(selected_context.as_deref());
 
-        let mut problems = project_args.new_problems();
+        let mut problems = project_args.new_problems_for_project();
+        problems.guard_deployment();
         problems.extend(network.source_warnings());
         let source_check = problems.stop_on_errors();
         project_args

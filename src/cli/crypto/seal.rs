@@ -33,8 +33,6 @@ pub(crate) struct UnsealArgs {
 impl SealArgs {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &project_args.project();
-        let sealed_dir = project.crypto_dir().join("sealed");
-        let is_first_seal = !fabkube_fs::named::exists(&sealed_dir).map_err(Stop::from)?;
         let SealCounts {
             added_keys,
             resealed_keys,
@@ -58,7 +56,7 @@ impl SealArgs {
         report::line(format!(
             "sealed {} in `{}`, {deployers_clause}; {unchanged_keys} were already sealed",
             count(newly_sealed_keys, "key"),
-            sealed_dir.display()
+            project.crypto_dir().join("sealed").display()
         ));
         if resealed_keys > 0 {
             report::line(format!(
@@ -81,12 +79,6 @@ impl SealArgs {
                 "commit `{}`, `{}` and the genesis blocks",
                 crypto_dir.display(),
                 project.lock_file().display()
-            )]);
-        }
-        if is_first_seal {
-            project_args.reporter.print_next_steps(&[advice!(
-                "render and deploy again: with sealed keys, a finalizer protects the volume claims \
-                 (`fabkube explain teardown`)"
             )]);
         }
         Ok(())

@@ -155,9 +155,7 @@ impl UserInterface for Terminal<'_> {
             Message::Note(text) => reporter.print_line(one_line(text)),
             Message::Advice(advice) => report::line(one_line(&reporter.format_advice(advice))),
             Message::Warnings(warnings) => {
-                let mut problems = self.project_args.new_problems();
-                let project = self.project_args.project();
-                problems.set_allowed_by_values(fabkube_project::allowed_codes(&project));
+                let mut problems = self.project_args.new_problems_for_project();
                 problems.extend(warnings.iter().cloned());
                 reporter.print_problems(&problems);
             }

@@ -19,7 +19,6 @@ use fabkube_render::Templates;
 pub(super) struct BeforeSaving {
     /// The notes about the user's edits, from [`report_block_warnings`].
     edit_notes: Vec<Problem>,
-    shared_namespace_advice: Option<Advice>,
     kept_blocks: Vec<KeptBlock>,
     is_first_render: bool,
     pins_drafts: bool,
@@ -34,7 +33,6 @@ impl BeforeSaving {
     ) -> Result<Self, Stop> {
         Ok(Self {
             edit_notes,
-            shared_namespace_advice: network.shared_namespace_advice(&stores.old_lock),
             kept_blocks: stores.kept_blocks(network)?,
             is_first_render: stores.old_lock.deployed.is_empty(),
             pins_drafts: stores.old_lock.has_drafts() && stores.new_lock.is_pinned(),
@@ -88,7 +86,7 @@ impl Args {
         report::list_additions(project, &saved.additions);
         report_if_network_replaced(project, &saved, project_args);
 
-        let mut next_steps = Vec::from_iter(before_saving.shared_namespace_advice);
+        let mut next_steps = Vec::new();
         if saved.has_changed_lock {
             if before_saving.is_first_render {
                 report_inferred_version(network, project_args);

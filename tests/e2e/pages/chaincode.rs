@@ -106,6 +106,7 @@ fn monitoring(project: &mut Project) {
     let mut page = Page::open("monitoring");
     let setup = page.section("Monitor and tune a network with Prometheus metrics");
     skip(&setup, "the cluster has no Prometheus Operator");
+    project.follow(&page.section("TLS"));
     project.procedure(&page.section("Make a network faster"));
 }
 

@@ -132,7 +132,7 @@ pub fn long_deleted_claims() {
     project.finish();
 }
 
-/// The pipe protects the volumes of a project with sealed keys.
+/// The pipe protects the volumes of a project whose blocks are pinned, here by sealing its keys.
 pub fn long_deleted_namespace() {
     let [retain, release, _, apply] = Page::only("damage", DELETED_CLAIM).steps(DELETED_CLAIM);
     let mut project = Project::smallest("rescue");
@@ -188,7 +188,7 @@ pub fn await_damage(project: &mut Project) {
 
 fn lose_volume(project: &mut Project, node: &str) {
     project.sh(&format!(
-        "kubectl -n $NS delete pvc/data-{node}-0 pod/{node}-0 --now --timeout 3m"
+        "unprotect $NS; kubectl -n $NS delete pvc/data-{node}-0 pod/{node}-0 --now --timeout 3m"
     ));
 }
 

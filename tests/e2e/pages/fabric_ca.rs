@@ -49,11 +49,15 @@ pub fn long_a_revoked_user_stays_out() {
     assert!(!project.accepts(&thief));
 
     let restored = project.sh("fabkube backup restore before");
-    assert!(
-        restored.contains("fabric-ca-client revoke -e"),
-        "{restored}"
-    );
+    assert!(restored.contains("revoked `appuser` again"), "{restored}");
     project.wait();
+    connected(&mut project, &connect, |project| {
+        let enroll = "enroll -H $home/appuser -u https://appuser:$password@localhost:7054";
+        for command in [enroll, "reenroll -H $home/thief"] {
+            let again = project.try_sh(&format!("fabric-ca-client {command}"));
+            assert!(again.unwrap_err().contains("Authentication failure"));
+        }
+    });
     assert!(!project.accepts(&thief));
     project.finish();
 }

@@ -46,7 +46,7 @@ fn environments(project: &mut Project) {
     project.sh("fabkube plan -e prod --check");
     project.read();
 
-    project.add_namespace("staging");
+    project.add_namespace("fabric-staging");
     project.sh(r#"kubectl config rename-context "$(kubectl config current-context)" staging"#);
     project.follow(&page.section("Add an environment"));
     skip(
@@ -58,7 +58,7 @@ fn environments(project: &mut Project) {
         fabkube status -e staging --wait
         fabkube chaincode invoke -e staging store put key0 Bob
         fabkube plan -e prod --check");
-    for (namespace, owner) in [("$NS", "Ada\n"), ("staging", "Bob\n")] {
+    for (namespace, owner) in [("$NS", "Ada\n"), ("fabric-staging", "Bob\n")] {
         let peer = format!("-n {namespace} org1-peer0-0");
         assert_eq!(
             within(60, || project.in_peer(&peer, "store get key0")),

@@ -19,7 +19,7 @@ pub fn long_copy_the_data_in_and_out() {
     let mut page = Page::open("migrate");
     skip_other_sections(&mut page);
     let [fetch, compare] = page.steps(COMPARE);
-    let [settings, open, copy_in, close, start] = page.steps("Copy the data");
+    let [settings, open, ignore, copy_in, close, start] = page.steps("Copy the data");
     let [stop, copy_out] = page.steps("Leave fabkube");
 
     let mut project = project_of_old_network("copy", "couchdb");
@@ -31,7 +31,7 @@ pub fn long_copy_the_data_in_and_out() {
     // This reader overlooks two of the differences.
     project.sh("correct_anchor_peers");
     list_chaincode(&project, &page);
-    project.follow([&settings, &open]);
+    project.follow([&settings, &open, &ignore]);
     project.sh("stop_old_nodes; download ledgers");
     project.follow([&copy_in, &close]);
     assert_stops_with(&mut project, &start, PLAN_HAS_CHANGED);

@@ -29,7 +29,7 @@ pub fn operator() {
     assert!(definition.contains("\"1.1\""), "{definition}");
 
     project.sh(
-        "kubectl -n $NS delete pvc,pod -l app=org1-peer0 --timeout 3m
+        "unprotect $NS; kubectl -n $NS delete pvc,pod -l app=org1-peer0 --timeout 3m
         fabkube status --wait --timeout 7m
         fabkube logs operator",
     );

@@ -46,6 +46,7 @@ fn prepare(project: &mut Project, company: &str, number: usize) {
     let folder = format!("samples/{company}");
     project.edit(&format!("{folder}/values.yaml"), |values| {
         values["namespaces"]["name"] = namespace.into();
+        values["namespaces"]["create"] = true.into();
         values["nodePorts"]["range"] = format!("318{number}0-318{number}9").into();
         values["peer"] = json!({"stateDatabase": "leveldb", "expose": expose, "terminationGracePeriodSeconds": 2});
         values["orderer"] = json!({"expose": expose});

@@ -62,6 +62,7 @@ fn expose(project: &mut Project, namespace: &str, ports: &str) {
     let expose = json!({"type": "nodePort", "host": project.machine()});
     project.edit("values.yaml", |values| {
         values["namespaces"]["name"] = namespace.into();
+        values["namespaces"]["create"] = true.into();
         values["nodePorts"]["range"] = ports.into();
         values["peer"] = json!({"stateDatabase": "leveldb", "expose": expose, "terminationGracePeriodSeconds": 2,
             "config": {"peer": {"gossip": {"pvtData": {"pullRetryThreshold": "3s"}}}}});

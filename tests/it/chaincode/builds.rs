@@ -226,11 +226,13 @@ fn failed_build_shows_its_output_and_delivers_nothing() {
 #[test]
 fn init_writes_the_path_relative_to_the_project() {
     let folder = Project::other_sample("app");
-    let args = "init net/dev --chaincode assets=chaincode -n shop --registry example.com/a";
+    let args = "init net/dev --chaincode assets=chaincode -n dev-shop --registry example.com/a";
     folder.write(".git/HEAD", "");
     folder.ok(args);
     let manifests = folder.stdout("render -C net/dev");
-    assert!(manifests.contains("example.com/a/assets:") && manifests.contains("namespace: shop"));
+    assert!(
+        manifests.contains("example.com/a/assets:") && manifests.contains("namespace: dev-shop")
+    );
 }
 
 /// The Dockerfile that the builder gets.

@@ -87,7 +87,7 @@ fn each_kind_of_file_gives_the_same_result_in_each_form() {
             "{form}"
         );
         let partner = Project::empty();
-        partner.ok("init --join");
+        partner.ok("init --join --database couchdb");
         std::fs::write(partner.join("sent"), save(&export)).unwrap();
         partner.import_trusting("sent").ok();
 

@@ -5,7 +5,8 @@ use std::io::Write;
 use std::process::Command;
 
 fn add(project: &Project, name: &str) {
-    let values = format!("namespaces: {{name: {name}}}\nkubeContext: {name}-cluster\n");
+    let values =
+        format!("namespaces: {{name: {name}, create: true}}\nkubeContext: {name}-cluster\n");
     project.write(&format!("environments/{name}/values.yaml"), &values);
 }
 

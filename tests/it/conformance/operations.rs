@@ -15,7 +15,6 @@ use indoc::indoc;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
-use std::path::PathBuf;
 
 /// Prefixes of metrics that the nodes do not export here: those of Prometheus, the kubelet,
 /// recording rules and CouchDB.
@@ -47,7 +46,7 @@ fn prometheus_scrapes_monitored_bft_metrics_of_fabric_3() {
     );
 }
 
-/// Only the CA in the user's Secret is trusted. This test uses the other org's.
+/// The CA in the user's Secret is trusted, and the node's TLS CA is not. This test uses the other org's.
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn prometheus_uses_a_custom_client_certificate() {
@@ -91,6 +90,7 @@ pub fn told(cluster: &Cluster, case: &str) {
             let refused = net::get_by_tls(operations_port(pod), path, &Tls::default()).unwrap_err();
             assert!(refused.contains("401"), "{}: {refused}", pod.name);
         }
+        net::get_by_tls(operations_port(pod), "/logspec", &own_pair(cluster, pod)).unwrap_err();
         net::get_by_tls(operations_port(pod), "/version", &Tls::default())
             .unwrap_or_else(|e| panic!("{}: {e}", pod.name));
     }
@@ -140,8 +140,7 @@ pub fn told(cluster: &Cluster, case: &str) {
     ));
 }
 
-/// A node's metrics page. With TLS, the node's own key pair serves as the client certificate unless
-/// `metrics_client` is set.
+/// A node's metrics page.
 pub fn metrics(pod: &Pod) -> Result<String, String> {
     if !pod
         .env
@@ -150,21 +149,7 @@ pub fn metrics(pod: &Pod) -> Result<String, String> {
     {
         return net::get(operations_port(pod), "/metrics");
     }
-    let file = |names: [&str; 2]| {
-        names
-            .iter()
-            .find_map(|name| pod.env.get(*name))
-            .map(PathBuf::from)
-    };
-    let certificate = file([
-        "CORE_OPERATIONS_TLS_CERT_FILE",
-        "ORDERER_OPERATIONS_TLS_CERTIFICATE",
-    ]);
-    let key = file([
-        "CORE_OPERATIONS_TLS_KEY_FILE",
-        "ORDERER_OPERATIONS_TLS_PRIVATEKEY",
-    ]);
-    let client = pod.metrics_client.clone().or(certificate.zip(key));
+    let client = pod.metrics_client.clone();
     let by_tls = net::get_by_tls(
         operations_port(pod),
         "/metrics",

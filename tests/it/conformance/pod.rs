@@ -22,8 +22,7 @@ pub struct Pod {
     /// Init containers and sidecars that are not run.
     pub left_out: Vec<Container>,
     pub env: BTreeMap<String, String>,
-    /// The client certificate and key for scraping metrics, if the pod does not accept those of
-    /// its own CA.
+    /// The client certificate and key for scraping metrics; `None` if the port has no TLS.
     pub metrics_client: Option<(PathBuf, PathBuf)>,
     container: Container,
     command: Vec<String>,
@@ -127,6 +126,16 @@ impl Pod {
         };
         std::fs::create_dir_all(&pod.working_dir).unwrap();
         pod.env = pod.environment(manifests);
+        if pod
+            .env
+            .keys()
+            .any(|name| name.ends_with("_OPERATIONS_TLS_ENABLED"))
+        {
+            let client = folder.join("metrics-client");
+            let secret = manifests.secret(&format!("{}-prometheus", pod.label("org")));
+            write_files(&secret, None, None, &client);
+            pod.metrics_client = Some((client.join("tls.crt"), client.join("tls.key")));
+        }
         pod.command = pod.command.iter().map(|word| pod.rewritten(word)).collect();
         pod.rewrite_config_files(&volumes);
         pod

@@ -148,7 +148,9 @@ fn values(orgs: &[Org], rng: &mut Rng) -> String {
     let mut text = format!("addressing: {addressing}\n");
     let has_one_namespace = rng.bool();
     if has_one_namespace {
-        text.push_str("namespaces: {name: some-namespace}\nclusterDomain: k8s.example\n");
+        text.push_str(
+            "namespaces: {name: some-namespace, create: true}\nclusterDomain: k8s.example\n",
+        );
     } else if rng.bool() {
         // Some orgs share a namespace; the others each get one named after them.
         let mut entries = Vec::new();

@@ -237,7 +237,7 @@ fn a_clean_checkout_has_the_tag_of_each_clone_or_a_warning_with_git() {
 
     project.write("chaincode/notes.txt", "private");
     project.write(".git/info/exclude", "notes.txt\n");
-    assert_contains!(project.stdout("check"), "`chaincode/notes.txt`");
+    assert_contains!(project.refusal("render"), "`chaincode/notes.txt`");
     project.write("chaincode/.gitignore", "notes.txt\n");
     assert_lacks!(project.stdout("check"), "FK1128");
 

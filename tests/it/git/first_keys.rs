@@ -207,3 +207,38 @@ fn redirected_secrets_are_private_and_ignored_with_git() {
         .stderr;
     assert_contains!(said, "FK1114");
 }
+
+#[test]
+#[ignore = "needs git"]
+fn redirected_secrets_stay_out_of_a_later_or_another_repository_with_git() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let project = small();
+    let other = committed();
+    for folder in [&project, &other] {
+        let file = folder.join("all.yaml");
+        assert_lacks!(redirected(&project, "render", &file).ok().stderr, "FK1114");
+        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o077, 0);
+    }
+    redirected(&project, "render --frozen", &project.join("all.yaml")).ok();
+    assert_count!(project.read(".gitignore"), "/all.yaml", 1);
+
+    git(&project, "init -q").ok();
+    for repository in [&project, &other] {
+        git(repository, "add -A").ok();
+        assert_lacks!(git(repository, "ls-files").ok().stdout, "all.yaml");
+    }
+}
+
+#[test]
+#[ignore = "needs git"]
+fn another_work_tree_keeps_the_rule_for_redirected_secrets_with_git() {
+    let project = committed();
+    redirected(&project, "render", &project.join("all.yaml")).ok();
+    for line in ["add -A", "commit -qm keys", "worktree add -q review"] {
+        git(&project, line).ok();
+    }
+    let line = "render -C review --secrets redact";
+    redirected(&project, line, &project.join("review/all.yaml")).ok();
+    git(&project, "check-ignore all.yaml").ok();
+}

@@ -61,7 +61,7 @@ fn destroy_only_names_the_namespace_in_the_lock_file() {
     project.replace(
         "values.yaml",
         "network:\n",
-        "namespaces: {name: moved}\nnetwork:\n",
+        "namespaces: {name: moved, create: true}\nnetwork:\n",
     );
     let server = routed_server(|request| {
         let items = if request.contains("/fabric/persistentvolumeclaims") {

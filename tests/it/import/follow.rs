@@ -195,7 +195,7 @@ fn block_cannot_redirect_the_orderers_of_another_followed_channel() {
 #[test]
 fn block_cannot_replace_or_redirect_our_own_channel() {
     let project = Project::empty();
-    project.ok("init --org Mill --channel ours --peers 1 --orderers 1 -n mill");
+    project.ok("init --org Mill --channel ours --peers 1 --orderers 1 -n fabric-mill");
     let same_name = send(&project, &genesis("ours", FIRST));
     assert_contains!(
         refused(&project, &same_name),
@@ -319,7 +319,7 @@ fn policy_with_an_unknown_member_gets_a_note() {
 #[test]
 fn newcomer_describes_itself_before_its_peers_have_ports() {
     let project = Project::empty();
-    project.ok("init --join --org Mill --fabric-version 3.1.5");
+    project.ok("init --join --org Mill --fabric-version 3.1.5 --database couchdb");
     let exposed = "--set peer.expose.type=nodePort,peer.expose.host=10.0.0.1";
     project.ok(&format!("crypto generate {exposed}"));
     project.ok(&format!("channel org Mill {exposed}"));

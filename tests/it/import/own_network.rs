@@ -9,7 +9,9 @@ const BOTH: &str = "network: {channels: [mychannel, trade]}";
 
 fn company(org: &str) -> Project {
     let project = Project::empty();
-    project.ok(&format!("init --org {org} --peers 1 --orderers 1 -n mill"));
+    project.ok(&format!(
+        "init --org {org} --peers 1 --orderers 1 -n fabric-mill"
+    ));
     project
 }
 

@@ -169,7 +169,7 @@ fn the_domain_must_be_the_one_in_configtx() {
 #[test]
 fn a_genesis_block_may_have_a_ca_that_an_import_has_dropped() {
     let founder = Project::empty();
-    founder.ok("init --org Mill --channel trade --peers 1 --orderers 1 -n mill");
+    founder.ok("init --org Mill --channel trade --peers 1 --orderers 1 -n fabric-mill");
     founder.ok("channel genesis");
     let harbor = harbor();
     let entry = harbor.stdout(&send_json(&harbor, &definition(&founder)));

@@ -75,7 +75,7 @@ fn a_company_with_its_own_network_joins_with_its_only_peer_org() {
 fn two_exports_of_one_company_are_imported_together() {
     let acme = company();
     let bolt = Project::empty();
-    bolt.ok("init . --join --org Bolt --peers 1 --domain bolt.test");
+    bolt.ok("init . --join --org Bolt --database couchdb --peers 1 --domain bolt.test");
     for channel in ["orders", "shipping"] {
         let export = acme.stdout(&format!("export --same-cluster --channel {channel}"));
         bolt.write(channel, &export);

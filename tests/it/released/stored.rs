@@ -72,10 +72,11 @@ fn an_index_is_authenticated_as_it_is_stored() {
 #[test]
 fn exports_open_and_gain_no_key_that_an_older_partner_would_refuse() {
     let stored = read(&frozen("exchanged/export.yaml"));
-    assert!(network().stdout("export --same-cluster --channel trade") == stored);
+    let export = network().stdout("export --same-cluster --channel trade");
+    assert!(crate::support::without_lines(&export, "# State database") == stored);
 
     let partner = Project::empty();
-    partner.ok("init . --join --org Mill");
+    partner.ok("init . --join --org Mill --database couchdb");
     partner.write("harbor.yaml", &stored);
     partner.import_trusting("harbor.yaml").ok();
     let block = std::fs::read(frozen("network/channel-artifacts/trade.block")).unwrap();
@@ -192,4 +193,26 @@ fn no_stored_key_is_renamed_however_rare() {
     for line in stored.lines() {
         assert!(today.contains(line), "`{line}` is no longer read");
     }
+}
+
+#[test]
+fn state_databases_and_administrators_open_in_an_export_and_a_lock_file() {
+    let folder = crate::support::root().join("tests/released/after-60c87f4c0");
+    let text = read(&folder.join("fabkube.lock"));
+    let lock: Lock = serde_yaml::from_str(&text).unwrap();
+    assert_eq!(lock.state_databases["own"].to_string(), "CouchDB");
+    assert_eq!(
+        lock.orgs["peerOrganizations/mill.mill.test"]
+            .admin_serials
+            .len(),
+        1
+    );
+    assert_eq!(lock.external_databases["HarborMSP"].len(), 1);
+
+    let partner = Project::empty();
+    partner.ok("init . --join --org Quay --database leveldb");
+    partner.write("harbor.yaml", &read(&folder.join("export.yaml")));
+    partner.import_trusting("harbor.yaml").ok();
+    let imported: Lock = serde_yaml::from_str(&partner.read("fabkube.lock")).unwrap();
+    assert_eq!(imported.external_databases, lock.external_databases);
 }

@@ -283,10 +283,11 @@ fn a_guessed_channel_gets_the_name_of_the_stored_block() {
 }
 
 #[test]
-fn private_keys_that_are_redirected_to_a_file_get_a_note() {
+fn private_keys_that_are_redirected_out_of_the_project_get_a_note() {
     let project = draft();
+    let elsewhere = Project::empty();
     for (secrets, has_note) in [("include", true), ("redact", false)] {
-        let file = std::fs::File::create(project.join("all")).unwrap();
+        let file = std::fs::File::create(elsewhere.join("all")).unwrap();
         let output = project
             .command()
             .args(["render", "--secrets", secrets])

@@ -74,11 +74,3 @@ fn flux_substitutes_nothing() {
         );
     }
 }
-
-#[test]
-fn the_first_render_says_that_pod_security_affects_other_applications() {
-    let project = Project::sample();
-    project.append("values.yaml", "namespaces: {name: shop}\n");
-    assert_contains!(project.stderr("render"), "other applications");
-    assert_lacks!(project.stderr("render"), "other applications");
-}

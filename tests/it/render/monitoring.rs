@@ -113,6 +113,7 @@ fn prometheus_gets_a_certificate_that_only_the_operations_port_trusts() {
         variables.retain(|_, value| value.contains("prometheus-ca.crt"));
         let names: Vec<_> = variables.into_keys().collect();
         assert!(matches!(names[..], [name] if name.contains("OPERATIONS_TLS_CLIENTROOTCAS")));
+        assert_lacks!(environment(node)[names[0]], "/ca.crt");
     }
 
     let redacted = project.stdout(&format!("{render} --secrets redact"));
@@ -148,7 +149,10 @@ fn prometheus_can_use_a_certificate_from_another_ca() {
         .iter()
         .find(|variable| variable["name"] == "CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES")
         .unwrap();
-    assert_eq!(clients["value"], "/etc/hyperledger/operations/ca.crt");
+    assert_eq!(
+        clients["value"],
+        "/etc/hyperledger/tls/prometheus-ca.crt /etc/hyperledger/operations/ca.crt"
+    );
 }
 
 #[test]
@@ -445,4 +449,16 @@ fn with_mutual_tls_nodes_answer_the_job_of_the_orderers_namespace() {
     for node in cluster.of_kind("StatefulSet") {
         assert_contains!(node.to_string(), "/clients.crt");
     }
+}
+
+#[test]
+fn the_log_level_debug_leaves_out_the_password_of_couchdb() {
+    let project = Project::sample_with_stores();
+    let render =
+        "render --frozen --deny-warnings -s StatefulSet/org1-peer0 --set peer.logSpec=debug";
+    assert_contains!(project.stdout(render), "debug:nodeCmd=info");
+    assert_lacks!(
+        project.stdout(&format!("{render},peer.stateDatabase=leveldb")),
+        "nodeCmd"
+    );
 }

@@ -12,7 +12,7 @@ const ORG1: &str = "crypto-config/peerOrganizations/org1.example.com";
 /// Texts to replace in all YAML files.
 type Edit = &'static [(&'static str, &'static str)];
 
-const NAMESPACE: Edit = &[("{name: first}", "{name: second}")];
+const NAMESPACE: Edit = &[("{name: first, create: true}", "{name: second}")];
 const DOMAIN: Edit = &[("org1.example.com", "one.example.net")];
 const NO_ROLES: Edit = &[
     ("OUs: true", "OUs: false"),
@@ -27,7 +27,7 @@ const EDITS: &[Edit] = &[
     DOMAIN,
     NO_ROLES,
     SAN,
-    &[("{name: first}", "{mode: per-org}")],
+    &[("{name: first, create: true}", "{mode: per-org}")],
     &[("example.com", "example.org")],
     &[("Org1MSP", "OneMSP")],
     &[("Name: Org1\n", "Name: One\n")],
@@ -60,7 +60,8 @@ fn small() -> Project {
     let outer = Project::empty();
     outer.ok("init n --org Org1 --orderers 1 --peers 1 --chaincode assets=assets:1.0");
     let project = Project::copy_of(&outer.join("n"));
-    let values = "namespaces: {name: first}\npeer: {stateDatabase: leveldb}\n# more\n";
+    let values =
+        "namespaces: {name: first, create: true}\npeer: {stateDatabase: leveldb}\n# more\n";
     project.write("values.yaml", values);
     project
 }

@@ -36,16 +36,19 @@ fn ci_can_set_the_image_that_the_files_leave_open() {
 fn a_forgotten_option_costs_no_key_and_no_volume() {
     let project = Project::sample()
         .with_values("orgs: {org1.example.com: {name: first, users: {alice: {role: client}}}}");
-    project.ok("render -f own.yaml -n prod");
+    project.ok("render -f own.yaml -n sample-prod");
     let keys = project.tree("crypto-config");
 
     assert_contains!(
         project.refusal("render"),
         "use the same `-f`, `--set` and `-n`"
     );
-    assert_contains!(project.refusal("render -n prod --deny-warnings"), "FK0903");
+    assert_contains!(
+        project.refusal("render -n sample-prod --deny-warnings"),
+        "FK0903"
+    );
     assert_eq!(project.tree("crypto-config"), keys);
-    assert_lacks!(project.stderr("render -f own.yaml -n prod"), "FK");
+    assert_lacks!(project.stderr("render -f own.yaml -n sample-prod"), "FK");
 }
 
 #[test]
@@ -67,11 +70,11 @@ fn a_filter_leaves_the_rest_of_a_folder_alone() {
 #[test]
 fn a_tried_namespace_can_be_left() {
     let project = Project::sample();
-    project.ok("render -n try");
-    let said = project.refusal("render -n real");
+    project.ok("render -n sample-try");
+    let said = project.refusal("render -n sample-real");
     assert_lacks!(said, "deployed");
-    project.append("values.yaml", "namespaces: {name: real}\n");
-    assert_contains!(said, "`fabkube render --new-network -n real`");
+    project.append("values.yaml", "namespaces: {name: sample-real}\n");
+    assert_contains!(said, "`fabkube render --new-network -n sample-real`");
     project.ok("render --new-network");
     assert_lacks!(project.stderr("render --deny-warnings"), "FK");
 }
@@ -79,10 +82,10 @@ fn a_tried_namespace_can_be_left() {
 #[test]
 fn a_values_file_is_no_second_environment() {
     let project = Project::sample();
-    project.write("stage.yaml", "namespaces: {name: stage}");
-    project.write("prod.yaml", "namespaces: {name: prod}");
+    project.write("stage.yaml", "namespaces: {name: sample-stage}");
+    project.write("prod.yaml", "namespaces: {name: sample-prod}");
     project.ok("render -f stage.yaml");
-    project.ok("crypto renew --missing-sans -n prod");
+    project.ok("crypto renew --missing-sans -n sample-prod");
     let said = project.refusal("render -f prod.yaml");
     assert_contains!(said, "error[FK0906]");
     assert_contains!(said, "fabkube explain environments");

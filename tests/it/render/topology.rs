@@ -74,7 +74,14 @@ fn names_follow_namespace_cluster_domain_and_org_name() {
     let values = "clusterDomain: k8s.test\norgs: {org1.example.com: {name: acme}}\n";
     let (project, other) = fresh(
         |project| project.write("own.yaml", values),
-        &["-n", "trade", "-f", "own.yaml"],
+        &[
+            "-n",
+            "trade",
+            "-f",
+            "own.yaml",
+            "--set",
+            "namespaces.create=true",
+        ],
     );
     let renamed = [
         ("org1-", "acme-"),

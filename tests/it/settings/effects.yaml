@@ -39,6 +39,7 @@ values:
   logLevel: error
   logSpec: info:x31000=error
   namespaces.mode: per-org
+  namespaces.name: fabric-x31000
   namespaces.of: {Org1: x31000}
   networkPolicies.admins: &sources [{podSelector: {matchLabels: {key: x31000}}}]
   networkPolicies.chaincodes: *sources

@@ -5,8 +5,9 @@
 //! `create` orders the steps of a backup, and `outage` continues them after a lost Lease. The data
 //! goes from `copies` through `volume`, which reads with a `shell`, into the `pool` of
 //! `parts`. A `restore` uses `verify` to `salvage` the intact volumes, sends the archives of
-//! `unpack`, and lets the peers `catch_up`. The `catalog` has the indexes, `retention` expires
-//! backups of the same `origin`, and `store` and `claim` keep the files.
+//! `unpack`, repeats revocations in each `fabric_ca`, and lets the peers `catch_up`. The `catalog`
+//! has the indexes, `retention` expires backups of the same `origin`, and `store` and `claim` keep
+//! the files.
 
 mod catalog;
 mod catch_up;
@@ -14,6 +15,7 @@ mod claim;
 mod copies;
 mod create;
 mod credentials;
+mod fabric_ca;
 mod missing;
 mod origin;
 mod outage;
@@ -34,6 +36,7 @@ mod verify;
 mod volume;
 
 pub use create::SavedBackup;
+pub(crate) use fabric_ca::CaRevocations;
 pub(crate) use missing::MissingStatefulSets;
 pub(crate) use pool::pool_folder;
 pub(crate) use repair::RepairOutcome;

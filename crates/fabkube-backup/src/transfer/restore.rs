@@ -4,7 +4,8 @@ use super::retries::Retries;
 use super::salvage::refuse_with_combined_risks;
 use super::unpack::{Archive, UNPACK_SCRIPT};
 use super::{
-    Error, MissingStatefulSets, RestorableSubset, UnusableCopies, VolumeRun, helper_script,
+    CaRevocations, Error, MissingStatefulSets, RestorableSubset, UnusableCopies, VolumeRun,
+    helper_script,
 };
 use crate::plan;
 use crate::plan::{BackupIndex, RestoreTarget, SavedVolume};
@@ -43,6 +44,8 @@ pub(crate) struct Restoration<'r, 'a> {
     /// Whether the backup's channels accept keys that were replaced or revoked since. The peers
     /// then stay stopped, for a plan to start them.
     pub accepts_old_keys: bool,
+    /// What the project has revoked, by the StatefulSet of each Fabric CA.
+    pub ca_revocations: &'r BTreeMap<NamespacedName, CaRevocations>,
     /// Whether the restore may go on without the data of some nodes.
     pub unusable_copies: UnusableCopies,
 }
@@ -262,7 +265,9 @@ impl<'a> VolumeRun<'a> {
         let stateful_sets = self.stop_workloads(&workloads).await?;
         let claims = self.live.read_inventory().await?.claims;
         for (target, stateful_set) in targets.iter().zip(&stateful_sets) {
-            self.replace_volumes(index, target, stateful_set).await?;
+            let revocations = restoration.ca_revocations.get(&stateful_set.key);
+            self.replace_volumes(index, target, stateful_set, revocations)
+                .await?;
             let old_mark = claims
                 .get(&stateful_set.key.data_claim())
                 .and_then(|claim| claim.mark.as_ref());
@@ -331,11 +336,13 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// Gives each volume of a stopped StatefulSet its saved content, or empties it if it has none.
+    /// Only a Fabric CA has `revocations`.
     async fn replace_volumes(
         &self,
         index: &BackupIndex,
         target: &RestoreTarget<'a>,
         stateful_set: &StatefulSet,
+        revocations: Option<&CaRevocations>,
     ) -> Result<(), Error> {
         for ordinal in 0..target.workload.stateful_replicas {
             let owner = target.workload.backup_owner(ordinal);
@@ -372,6 +379,11 @@ impl<'a> VolumeRun<'a> {
                         for archive in &archives[unpacked_archives..] {
                             self.unpack_archive(pod, index, archive).await?;
                             unpacked_archives += 1;
+                        }
+                        if let Some(revocations) = revocations {
+                            self.repeat_revocations(pod, index, volume, revocations)
+                                .await
+                                .map_err(refusal_to_failure)?;
                         }
                         self.prepare_volume_for_start(pod, target, stateful_set, volume_name)
                             .await

@@ -88,7 +88,7 @@ impl BlockContent {
         let help = advice!(
             "if your network has never run, give it another namespace, or other hosts; otherwise, \
              join with a new organization in another namespace, and send its definition: {}",
-            command::fabkube("init DIR --join --org NAME")
+            command::fabkube("init DIR --join --org NAME --database DATABASE")
         );
         Some(Problem::new(Code::SameOrdererAddress, message).help(help))
     }

@@ -438,6 +438,7 @@ impl<'a> CaReplacement<'a> {
         match usage {
             Usage::Identity => {
                 org_lock.ca_key.clone_from(&new_ca.key_fingerprint);
+                org_lock.admin_serials.clear();
                 // Channels drop the old CA, so its certificates need no revocation.
                 org_lock.holders.clear();
             }

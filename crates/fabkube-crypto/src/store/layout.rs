@@ -54,7 +54,7 @@ pub(crate) const BACKUP_PUBLIC_KEY: &str = "backup.pub";
 pub(crate) const SEALED_DIR: &str = "sealed";
 
 /// Whether the store has sealed keys, which shows that its network is meant to last.
-pub fn has_sealed_keys(store: &Store) -> Result<bool, fabkube_fs::Error> {
+pub(crate) fn has_sealed_keys(store: &Store) -> Result<bool, fabkube_fs::Error> {
     store.exists(Path::new(SEALED_DIR))
 }
 

@@ -1,5 +1,5 @@
-//! The client certificate with which Prometheus scrapes an org's nodes. Like a password, it is
-//! derived from a stored key, so a project has nothing more to keep or to seal.
+//! The client certificate with which Prometheus and fabkube read the metrics of an org's nodes. Like
+//! a password, it is derived from a stored key, so a project has nothing more to keep or to seal.
 
 use super::certificate::Certificate;
 use super::key::derive_password;

@@ -271,7 +271,7 @@ impl NetworkClient {
                 let releases = teardown
                     .claims
                     .iter()
-                    .map(|claim| cluster.unprotect_claim(network_name, &claim.key));
+                    .map(|claim| cluster.release_deleted_claim(network_name, &claim.key));
                 run_concurrently(releases)
                     .await
                     .into_iter()

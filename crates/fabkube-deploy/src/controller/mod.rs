@@ -16,6 +16,7 @@ mod metrics;
 mod node_failure;
 pub mod observe;
 mod driver;
+mod protection;
 mod running;
 mod transactions;
 

@@ -278,7 +278,7 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let node_secrets =
         nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
-    let secret_names = org_msp_secrets(network.orgs_in(namespace)).chain(node_secrets);
+    let secret_names = org_secrets(network.orgs_in(namespace)).chain(node_secrets);
     let writable_config_maps = names_per_channel(network, names::record_config_map)
         .chain(names_per_channel(network, names::signatures_config_map))
         .chain(names_per_channel(network, names::digests_config_map))
@@ -316,12 +316,7 @@ pub(super) fn backup_grants(network: &Network, agent_name: &str) -> Vec<Grant> {
 
     let mut grants = Vec::new();
     for namespace in namespaces {
-        let mut secret_names: Vec<String> = org_msp_secrets(network.orgs_in(namespace)).collect();
-        // A node shows its metrics to its own TLS key, so the CronJob needs no administrator.
-        let nodes = network.orgs_in(namespace).flat_map(|org| &org.nodes);
-        let node_secrets = nodes
-            .filter(|node| node.operations.tls.is_some() && node.operations.has_readable_metrics())
-            .map(|node| node.secrets.tls.clone());
+        let mut secret_names: Vec<String> = org_secrets(network.orgs_in(namespace)).collect();
         if namespace == agent_namespace {
             if let Some(secret) = &credentials_secret {
                 secret_names.push(secret.clone());
@@ -333,7 +328,6 @@ pub(super) fn backup_grants(network: &Network, agent_name: &str) -> Vec<Grant> {
         let mut rules = observer_rules();
         rules.extend([
             RoleRule::core("secrets", "get").restricted_to(secret_names),
-            RoleRule::core("secrets", "get").restricted_to_node_objects(node_secrets),
             RoleRule::core("configmaps", "create patch")
                 .restricted_to([names::stop_marker(&network.name)]),
             RoleRule::core("pods", "get create delete"),
@@ -346,6 +340,7 @@ pub(super) fn backup_grants(network: &Network, agent_name: &str) -> Vec<Grant> {
     grants
 }
 
-fn org_msp_secrets<'a>(orgs: impl Iterator<Item = &'a Org>) -> impl Iterator<Item = String> {
-    orgs.map(|org| org.secrets.msp.clone())
+/// The Secrets with the orgs' root certificates, and those with which their nodes show metrics.
+fn org_secrets<'a>(orgs: impl Iterator<Item = &'a Org>) -> impl Iterator<Item = String> {
+    orgs.flat_map(|org| std::iter::once(org.secrets.msp.clone()).chain(org.prometheus_secret()))
 }

@@ -50,21 +50,23 @@ fn is_valid_logger_name(name: &str) -> bool {
 /// Whether a logger prints messages of the level `debug`, by its own level or the default one
 /// (flogging's `loggerlevels.go`).
 pub(crate) fn prints_debug(spec: &str, logger: &str) -> bool {
-    let mut default_level = "info";
-    let mut logger_level = None;
-    for part in spec.split(':') {
-        match part.split_once('=') {
-            Some((names, level)) if names.split(',').any(|name| name == logger) => {
-                logger_level = Some(level);
-            }
-            Some(_) => {}
-            None => default_level = part,
-        }
-    }
-
-    let level = logger_level.unwrap_or(default_level).to_ascii_lowercase();
+    let default_level = spec.split(':').rfind(|part| !part.contains('='));
+    let level = own_level(spec, logger)
+        .or(default_level)
+        .unwrap_or("info")
+        .to_ascii_lowercase();
     // Fabric's `payload` level is even more verbose than `debug`.
     level == "debug" || level == "payload"
+}
+
+/// The level that a specification names for a logger; `None` if it has the default one.
+pub(crate) fn own_level<'s>(spec: &'s str, logger: &str) -> Option<&'s str> {
+    spec.rsplit(':').find_map(|part| {
+        let (names, level) = part.split_once('=')?;
+        // A name with a dot at its end leaves out the loggers below it.
+        let is_named = |name: &str| name.trim_end_matches('.') == logger;
+        names.split(',').any(is_named).then_some(level)
+    })
 }
 
 /// The logger that prints CouchDB's password at the level `debug`: a peer logs its environment when

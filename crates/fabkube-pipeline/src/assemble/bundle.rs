@@ -46,6 +46,7 @@ impl BundleContent {
         // Keep these problems apart, because not every caller needs the packages.
         let mut packing_problems = Problems::new();
         let packages = pack_chaincodes(generated, &mut packing_problems)?;
+        problems.extend(packing_problems.take_deployment_errors());
         let payload = Payload {
             configs: channel_configs(&generated.network, &generated.material, problems)?,
             genesis_artifacts: genesis_artifacts(generated, problems)?,

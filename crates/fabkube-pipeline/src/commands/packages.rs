@@ -47,8 +47,17 @@ pub fn build_packages(
         TlsChains::new()
     };
 
-    let packages =
-        fabkube_chaincode::pack_all(chaincode, installs.into_iter(), &tls_chains, problems)?;
+    // A package is made to be deployed, but the rest of the network need not be ready for that.
+    let mut packing_problems = Problems::new();
+    packing_problems.guard_deployment();
+    let packages = fabkube_chaincode::pack_all(
+        chaincode,
+        installs.into_iter(),
+        &tls_chains,
+        &mut packing_problems,
+    );
+    problems.append(packing_problems);
+    let packages = packages?;
     problems.stop_on_errors()?;
     Ok(packages
         .into_iter()

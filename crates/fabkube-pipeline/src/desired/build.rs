@@ -283,11 +283,11 @@ fn desired_port(network: &Network, node: &Node, port: &Port) -> Option<DesiredPo
     } = *port;
     let security = match listener {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
-        // A separate client CA would reject the org's certificates, so connect without one.
-        Listener::Operations if node.operations.client_ca_secret().is_some() => Security::Tls,
+        // This port refuses the certificates of the org's users.
+        Listener::Operations => Security::Tls,
         Listener::Grpc if network.tls == Tls::Off => Security::Plain,
         // The admin port requires a client certificate, even in a network without TLS.
-        Listener::Operations | Listener::Grpc | Listener::Admin => Security::MutualTls,
+        Listener::Grpc | Listener::Admin => Security::MutualTls,
         Listener::Chaincode | Listener::Cluster | Listener::Https => return None,
     };
     Some(DesiredPort {

@@ -2,7 +2,8 @@
 //! in memory. The changes wait in [`Stores`] until they are saved.
 //!
 //! - `drafts` replaces the genesis blocks that no longer fit the files, until they are pinned.
-//! - `namespace` refuses stored genesis blocks that name the orderers of another namespace.
+//! - `namespace` refuses somebody else's namespace, and stored genesis blocks that name the
+//!   orderers of another one.
 //! - `new_network` sets aside the stored keys and blocks that `--new-network` cannot use.
 
 mod drafts;
@@ -33,7 +34,7 @@ pub struct Generated {
     pub tls_chains: TlsChains,
     pub package_ids: PackageIds,
     /// Whether volume claims get their finalizer, or lose it. `None` leaves them alone, so that a
-    /// checkout from before the first seal takes no protection away.
+    /// checkout from before the first pin takes no protection away.
     pub protects_volumes: Option<bool>,
     /// The unsaved keys, blocks and lock file.
     pub stores: Stores,
@@ -50,7 +51,8 @@ pub fn generate(
     problems: &mut Problems,
 ) -> Result<Generated, Stop> {
     let mut stores = Stores::open(options, problems)?;
-    input_files::warn_of_missing(options.project, &stores.old_lock, problems)?;
+    input_files::report_missing(options.project, &stores.old_lock, problems)?;
+    namespace::check_is_own(options, &network, &stores.old_lock, problems);
     fabkube_chaincode::check_indexes(&network, problems)?;
     new_network::discard_unusable_files(options, &network, Stage::Deployment, &mut stores)?;
     if options.lock_policy() == LockPolicy::Replace {
@@ -80,9 +82,21 @@ pub fn generate(
         .record_in_lock(&mut stores.new_lock);
     lock_file::record_guessed_channels(&network, &mut stores.new_lock);
     package_ids.record_in_lock(&network, &mut stores.new_lock);
-    let has_sealed_keys = fabkube_crypto::has_sealed_keys(&stores.keys)?;
+    network.record_state_databases(&mut stores.new_lock);
+    fabkube_crypto::check_deleted_admins(
+        &network,
+        &material,
+        &stores.keys,
+        &mut stores.new_lock,
+        problems,
+    )?;
+
+    let is_meant_to_last = stores.new_lock.is_pinned() || options.project.environment.is_some();
+    let protects_by_default = is_meant_to_last && !options.leaves_volumes_alone;
     Ok(Generated {
-        protects_volumes: network.protects_volumes.or(has_sealed_keys.then_some(true)),
+        protects_volumes: network
+            .protects_volumes
+            .or(protects_by_default.then_some(true)),
         network,
         material,
         artifacts,

@@ -1,14 +1,50 @@
-//! Refuses genesis blocks that lead to the orderers of another namespace.
+//! Refuses a namespace that may be somebody else's, and genesis blocks that lead to the orderers of
+//! another namespace.
 
+use crate::BuildOptions;
+use crate::save::lock_file;
 use fabkube_channel::{first_external_participant, read_genesis_block};
 use fabkube_diagnostics::{
-    Code, Place, Problem, Stop, advice, command, help_with_new_network_hint,
+    Code, Place, Problem, Problems, Stop, ValuesFile, advice, command, help_with_new_network_hint,
 };
 use fabkube_network::{Channel, HostPort, Network, Node, Role, addresses};
 use fabkube_project::Project;
-use fabkube_project::lock::Lock;
+use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
 use std::path::PathBuf;
+
+/// Reports a new namespace that other applications may use. Its manifest would label it for them
+/// too, and deleting the manifests would delete their objects. Only the user can know that.
+pub(crate) fn check_is_own(
+    options: BuildOptions<'_>,
+    network: &Network,
+    lock: &Lock,
+    problems: &mut Problems,
+) {
+    let Some(name) = &network.possibly_foreign_namespace else {
+        return;
+    };
+    let has_namespace = |lock: &Lock| lock.namespaces().any(|known| known == name.value);
+    let is_known = match options.lock_policy() {
+        // A new network starts with an empty lock.
+        LockPolicy::Replace => lock_file::load(options.project, &mut Problems::new())
+            .is_ok_and(|replaced_lock| has_namespace(&replaced_lock)),
+        _ => has_namespace(lock),
+    };
+    if is_known {
+        return;
+    }
+
+    let message = format!(
+        "the manifests would take over the namespace `{name}`, where other applications may run"
+    );
+    let help = advice!(
+        "if it is only for this network, write `create: true` under `namespaces` in {}; otherwise, \
+         write `create: false`, and create the namespace yourself if it does not exist",
+        ValuesFile
+    );
+    problems.report_at(Code::ForeignNamespace, &name.place, message, help);
+}
 
 /// An orderer that a block expects in another namespace.
 struct MovedOrderer<'a> {

@@ -9,6 +9,7 @@ use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::memo::Memo;
 use fabkube_project::{Project, environments};
 use fabkube_render::Manifest;
+use fabkube_yaml::Spanned;
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -82,6 +83,7 @@ impl Footprints {
                 .or_else(|| footprint.address_conflict(network, &other_footprint));
             problems.extend(first_conflict);
             problems.extend(footprint.backup_conflict(&other_footprint));
+            problems.extend(footprint.sources_conflict(&other_footprint));
         }
         problems.stop_on_errors()
     }
@@ -160,6 +162,15 @@ struct Footprint {
     addresses: BTreeSet<HostPort>,
     /// The URL or absolute path of the backups, with `/` at its end; `None` for a volume claim.
     backup_location: Option<String>,
+    /// The versions of chaincodes that are built from their sources.
+    built_chaincodes: Vec<BuiltChaincode>,
+}
+
+/// One version of a chaincode, and the folder from which it is built.
+struct BuiltChaincode {
+    name: String,
+    version: String,
+    folder: Spanned<PathBuf>,
 }
 
 impl Footprint {
@@ -216,6 +227,7 @@ impl Footprint {
             secret_namespaces,
             addresses: network.map(global_addresses).unwrap_or_default(),
             backup_location: network.and_then(|network| backup_location(project, network)),
+            built_chaincodes: network.map(built_chaincodes).unwrap_or_default(),
         }
     }
 
@@ -332,6 +344,40 @@ impl Footprint {
             || addresses::namespace_of(&host).is_some_and(|name| self.namespaces.contains(name))
     }
 
+    /// The problem of two versions of a chaincode that are built from one folder, if any. It is
+    /// equal from both sides.
+    fn sources_conflict(&self, other: &Self) -> Option<Problem> {
+        let mut footprints = [self, other];
+        footprints.sort_by_key(|footprint| &footprint.environment_name);
+        let [first, second] = footprints;
+        let (one, another) = first.built_chaincodes.iter().find_map(|one| {
+            let another = second.built_chaincodes.iter().find(|another| {
+                another.name == one.name
+                    && another.folder == one.folder
+                    && another.version != one.version
+            })?;
+            Some((one, another))
+        })?;
+
+        let message = format!(
+            "version {} of the chaincode `{}` in `{}` and version {} in `{}` are both built from \
+             `{}`, so each edit changes both",
+            one.version,
+            one.name,
+            first.environment_name,
+            another.version,
+            second.environment_name,
+            one.folder.display()
+        );
+        let help = "keep the code of the older version in a folder of its own, and write that as its \
+                    `path` in its environment; with `runtime: ccaas`, you can also write its `image`";
+        Some(
+            Problem::new(Code::VersionsShareSources, message)
+                .at(&one.folder.place)
+                .help(help),
+        )
+    }
+
     fn backup_conflict(&self, other: &Self) -> Option<Problem> {
         let location = self.backup_location.as_ref()?;
         let other_location = other.backup_location.as_ref()?;
@@ -347,6 +393,20 @@ impl Footprint {
             self.conflict_problem(other, Code::SharedBackupStore, shared_item, "values.yaml");
         Some(problem.help(help))
     }
+}
+
+fn built_chaincodes(network: &Network) -> Vec<BuiltChaincode> {
+    network
+        .chaincodes
+        .iter()
+        .filter_map(|chaincode| {
+            Some(BuiltChaincode {
+                name: chaincode.name.clone(),
+                version: chaincode.version.clone(),
+                folder: chaincode.source_folder.clone()?,
+            })
+        })
+        .collect()
 }
 
 /// The addresses of a network's exposed nodes and external databases.

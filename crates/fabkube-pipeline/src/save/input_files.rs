@@ -37,9 +37,10 @@ pub(crate) fn paths(
     files
 }
 
-/// Warns about each file that the lock file lists, but that is gone. [`refuse_missing`] can turn
-/// these warnings into errors.
-pub(crate) fn warn_of_missing(
+/// Reports each file that the lock file lists, but that is gone. With pinned blocks, a values.yaml
+/// is an error, because the defaults would switch off what it has secured. [`refuse_missing`] can
+/// turn the other warnings into errors.
+pub(crate) fn report_missing(
     project: &Project,
     lock: &Lock,
     problems: &mut Problems,
@@ -54,13 +55,19 @@ pub(crate) fn warn_of_missing(
                 "`{}` is missing, but the last render used it",
                 file.display()
             );
+            let is_values_file = file.ends_with("values.yaml");
+            let (severity, render) = if is_values_file && lock.is_pinned() {
+                (Severity::Error, "render --allow FK1081 >/dev/null")
+            } else {
+                (Severity::Warning, "render")
+            };
             let help = advice!(
                 "restore it, or the manifests lack what it defined; if you have deleted or moved it \
                  on purpose, commit the `fabkube.lock` that {} writes",
-                command::fabkube("render")
+                command::fabkube(render)
             );
             problems.push(Problem {
-                severity: Severity::Warning,
+                severity,
                 ..Problem::new(Code::InputFileGone, message).help(help)
             });
         }
@@ -68,7 +75,7 @@ pub(crate) fn warn_of_missing(
     Ok(())
 }
 
-/// Turns the warnings of [`warn_of_missing`] into errors, for a command that cannot record in the
+/// Turns the warnings of [`report_missing`] into errors, for a command that cannot record in the
 /// lock file that a file was deleted on purpose.
 pub(crate) fn refuse_missing(problems: &mut Problems) {
     let errors: Vec<Problem> = problems
@@ -79,7 +86,9 @@ pub(crate) fn refuse_missing(problems: &mut Problems) {
             ..warning.clone()
         })
         .collect();
-    problems.retain(|problem| problem.code != Code::InputFileGone);
+    problems.retain(|problem| {
+        problem.code != Code::InputFileGone || problem.severity == Severity::Error
+    });
     problems.extend(errors);
 }
 

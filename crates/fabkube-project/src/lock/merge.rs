@@ -201,7 +201,8 @@ impl Merge {
             return Some(pinned_block.clone());
         }
 
-        let is_list = values.first()?.is_array();
+        // An org's databases are one value, which a later import replaces.
+        let is_list = values.first()?.is_array() && !matches!(path, ["externalDatabases", ..]);
         if is_list {
             let items = self.distinct_list_items_at(path);
             return Some(items.into_iter().cloned().collect());
@@ -217,7 +218,11 @@ impl Merge {
             match path {
                 // The next two arms report nothing: their entries are recomputed from other files,
                 // where a real disagreement causes its own merge conflict.
-                ["deployed" | "chaincodes" | "editsSinceGenesis", ..] => {}
+                [
+                    "deployed" | "chaincodes" | "editsSinceGenesis" | "stateDatabases",
+                    ..,
+                ]
+                | ["orgs", _, "admins", _] => {}
                 ["immutable", _] | ["orgs", _, "admin"] => return None,
                 _ => problems.push(self.disagreement_problem(path, &values)),
             }

@@ -2,11 +2,13 @@
 //! contains fingerprints and no secrets. `crypto` and `channel` compare it with the stores.
 
 mod blocks;
+mod databases;
 mod holders;
 mod merge;
 mod removed_orderers;
 
 pub use blocks::ChannelLock;
+pub use databases::DatabaseEngine;
 pub use holders::{CertificateLock, HolderLock};
 pub use removed_orderers::RemovedOrderers;
 
@@ -102,6 +104,10 @@ pub struct Lock {
         skip_serializing_if = "BTreeMap::is_empty"
     )]
     pub edits_since_genesis: BTreeMap<String, ChannelEdits>,
+    /// The state database of the project's peers in each channel, by channel name. A channel whose
+    /// peers have different ones has no entry.
+    #[serde(rename = "stateDatabases", skip_serializing_if = "BTreeMap::is_empty")]
+    pub state_databases: BTreeMap<String, DatabaseEngine>,
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
@@ -126,6 +132,12 @@ pub struct Lock {
     /// by common name.
     #[serde(rename = "externalNodes", skip_serializing_if = "BTreeMap::is_empty")]
     pub external_nodes: BTreeMap<String, BTreeMap<String, ExternalNodeLock>>,
+    /// The state databases of other companies' peers, by MSP ID, if their exports have named them.
+    #[serde(
+        rename = "externalDatabases",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    pub external_databases: BTreeMap<String, BTreeSet<DatabaseEngine>>,
 }
 
 /// The states that each orderer address has had after the genesis block: a digest for each set of
@@ -263,6 +275,10 @@ pub struct OrgLock {
     /// The fingerprint of the signing key of the org's `Admin`.
     #[serde(rename = "admin", skip_serializing_if = "String::is_empty")]
     pub admin_key: String,
+    /// The serial number of the signing certificate of each further administrator, in hex, by common
+    /// name. One who has left the files stays here until the certificate is revoked.
+    #[serde(rename = "admins", skip_serializing_if = "BTreeMap::is_empty")]
+    pub admin_serials: BTreeMap<String, String>,
     /// The fingerprints of the TLS keys of the org's consenters, by common name.
     #[serde(rename = "consenters", skip_serializing_if = "BTreeMap::is_empty")]
     pub consenter_tls_keys: BTreeMap<String, String>,
@@ -410,6 +426,7 @@ impl Lock {
         Self {
             imported_channels,
             external_nodes: self.external_nodes,
+            external_databases: self.external_databases,
             ..Self::default()
         }
     }

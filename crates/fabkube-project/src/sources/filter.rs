@@ -4,7 +4,7 @@
 use super::dockerignore::DockerRules;
 use super::{DOCKERIGNORE, SourceFolder};
 use fabkube_diagnostics::words::{count, list_at_most};
-use fabkube_diagnostics::{Code, Place, Problem, Stop};
+use fabkube_diagnostics::{Code, Place, Problem, Severity, Stop};
 use fabkube_fs::gitignore::GitRules;
 use fabkube_fs::{Dir, PathRefusal, RefusalReason, key_detection};
 use std::collections::BTreeSet;
@@ -111,14 +111,28 @@ impl Filter {
             .into())
     }
 
-    /// Warnings if a chaincode that consists of `files` differs from what git has.
+    /// The problems of a chaincode that consists of `files`, if it differs from what git has.
     pub fn git_warnings(&self, files: &[PathBuf]) -> impl Iterator<Item = Problem> {
-        [
-            self.tracked_files_warning(),
-            self.ignored_files_warning(files),
-        ]
-        .into_iter()
-        .flatten()
+        let ignored_files = self.ignored_files(files).map_err(|reason| {
+            let message = format!("files that git ignores could enter the chaincode: {reason}");
+            Problem::new(Code::IgnoredSourcesIncluded, message)
+                .help("repair the repository, so that `git status` works")
+        });
+        let ignored_files_problems = match ignored_files {
+            Ok(files) => {
+                let (requested, unexpected): (Vec<_>, Vec<_>) = files
+                    .into_iter()
+                    .partition(|file| self.docker_rules.last_match_excludes(file) == Some(false));
+                [
+                    self.ignored_files_problem(&unexpected, Severity::Error),
+                    self.ignored_files_problem(&requested, Severity::Warning),
+                ]
+            }
+            Err(problem) => [Some(problem), None],
+        };
+        self.tracked_files_warning()
+            .into_iter()
+            .chain(ignored_files_problems.into_iter().flatten())
     }
 
     /// A warning if this clone lacks a submodule of the chaincode. Git then shows no change.
@@ -135,44 +149,60 @@ impl Filter {
             self.dir.display_path(&submodule).display()
         );
         let help = "run `git submodule update --init --recursive`";
-        Some(Problem::new(Code::IgnoredSourcesIncluded, message).help(help))
+        Some(Problem {
+            severity: Severity::Warning,
+            ..Problem::new(Code::IgnoredSourcesIncluded, message).help(help)
+        })
     }
 
-    /// A warning if git ignores some of `files`, for example because of the user's global rules.
-    /// The checkout then seems clean, but other clones render other manifests.
-    fn ignored_files_warning(&self, files: &[PathBuf]) -> Option<Problem> {
-        const MAX_LISTED_FILES: usize = 3;
-
+    /// Those of `files` that git ignores, for example because of the user's global rules. The
+    /// checkout then seems clean. Fails with the reason why git cannot tell.
+    fn ignored_files<'f>(&self, files: &'f [PathBuf]) -> Result<Vec<&'f PathBuf>, String> {
         let mut ignored_paths = BTreeSet::new();
         for folder in &self.git_folders {
-            let dir = Dir::at_any_path(&self.dir.real_path().join(folder)).ok()?;
-            ignored_paths.extend(
-                dir.ignored_files()
-                    .ok()?
-                    .iter()
-                    .map(|path| folder.join(path)),
-            );
+            let dir = Dir::at_any_path(&self.dir.real_path().join(folder))
+                .map_err(|error| error.to_string())?;
+            let paths = dir.ignored_files().map_err(|error| error.to_string())?;
+            ignored_paths.extend(paths.iter().map(|path| folder.join(path)));
         }
         // Of an ignored repository, git lists only the folder.
-        let ignored_files: Vec<_> = files
+        let mut ignored_files: Vec<_> = files
             .iter()
             .filter(|file| file.ancestors().any(|path| ignored_paths.contains(path)))
             .collect();
         // A repository that ignores the whole project merely surrounds it.
-        if ignored_files.is_empty() || self.project_dir.committable_files().ok()?.is_empty() {
+        if !ignored_files.is_empty()
+            && self
+                .project_dir
+                .committable_files()
+                .is_ok_and(|files| files.is_empty())
+        {
+            ignored_files.clear();
+        }
+        Ok(ignored_files)
+    }
+
+    /// The problem of a chaincode with these ignored files; `None` if there are none.
+    fn ignored_files_problem(&self, files: &[&PathBuf], severity: Severity) -> Option<Problem> {
+        const MAX_LISTED_FILES: usize = 3;
+
+        if files.is_empty() {
             return None;
         }
-
-        let names = ignored_files
+        let names = files
             .iter()
             .map(|file| format!("`{}`", self.dir.display_path(file).display()));
         let message = format!(
-            "the chaincode contains files that git ignores, so other clones render other manifests: {}",
+            "the chaincode contains files that git ignores, which may be secret, and which other \
+             clones lack: {}",
             list_at_most(MAX_LISTED_FILES, names)
         );
         let help = "if the build needs them, run `git add -f FILE`; otherwise list them in a \
                     `.gitignore` of the repository, and not after a `!` in `.dockerignore`";
-        Some(Problem::new(Code::IgnoredSourcesIncluded, message).help(help))
+        Some(Problem {
+            severity,
+            ..Problem::new(Code::IgnoredSourcesIncluded, message).help(help)
+        })
     }
 
     /// A warning if git tracks files that [`Filter::skips`] has left out because of a `.gitignore`.

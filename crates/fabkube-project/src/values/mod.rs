@@ -97,7 +97,7 @@ pub struct Settings {
     pub allow: Vec<Spanned<String>>,
     pub certificates: CertificateSettings,
     pub namespaces: NamespaceSettings,
-    /// Whether volume claims get a finalizer; `None` to decide by the sealed keys.
+    /// Whether volume claims get a finalizer; `None` to add it once the network is meant to last.
     pub protect_volumes: Option<bool>,
     pub network_policies: NetworkPolicySettings,
     pub node_ports: NodePortSettings,

@@ -8,11 +8,11 @@ use fabkube_network::{Node, OperationsTls, Org, OrgKind, Role};
 use fabric_proto::pem;
 use serde_json::{Value, json};
 
-/// The generated identity of Prometheus for an org; `None` if its nodes trust none. It is derived
-/// from the bootstrap node, whose replacement restarts the others anyway.
+/// The client of the operations ports of an org's nodes; `None` if they have no TLS. It is derived
+/// from the TLS key of the bootstrap node, which a renewal keeps.
 pub(super) fn prometheus_identity(org: &Org, material: &Material) -> Option<PrometheusIdentity> {
     let node = org.bootstrap_node()?;
-    node.operations.tls.as_ref()?.trusts_prometheus_ca.then(|| {
+    node.operations.tls.as_ref().map(|_| {
         let certificate = &material.public().node(node.id).tls.certificate;
         PrometheusIdentity::derive(certificate, &material.node_keys(node.id).tls)
     })
@@ -65,16 +65,16 @@ impl ScopeBuilder<'_> {
         }
     }
 
-    /// The variable `prometheus`: the Secret that an org's ServiceMonitor names. `None` if it needs
-    /// none.
+    /// The variable `prometheus`: the Secret with which clients read the metrics of an org's nodes.
+    /// `None` if they need none.
     pub(super) fn prometheus_secret(&self, org: &Org) -> Option<Value> {
-        let name = &org.monitoring.scrape_tls()?.ca_secret;
+        let identity = self.prometheus_identities[org.id.index()].as_ref()?;
         let roots = self.material.public().org(org.id).tls_roots();
-        let mut data = json!({"ca.crt": self.encode_public_file(&roots)});
-        if let Some(identity) = &self.prometheus_identities[org.id.index()] {
-            data["tls.crt"] = self.secret_placeholder(&identity.certificate).into();
-            data["tls.key"] = self.secret_placeholder(&identity.key).into();
-        }
-        Some(json!({"name": name, "data": data}))
+        let data = json!({
+            "ca.crt": self.encode_public_file(&roots),
+            "tls.crt": self.secret_placeholder(&identity.certificate),
+            "tls.key": self.secret_placeholder(&identity.key),
+        });
+        Some(json!({"name": org.prometheus_secret()?, "data": data}))
     }
 }

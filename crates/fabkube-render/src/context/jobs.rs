@@ -33,8 +33,8 @@ pub struct Scripts {
     pub code_checksum: String,
     /// Whether an init container must copy the `peer` program from the peers' image for the Job.
     pub copies_peer: bool,
-    /// Whether the Job gives volume claims their finalizer.
-    pub protects_volumes: bool,
+    /// The setting `protectVolumes`; `None` if the user has not decided.
+    pub protects_volumes: Option<bool>,
     /// The files that the scripts read, by the name of their ConfigMap. The Job mounts all of them
     /// in one folder.
     pub config_maps: BTreeMap<String, ConfigMapData>,

@@ -59,6 +59,7 @@ fn network_variable(network: &Network) -> Variable {
         tls,
         has_mutual_tls: _,
         protects_volumes: _,
+        possibly_foreign_namespace: _,
         addressing,
         kube_context: _,
         inferred_version_reason: _,
@@ -121,7 +122,7 @@ pub struct ScopeBuilder<'a> {
     custom_variable: Variable,
     /// The variable `org` of each org.
     org_variables: Arc<[Variable]>,
-    /// The identity of Prometheus for each org whose nodes trust a generated one.
+    /// The client of the operations ports for each org whose nodes have TLS there.
     prometheus_identities: Arc<[Option<PrometheusIdentity>]>,
 }
 

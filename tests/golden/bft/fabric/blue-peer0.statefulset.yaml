@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ed5b5f54daf544e427fb
+    checksum/manifest: sha256-98008778f06392c5f4bd
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: blue
       annotations:
         checksum/config: "8e55f6501cecae6ba58f400e2326ea5a39debc0ef87bab75a87b8617a5fbacc6"
-        checksum/material: "3c9db9f5114d4d8e5cf9c6049502c36e200ba03f4e15cf80e34026ed13c2d67a"
+        checksum/material: "03138733a7166f5b806e8065bebb94af5f2c3460a813009e43c7e9dc64f456d0"
     spec:
       serviceAccountName: blue-peer0
       automountServiceAccountToken: false
@@ -212,7 +212,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: compass-job-251541850f
+  name: compass-job-a442a83d46
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "20d1fe31994f96fde11406d6aae495d742fea3a673fb8a2f4a3d213de5202759"
+              value: "31abc5e7b02f2a13096dd31a25b58f41cc12db8d19582cdb76ae5bc89c42570b"
           resources:
             requests:
               cpu: 50m
@@ -255,16 +255,16 @@ spec:
           projected:
             sources:
               - {secret: {name: blue-peer0-msp, items: [{key: cacert.pem, path: blue-peer0-msp.cacert.pem}, {key: cert.pem, path: blue-peer0-msp.cert.pem}, {key: config.yaml, path: blue-peer0-msp.config.yaml}, {key: tlscacert.pem, path: blue-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: blue-peer0-tls, items: [{key: ca.crt, path: blue-peer0-tls.ca.crt}, {key: tls.crt, path: blue-peer0-tls.tls.crt}]}}
+              - {secret: {name: blue-peer0-tls, items: [{key: ca.crt, path: blue-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".blue-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: blue-peer0-tls.tls.crt}]}}
               - {secret: {name: east-orderer-msp, items: [{key: cacert.pem, path: east-orderer-msp.cacert.pem}, {key: cert.pem, path: east-orderer-msp.cert.pem}, {key: config.yaml, path: east-orderer-msp.config.yaml}, {key: tlscacert.pem, path: east-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: east-orderer-tls, items: [{key: admins.crt, path: east-orderer-tls.admins.crt}, {key: ca.crt, path: east-orderer-tls.ca.crt}, {key: tls.crt, path: east-orderer-tls.tls.crt}]}}
+              - {secret: {name: east-orderer-tls, items: [{key: admins.crt, path: east-orderer-tls.admins.crt}, {key: ca.crt, path: east-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".east-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: east-orderer-tls.tls.crt}]}}
               - {secret: {name: north-orderer-msp, items: [{key: cacert.pem, path: north-orderer-msp.cacert.pem}, {key: cert.pem, path: north-orderer-msp.cert.pem}, {key: config.yaml, path: north-orderer-msp.config.yaml}, {key: tlscacert.pem, path: north-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: north-orderer-tls, items: [{key: admins.crt, path: north-orderer-tls.admins.crt}, {key: ca.crt, path: north-orderer-tls.ca.crt}, {key: tls.crt, path: north-orderer-tls.tls.crt}]}}
+              - {secret: {name: north-orderer-tls, items: [{key: admins.crt, path: north-orderer-tls.admins.crt}, {key: ca.crt, path: north-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".north-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: north-orderer-tls.tls.crt}]}}
               - {secret: {name: red-peer0-msp, items: [{key: cacert.pem, path: red-peer0-msp.cacert.pem}, {key: cert.pem, path: red-peer0-msp.cert.pem}, {key: config.yaml, path: red-peer0-msp.config.yaml}, {key: tlscacert.pem, path: red-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: red-peer0-tls, items: [{key: ca.crt, path: red-peer0-tls.ca.crt}, {key: tls.crt, path: red-peer0-tls.tls.crt}]}}
+              - {secret: {name: red-peer0-tls, items: [{key: ca.crt, path: red-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".red-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: red-peer0-tls.tls.crt}]}}
               - {secret: {name: red-peer1-msp, items: [{key: cacert.pem, path: red-peer1-msp.cacert.pem}, {key: cert.pem, path: red-peer1-msp.cert.pem}, {key: config.yaml, path: red-peer1-msp.config.yaml}, {key: tlscacert.pem, path: red-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: red-peer1-tls, items: [{key: ca.crt, path: red-peer1-tls.ca.crt}, {key: tls.crt, path: red-peer1-tls.tls.crt}]}}
+              - {secret: {name: red-peer1-tls, items: [{key: ca.crt, path: red-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".red-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: red-peer1-tls.tls.crt}]}}
               - {secret: {name: south-orderer-msp, items: [{key: cacert.pem, path: south-orderer-msp.cacert.pem}, {key: cert.pem, path: south-orderer-msp.cert.pem}, {key: config.yaml, path: south-orderer-msp.config.yaml}, {key: tlscacert.pem, path: south-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: south-orderer-tls, items: [{key: admins.crt, path: south-orderer-tls.admins.crt}, {key: ca.crt, path: south-orderer-tls.ca.crt}, {key: tls.crt, path: south-orderer-tls.tls.crt}]}}
+              - {secret: {name: south-orderer-tls, items: [{key: admins.crt, path: south-orderer-tls.admins.crt}, {key: ca.crt, path: south-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".south-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: south-orderer-tls.tls.crt}]}}
               - {secret: {name: west-orderer-msp, items: [{key: cacert.pem, path: west-orderer-msp.cacert.pem}, {key: cert.pem, path: west-orderer-msp.cert.pem}, {key: config.yaml, path: west-orderer-msp.config.yaml}, {key: tlscacert.pem, path: west-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: west-orderer-tls, items: [{key: admins.crt, path: west-orderer-tls.admins.crt}, {key: ca.crt, path: west-orderer-tls.ca.crt}, {key: tls.crt, path: west-orderer-tls.tls.crt}]}}
+              - {secret: {name: west-orderer-tls, items: [{key: admins.crt, path: west-orderer-tls.admins.crt}, {key: ca.crt, path: west-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".west-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: west-orderer-tls.tls.crt}]}}

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-df9cf648ecb5ce4f6504
+    checksum/manifest: sha256-a80575a4d30870b064bf
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -121,7 +121,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "d0151eefcf64010970ed68e586f2707e5034f9038c827b02ad58d956bcd18255"
+        checksum/material: "a8f1eb007d0edae134b3ada65585a178b08b73c5caea900982e1b6e837e09c97"
     spec:
       serviceAccountName: east-orderer
       automountServiceAccountToken: false
@@ -216,7 +216,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-10799f5b7057bc26c794
+    checksum/manifest: sha256-8bc71a44d0e83c369cb7
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -121,7 +121,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "c8368be002c7d51d1eb14dbb34739042ba3187c59157da000b89464b37c91a87"
+        checksum/material: "671383c88178cca159501523bc4a1b92ae8da254a65a2fa4e899bab403d82b04"
     spec:
       serviceAccountName: north-orderer
       automountServiceAccountToken: false
@@ -216,7 +216,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

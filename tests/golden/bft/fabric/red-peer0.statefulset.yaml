@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4a19e5ecf74d55651104
+    checksum/manifest: sha256-ac21ec27310ed6ea065e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: red
       annotations:
         checksum/config: "8e55f6501cecae6ba58f400e2326ea5a39debc0ef87bab75a87b8617a5fbacc6"
-        checksum/material: "713e2a792d34212a0fb0c02808a61a043a7dfff57018d447d7a9ff6185be168f"
+        checksum/material: "3e1d773d48408439fbcef1eda1aad77348da6ad36f9b3c4755e360067cb9cd49"
     spec:
       serviceAccountName: red-peer0
       automountServiceAccountToken: false
@@ -212,7 +212,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a70b7a7558678197c543
+    checksum/manifest: sha256-1ce2e5e39eb375f6090c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: red
       annotations:
         checksum/config: "8e55f6501cecae6ba58f400e2326ea5a39debc0ef87bab75a87b8617a5fbacc6"
-        checksum/material: "3b5188ce7f7120f35d0caaa493132daac709aab00b2839e5b4d47e86b5af172e"
+        checksum/material: "81888fa72ea5d2b4f76f0752436dff7472d0357a41b05ebd1f3856b9c1851597"
     spec:
       serviceAccountName: red-peer1
       automountServiceAccountToken: false
@@ -212,7 +212,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

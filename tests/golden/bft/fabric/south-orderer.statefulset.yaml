@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-777b5bbe41f06c5db9b4
+    checksum/manifest: sha256-57df51f556200622dbd6
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -121,7 +121,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "22c33d694e73c1d3076ff72f715b92b3cef136258bc714b55e1122419074926a"
+        checksum/material: "aff1d926511cf1225cf636bcf99063fc2bb19ca66f10d37c769e1c5c47c85058"
     spec:
       serviceAccountName: south-orderer
       automountServiceAccountToken: false
@@ -216,7 +216,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-599612f41e83d06b628b
+    checksum/manifest: sha256-d49d005b1ca41ab1e5ce
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -121,7 +121,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "10f3a6dccc615b62760c9e6b666cbc6eca80815f640f5f78fc09338ded80fad6"
+        checksum/material: "8702493e15d78a6a74b0f1f9937acdc66f2aff6c6fe48665f589444d9456f377"
     spec:
       serviceAccountName: west-orderer
       automountServiceAccountToken: false
@@ -216,7 +216,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-390401c889
+  name: contracts-job-823a7091d7
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9d06241671a3e6c78be3116cce01f55184daace7dca8fd1fe1dfb3308666389a"
+              value: "fcda4f0a74d3e15064d5b23be250e35732ea18a28ea872d6963abf3263b1e427"
           resources:
             requests:
               cpu: 50m
@@ -214,12 +214,12 @@ spec:
           projected:
             sources:
               - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
               - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
               - {secret: {name: org1-peer1-msp, items: [{key: cacert.pem, path: org1-peer1-msp.cacert.pem}, {key: cert.pem, path: org1-peer1-msp.cert.pem}, {key: config.yaml, path: org1-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}
+              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}
               - {secret: {name: org2-peer0-msp, items: [{key: cacert.pem, path: org2-peer0-msp.cacert.pem}, {key: cert.pem, path: org2-peer0-msp.cert.pem}, {key: config.yaml, path: org2-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org2-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
               - {secret: {name: org3-peer0-msp, items: [{key: cacert.pem, path: org3-peer0-msp.cacert.pem}, {key: cert.pem, path: org3-peer0-msp.cert.pem}, {key: config.yaml, path: org3-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org3-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org3-peer0-tls, items: [{key: ca.crt, path: org3-peer0-tls.ca.crt}, {key: tls.crt, path: org3-peer0-tls.tls.crt}]}}
+              - {secret: {name: org3-peer0-tls, items: [{key: ca.crt, path: org3-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org3-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org3-peer0-tls.tls.crt}]}}

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-aceee8c4160b23370739
+    checksum/manifest: sha256-a8bf6917fca2c39abbe5
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org2
       annotations:
         checksum/config: "eedffb9e7eaee962b33a870979406968d08a1306518cc37d2c9c743a0cbc7616"
-        checksum/material: "024483ff459b0e04131fe5ba5bd8abe6a6620bb0432c9177084ef0eb99cc504e"
+        checksum/material: "e7f9330b3b0807ca66e4bef4f72034d4d5e59c4964b721b0ba123e98825a5c82"
     spec:
       serviceAccountName: org2-peer0
       automountServiceAccountToken: false
@@ -212,7 +212,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4d1d14d269521df9a176
+    checksum/manifest: sha256-909fad13239096de5fef
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -114,7 +114,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "35a783168d5bac1d015696306c6d434b15ef23660a7150e37e86ed6de9f3382d"
+        checksum/material: "aa6d2c4f9ecb65077d76c61d3f6f1ff1d69289d02c97f04dcbf969a3539277da"
     spec:
       serviceAccountName: orderer-orderer0
       automountServiceAccountToken: false
@@ -209,7 +209,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-929716d22303776df964
+    checksum/manifest: sha256-17257561814c7be47507
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "969403d96514a49fb7c892ccfc32ba15bb30fec65efdcbbca555fdc7c5b5e135"
-        checksum/material: "0268a62235c9abe79067f7de26433c302be4a49223009a0572d062d8e357bff0"
+        checksum/material: "ee19a5c582602a63f2d62d7c6452e9f824e50655c90d4ee324995b0783d88c41"
     spec:
       serviceAccountName: org1-peer0
       automountServiceAccountToken: false
@@ -185,7 +185,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

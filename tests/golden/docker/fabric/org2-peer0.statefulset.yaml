@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-2fc19009592e0641d781
+    checksum/manifest: sha256-91f09557250f16af773e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org2
       annotations:
         checksum/config: "969403d96514a49fb7c892ccfc32ba15bb30fec65efdcbbca555fdc7c5b5e135"
-        checksum/material: "5477d021f3997b465e8380c52cb8364601325bb3c38c4ab0bf3330af8a2cfe43"
+        checksum/material: "132073cc7414f7c15a527c6b2ec7e3631a97556ad0f3495b724572ea3e2f7399"
     spec:
       serviceAccountName: org2-peer0
       automountServiceAccountToken: false
@@ -142,7 +142,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0dd8f085cb04b3e3784e
+    checksum/manifest: sha256-ae5d23c0db9bf4e120ac
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org3
       annotations:
         checksum/config: "969403d96514a49fb7c892ccfc32ba15bb30fec65efdcbbca555fdc7c5b5e135"
-        checksum/material: "cfdf4a93a5f368c504da6b9697c1fa9c695604c9b47b30d0c70b7a6844882091"
+        checksum/material: "4f951d7a1c95a10302d6e4d748b799e330778667c29b0feae707c0f41d91b6c3"
     spec:
       serviceAccountName: org3-peer0
       automountServiceAccountToken: false
@@ -185,7 +185,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-1592274ed4
+  name: workshop-job-65ba39a06f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "aa25eda0977b14739662fb319d561fae2e1b6ad011b9999aa1d8a923faf21b11"
+              value: "41eac6ef0d5d31eb30c232f3234d473a28f3db906bce8f88fb8033dae3daac30"
           resources:
             requests:
               cpu: 50m
@@ -212,10 +212,10 @@ spec:
           projected:
             sources:
               - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
               - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
               - {secret: {name: org2-peer0-msp, items: [{key: cacert.pem, path: org2-peer0-msp.cacert.pem}, {key: cert.pem, path: org2-peer0-msp.cert.pem}, {key: config.yaml, path: org2-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org2-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
               - {secret: {name: org3-peer0-msp, items: [{key: cacert.pem, path: org3-peer0-msp.cacert.pem}, {key: cert.pem, path: org3-peer0-msp.cert.pem}, {key: config.yaml, path: org3-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org3-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org3-peer0-tls, items: [{key: ca.crt, path: org3-peer0-tls.ca.crt}, {key: tls.crt, path: org3-peer0-tls.tls.crt}]}}
+              - {secret: {name: org3-peer0-tls, items: [{key: ca.crt, path: org3-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org3-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org3-peer0-tls.tls.crt}]}}

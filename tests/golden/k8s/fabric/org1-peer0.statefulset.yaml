@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0b62cd62935a07c7888d
+    checksum/manifest: sha256-4d05d70c80f2f4ad72bc
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "bb716c91a47ef6bd4d6c9ab8a9d52d6ad37307466ea5bcb3ecdda18561e7b022"
-        checksum/material: "80be6a2f5b20253c98a51dbb1d2b28859f1f95048494248b5e94284bb7b90a69"
+        checksum/material: "c3500964caac97edaa046fd8e3bd5395397061e3c64a4bddf2394439ce05db73"
     spec:
       serviceAccountName: org1-peer0
       automountServiceAccountToken: true
@@ -236,7 +236,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

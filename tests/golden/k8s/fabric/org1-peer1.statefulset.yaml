@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c097fa0d1ee846fa7e8d
+    checksum/manifest: sha256-002e0e1dfce83681f611
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "bb716c91a47ef6bd4d6c9ab8a9d52d6ad37307466ea5bcb3ecdda18561e7b022"
-        checksum/material: "d7f3859dd79cbeae5e293fa196831649fb6b5d9c5bb048034e05520124cd8b47"
+        checksum/material: "2670d7ff99ba76e2f6e3752619fe4f126bdc74dd1a70e84cb078ee1a6e20b675"
     spec:
       serviceAccountName: org1-peer1
       automountServiceAccountToken: true
@@ -236,7 +236,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

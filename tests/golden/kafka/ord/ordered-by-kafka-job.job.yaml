@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-86af3ecad3
+  name: ordered-by-kafka-job-c2e353c491
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "3969a62a3422ee43f0c9a94613b3ea80838888e2231e39658b23eba59ee7ffbe"
+              value: "57148af4a13a7c91a58970bd21ce575b06dd9a291feefda07071a1b6c5544b56"
           resources:
             requests:
               cpu: 50m
@@ -140,6 +140,6 @@ spec:
           projected:
             sources:
               - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
               - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}

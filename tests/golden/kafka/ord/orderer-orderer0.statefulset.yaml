@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-0eca240153629f7293ce
+    checksum/manifest: sha256-5e1edce8edd07b640c49
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -134,7 +134,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "0a368545182890da9fde03f177b9f4e1413e7909c2d06aa6607b4368513f4bee"
+        checksum/material: "57b1cc94cbaf3d47f37185f2fb61d75132b3fb905038900c426a3b49849c388d"
     spec:
       serviceAccountName: orderer-orderer0
       automountServiceAccountToken: false
@@ -221,7 +221,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

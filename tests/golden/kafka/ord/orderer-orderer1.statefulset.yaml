@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e0403eea8ba4c36b23f4
+    checksum/manifest: sha256-77883de3fc13a3458826
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -134,7 +134,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "1b59bc92624ecdb452a9c7f8daf08121e08a13a18503505393e0b508fb95a202"
+        checksum/material: "600f65dfc848ea73b264e5d934b443393ddd7b3700da02cd006537736a81d255"
     spec:
       serviceAccountName: orderer-orderer1
       automountServiceAccountToken: false
@@ -221,7 +221,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

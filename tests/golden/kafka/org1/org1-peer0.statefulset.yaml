@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-32368a2693083d08fa1c
+    checksum/manifest: sha256-5a035bb8131cd59b9280
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "9bcaf58cbaa3865287078394bc304fdfdb056d326656f2cfe0a1c3ae126b809b"
-        checksum/material: "40eb98127f87eb442ff768a44884623510f3346b90d8898b0eb1648372174eb9"
+        checksum/material: "0c9d9e4ad698c1b6147ba188fb9127c0f07666fa98a6d0ada2f25872bb241d48"
     spec:
       serviceAccountName: org1-peer0
       automountServiceAccountToken: false
@@ -251,7 +251,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CORE_VM_ENDPOINT

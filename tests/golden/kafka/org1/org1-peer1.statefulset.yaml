@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-93bb6632ff0788b6e799
+    checksum/manifest: sha256-cded82ca91fab2a18ac4
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "9bcaf58cbaa3865287078394bc304fdfdb056d326656f2cfe0a1c3ae126b809b"
-        checksum/material: "00cf4cf814fe7967081c764db1964ca9b19b620766715d0cff30e80a360a45da"
+        checksum/material: "29a0bb7109719ec7f748f638976bfea0c5cf0eb3be7076bff158210fc00a3145"
     spec:
       serviceAccountName: org1-peer1
       automountServiceAccountToken: false
@@ -251,7 +251,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CORE_VM_ENDPOINT

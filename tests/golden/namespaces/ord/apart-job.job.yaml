@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-7eaa9c0f12
+  name: apart-job-ead46f24e0
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "6706cad0cdf887c27c71e5bda0151e846f02ccc69313ca2a38d54526c7bc932b"
+              value: "9f0159c26e87e4fb86a07bd44a28e5d270a21eff827e9955f077bc8d76a58b06"
           resources:
             requests:
               cpu: 50m
@@ -140,8 +140,8 @@ spec:
           projected:
             sources:
               - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
               - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
               - {secret: {name: orderer-orderer2-msp, items: [{key: cacert.pem, path: orderer-orderer2-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer2-msp.cert.pem}, {key: config.yaml, path: orderer-orderer2-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer2-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer2-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-62457d0eaf956eb631e3
+    checksum/manifest: sha256-55b1f8d1e544f795bb57
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -114,7 +114,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "9949708b4b469b72e85056b2be4be3595f11b4107a92147babafe04e377f2a30"
+        checksum/material: "7e09a2e48f2b6cc343dab46b78acf30e0294fe4c58d5faca544f58e9d82cef65"
     spec:
       serviceAccountName: orderer-orderer0
       automountServiceAccountToken: false
@@ -211,7 +211,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-458082de08433e822acf
+    checksum/manifest: sha256-52f346f13a4c75dd78de
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -114,7 +114,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "aafb0941a94dbd19187da901d592d01ca4acb43e600a77bfcc1b7ca606d81c03"
+        checksum/material: "b9992c685401b8729d53c8b869fd3639de360939ecfd25c8be179f1695f034be"
     spec:
       serviceAccountName: orderer-orderer2
       automountServiceAccountToken: false
@@ -211,7 +211,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

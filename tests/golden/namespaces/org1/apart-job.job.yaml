@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-e23f317332
+  name: apart-job-a845493956
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a263d7a2b8a2142a1f158b6003387e07a1f0caca0c1eca3cb1a896897275289c"
+              value: "2bbf5bcac8775b6bba974be17fb7928bb7c7d851460b83b842a5a40c34d8ec2d"
           resources:
             requests:
               cpu: 50m
@@ -140,6 +140,6 @@ spec:
           projected:
             sources:
               - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
               - {secret: {name: org1-peer1-msp, items: [{key: cacert.pem, path: org1-peer1-msp.cacert.pem}, {key: cert.pem, path: org1-peer1-msp.cert.pem}, {key: config.yaml, path: org1-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}
+              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}

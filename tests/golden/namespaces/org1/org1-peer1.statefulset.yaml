@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7b58595c0ecbf12aa055
+    checksum/manifest: sha256-216aad30ff8e302f87a4
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "eedffb9e7eaee962b33a870979406968d08a1306518cc37d2c9c743a0cbc7616"
-        checksum/material: "91ca118a8df736561cda0efc4d627a330754547bc8e83ad70a7c1853eb768d24"
+        checksum/material: "5f1765d5b55fe242395a0524667ae8130067898b0183f321b05e896b73330999"
     spec:
       serviceAccountName: org1-peer1
       automountServiceAccountToken: false
@@ -212,7 +212,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

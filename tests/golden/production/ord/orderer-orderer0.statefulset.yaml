@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-96c64fc5c53b0d51ff47
+    checksum/manifest: sha256-6b947b99c649892d51a4
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -115,7 +115,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "902fffab8eb88e62fa89a2129542af56f2ad33be329ed78ac051cd8e510a5769"
+        checksum/material: "31aa6520041af424a1df95b184041c09f79466137264c26ba0bd0e52583907fa"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: orderer-orderer0
@@ -226,7 +226,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/operations/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt,/etc/hyperledger/operations/ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

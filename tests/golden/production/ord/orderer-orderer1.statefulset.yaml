@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-bb2d05ba02cf6429be83
+    checksum/manifest: sha256-da532824311902a12f73
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -115,7 +115,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "858aef745adfbb9de4bad704406f03a1a5a11399c576298cdad5c19e1c191bf5"
+        checksum/material: "8391a251f4c36eaa2d312face89766b9094ebf5edbbf028557f0c0aa07b1bd0c"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: orderer-orderer1
@@ -226,7 +226,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/operations/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt,/etc/hyperledger/operations/ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-7419de3097c331c1a848
+    checksum/manifest: sha256-ea1dd7c8672fdf913083
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -115,7 +115,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "a0b768c313b73b71028a93b119f2bdc6fe51a8a1c523c896a92cd7c670eb6f52"
+        checksum/material: "2945e3ce4c2f7c5e50d34c54a0ba63b880b6b0cc4556989e8e091fabd2378a90"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: orderer-orderer2
@@ -226,7 +226,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/operations/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt,/etc/hyperledger/operations/ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-750e833048
+  name: trade-job-80a4911857
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "339eeea939219d6cc620ef626fb982da54693a91f395790b00596a490f3a7ed2"
+              value: "8bc2134f54f79c972903d1a509a62aec3c0e12e4c03a721ddb774c983c843b91"
           resources:
             requests:
               cpu: 50m
@@ -162,8 +162,8 @@ spec:
           projected:
             sources:
               - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
               - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
               - {secret: {name: orderer-orderer2-msp, items: [{key: cacert.pem, path: orderer-orderer2-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer2-msp.cert.pem}, {key: config.yaml, path: orderer-orderer2-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer2-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer2-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}

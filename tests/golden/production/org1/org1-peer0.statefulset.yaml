@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1a976a8625c752f2cbd2
+    checksum/manifest: sha256-2a514f8f88221567d5de
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -41,7 +41,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "98c85a726a701e6bcc502d60ca199591ff9aeb676b4c12d73e32a93ea5c8d8e9"
-        checksum/material: "9cac42721a3ddc376ea4c049aeeba0f095e4feb36528074aa71edf49b30907a8"
+        checksum/material: "12e0667c68fec6217587f4374536373a3cfd32700775f83af73e5a57e426a5d4"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: org1-peer0
@@ -230,7 +230,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/operations/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt /etc/hyperledger/operations/ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1e78ecd16b6e1a3ea247
+    checksum/manifest: sha256-d11a2b3718d265636c80
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -41,7 +41,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "98c85a726a701e6bcc502d60ca199591ff9aeb676b4c12d73e32a93ea5c8d8e9"
-        checksum/material: "1a69c05456d9b7343ffe3f7d1a757ebab4fbc27c246f937d0e4739cb271edb20"
+        checksum/material: "28b020d132aac3183f27ada743057676befdb15a54f4f4a3ba425cae97523703"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: org1-peer1
@@ -230,7 +230,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/operations/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt /etc/hyperledger/operations/ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1f907ebec893932a21f6
+    checksum/manifest: sha256-b777414a13a9b9e5b255
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -41,7 +41,7 @@ spec:
         org: org2
       annotations:
         checksum/config: "98c85a726a701e6bcc502d60ca199591ff9aeb676b4c12d73e32a93ea5c8d8e9"
-        checksum/material: "cef0a96c9fd2f69fc4b479970c7eaed83ba53396d5106fe2f46c606c28cde491"
+        checksum/material: "9011f5cc4c7343c6ef9d9dcb555c2815d3c6199ea9cc92f68551cd7f03db541e"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: org2-peer0
@@ -230,7 +230,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/operations/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt /etc/hyperledger/operations/ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

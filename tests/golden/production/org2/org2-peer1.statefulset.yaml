@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5c5d6b0fe4bddc1743b4
+    checksum/manifest: sha256-9a616545bf88bfab196f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -41,7 +41,7 @@ spec:
         org: org2
       annotations:
         checksum/config: "98c85a726a701e6bcc502d60ca199591ff9aeb676b4c12d73e32a93ea5c8d8e9"
-        checksum/material: "7e67abfee97953e04a46511588e5b4ec8958397b0b6e90bfd6027a75449a4bac"
+        checksum/material: "85df734b4d5785aa6866304d631f5ae36b8c66229b55652956f4e0b0adbbb8f9"
         example.com/runbook: https://wiki.example.com/fabric
     spec:
       serviceAccountName: org2-peer1
@@ -230,7 +230,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/operations/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt /etc/hyperledger/operations/ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

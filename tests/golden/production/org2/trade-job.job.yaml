@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-a8938a8985
+  name: trade-job-7dcd62c029
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -96,7 +96,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "380b348db40e709512d6038d1ad71e42dba73fdd00e2f567ec223af4416b2239"
+              value: "9e88a86f474381dc13b40efcfae1c7f6e7b02b072ff7c793426bafec05d89fc4"
           resources:
             requests:
               cpu: 50m
@@ -162,6 +162,6 @@ spec:
           projected:
             sources:
               - {secret: {name: org2-peer0-msp, items: [{key: cacert.pem, path: org2-peer0-msp.cacert.pem}, {key: cert.pem, path: org2-peer0-msp.cert.pem}, {key: config.yaml, path: org2-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org2-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
               - {secret: {name: org2-peer1-msp, items: [{key: cacert.pem, path: org2-peer1-msp.cacert.pem}, {key: cert.pem, path: org2-peer1-msp.cert.pem}, {key: config.yaml, path: org2-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: org2-peer1-tls, items: [{key: ca.crt, path: org2-peer1-tls.ca.crt}, {key: tls.crt, path: org2-peer1-tls.tls.crt}]}}
+              - {secret: {name: org2-peer1-tls, items: [{key: ca.crt, path: org2-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org2-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: org2-peer1-tls.tls.crt}]}}

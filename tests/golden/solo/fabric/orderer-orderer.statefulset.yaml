@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-33548dae960d64dee54b
+    checksum/manifest: sha256-4fb63a8137f81b12ee4e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -103,7 +103,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "e59222338a39095b2d47e1d9a61264ddfc14d42bb1553c25c2a244ec15ea32ce"
+        checksum/material: "c7c5d7100424a78703a97adfac66a4637976496d00a5f7ff87281ccfd9401687"
     spec:
       serviceAccountName: orderer-orderer
       automountServiceAccountToken: false
@@ -186,7 +186,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

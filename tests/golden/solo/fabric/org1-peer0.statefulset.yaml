@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-5f5e8c8f2487c4c331f9
+    checksum/manifest: sha256-3adc77b471de3c9a6181
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "ee48d3758222d6e9cfc85ede2e121632aa728e04533cd31dbc7e98be7dbfc7b4"
-        checksum/material: "9dfd0ac30638b653189543493a1a6c5fff02fa5fbf629954a410425d4e7a55f8"
+        checksum/material: "52b3c1fc9014725b4c61aba05260747d49aebae585ae353a138b191eb1526f11"
     spec:
       serviceAccountName: org1-peer0
       automountServiceAccountToken: false
@@ -180,7 +180,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CORE_VM_ENDPOINT

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3d0a86c1410592e50012
+    checksum/manifest: sha256-d07ca50a9ef58805bc14
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org2
       annotations:
         checksum/config: "ee48d3758222d6e9cfc85ede2e121632aa728e04533cd31dbc7e98be7dbfc7b4"
-        checksum/material: "b8e7363c1c0f34b1a79be60462eec7cfd68b732960ac603d335ca2fb18b8f703"
+        checksum/material: "8e5f13a836abe3fad9657c4c6888a7855f6b2d5320cae499f93a9d451ff41fd0"
     spec:
       serviceAccountName: org2-peer0
       automountServiceAccountToken: false
@@ -180,7 +180,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CORE_VM_ENDPOINT

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-42726f5e8b
+  name: solo-job-de3915efc5
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c1f67a6945edce8d613a1909733eea6625885f95d8e29d6c3433511c156c51ce"
+              value: "00ec6aeae1d680742ee04b9352c70f4140ab353e4c35a53dbe099b5b984c22a4"
           resources:
             requests:
               cpu: 50m
@@ -186,8 +186,8 @@ spec:
           projected:
             sources:
               - {secret: {name: orderer-orderer-msp, items: [{key: cacert.pem, path: orderer-orderer-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer-msp.cert.pem}, {key: config.yaml, path: orderer-orderer-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer-tls, items: [{key: ca.crt, path: orderer-orderer-tls.ca.crt}, {key: tls.crt, path: orderer-orderer-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer-tls, items: [{key: ca.crt, path: orderer-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer-tls.tls.crt}]}}
               - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
               - {secret: {name: org2-peer0-msp, items: [{key: cacert.pem, path: org2-peer0-msp.cacert.pem}, {key: cert.pem, path: org2-peer0-msp.cert.pem}, {key: config.yaml, path: org2-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org2-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}

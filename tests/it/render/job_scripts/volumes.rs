@@ -7,10 +7,10 @@ const FINALIZER: &str = "fabkube/run-fabkube-status-to-rescue-or-delete";
 
 #[test]
 #[ignore = "needs jq"]
-fn sealed_keys_protect_the_claims_that_nobody_has_deleted_with_jq() {
+fn pinned_blocks_protect_the_claims_that_nobody_has_deleted_with_jq() {
     let job = Job::new();
     let claims = json!({"items": [
-        {"metadata": {"name": "data-orderer-orderer0-0", "finalizers": [FINALIZER]}},
+        {"metadata": {"name": "data-orderer-orderer0-0", "resourceVersion": "17", "finalizers": [FINALIZER]}},
         {"metadata": {"name": "data-org1-ca-0"}},
         {"metadata": {"name": "data-orderer-ca-0"}, "status": {"phase": "Pending"}},
         {"metadata": {"name": "data-org1-peer0-0", "deletionTimestamp": "now", "finalizers": [FINALIZER]}},
@@ -20,19 +20,21 @@ fn sealed_keys_protect_the_claims_that_nobody_has_deleted_with_jq() {
     let protect = "protect_volumes";
     assert_eq!(job.prints(protect), "");
 
-    job.0.write("crypto-config/sealed/key.age", "");
+    job.0.ok("render --secrets omit");
     job.0.append("values.yaml", "ca: {enabled: true}\n");
     job.render();
     assert_eq!(job.prints(protect), "PATCH data-org1-ca-0");
-    assert_contains!(job.0.stdout("render --secrets redact"), "protectVolumes:");
 
     job.0.append("values.yaml", "protectVolumes: false\n");
     job.render();
     assert_eq!(job.prints(protect), "PATCH data-orderer-orderer0-0");
-    assert_contains!(
-        job.prints("get .protection.patch"),
-        "$deleteFromPrimitiveList"
-    );
+    assert_contains!(job.0.stdout("render --secrets redact"), "protectVolumes:");
+
+    let show_patch = r#"listed=$(api GET /persistentvolumeclaims); exec 3>&1
+        api() { if [[ $1 == GET ]]; then echo "$listed"; else echo "$4" >&3; fi; }; protect_volumes"#;
+    let patch = job.prints(show_patch);
+    assert_contains!(patch, "$deleteFromPrimitiveList");
+    assert_contains!(patch, r#""resourceVersion":"17""#);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::controller::NetworkClient;
 use fabkube_network::{Listener, Role, names};
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName, Security};
+use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::observed::{ObservedPod, PodState};
 use fabric_client::Error;
 use fabric_client::endpoint::ClientTls;
@@ -10,48 +10,34 @@ use fabric_client::operations::{NodeMetrics, OperationsClient};
 use fabric_proto::signer::TlsIdentity;
 
 impl NetworkClient {
-    /// A client of a node's operations port. It presents the administrator's TLS certificate, or
-    /// else that of the node itself, if this run may read its Secret.
+    /// A client of a node's operations port. It presents the key pair in the org's Secret for
+    /// Prometheus, if this run may read that.
     pub async fn operations_client(&self, node: &DesiredNode) -> Result<OperationsClient, Error> {
-        let admin = self.admin(&node.org).ok();
-        let endpoint = self.endpoint(node, Listener::Operations, admin)?;
-        let takes_own_certificates = node.ports.iter().any(|port| {
-            port.listener == Listener::Operations && port.security == Security::MutualTls
-        });
-
-        // A port with another CA for its clients would refuse the handshake, even for `/version`.
-        let admin_identity = if takes_own_certificates {
-            admin.and_then(|admin| admin.tls())
-        } else {
-            None
-        };
-
-        let mut key_pair = None;
-        if admin_identity.is_none() && takes_own_certificates {
-            let secret = NamespacedName::new(
-                &node.key.namespace,
-                &names::node_secrets(&node.key.name).tls,
-            );
-            key_pair = self.cluster.tls_key_pair(&secret).await.ok().flatten();
-        }
-        let node_identity = key_pair
+        let no_user = None;
+        let endpoint = self.endpoint(node, Listener::Operations, no_user)?;
+        // The name of an org can end with its namespace.
+        let org_name = node.org.split('.').next().unwrap_or_default();
+        let secret = NamespacedName::new(&node.key.namespace, &names::prometheus_secret(org_name));
+        let key_pair = self.cluster.tls_key_pair(&secret).await.ok().flatten();
+        let identity = key_pair
             .as_ref()
             .map(|[certificate, key]| TlsIdentity { certificate, key });
 
+        // A node that has not restarted since new keys refuses the handshake, even for `/version`.
         let (_, wallet) = self
             .org_with_wallet(&node.org)
             .map_err(Error::Credentials)?;
-        Ok(
-            match ClientTls::new(&wallet.tls_roots_pem, admin_identity.or(node_identity)) {
-                Ok(tls) => OperationsClient::with_either_scheme(&endpoint, tls),
-                Err(_) => OperationsClient::new(endpoint),
-            },
-        )
+        let tls_choices = identity
+            .map(Some)
+            .into_iter()
+            .chain([None])
+            .filter_map(|identity| ClientTls::new(&wallet.tls_roots_pem, identity).ok());
+        Ok(OperationsClient::with_any_scheme(&endpoint, tls_choices))
     }
 }
 
-/// The answers of an operations service. All are optional: users can disable metrics, or reserve
-/// them for Prometheus.
+/// The answers of an operations service. All are optional: users can disable metrics, and may lack
+/// the right to read the Secret for them.
 #[derive(Default)]
 pub(super) struct OperationsAnswers {
     pub version: Option<String>,

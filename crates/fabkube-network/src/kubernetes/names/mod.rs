@@ -146,7 +146,7 @@ pub fn org_secrets(org: &str) -> OrgSecrets {
     }
 }
 
-/// The Secret with which Prometheus scrapes the nodes of an org.
+/// The Secret with which Prometheus and fabkube read the metrics of an org's nodes.
 pub fn prometheus_secret(org: &str) -> String {
     format!("{org}-prometheus")
 }

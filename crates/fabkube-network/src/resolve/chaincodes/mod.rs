@@ -67,7 +67,6 @@ pub(super) fn build(
         unused_keys::check(cx, entry, &items);
 
         let first_index = chaincodes.list.len();
-        let mut valid_versions = Vec::new();
         for version in &versions {
             let reader = ChaincodeReader {
                 entry: &version.entry,
@@ -85,9 +84,8 @@ pub(super) fn build(
                 chaincodes.servers.entry(org_id).or_default().push(server);
             }
             chaincodes.list.push(chaincode);
-            valid_versions.push(version);
         }
-        versions::check_separate_sources(cx, &valid_versions, &chaincodes.list[first_index..]);
+        versions::check_separate_sources(cx, &chaincodes.list[first_index..]);
     }
     chaincodes
 }
@@ -174,6 +172,7 @@ impl ChaincodeReader<'_> {
             lifecycle: self.lifecycle(),
             channels,
             collection_names,
+            source_folder: versions::sources_of(self.version, &installs),
             installs,
             place: name.place.clone(),
         })

@@ -2,7 +2,7 @@
 //! the same version share their packages and servers, so they must have the same code.
 
 use crate::resolve::context::Context;
-use crate::{Chaincode, Channel, CreatedBy, PackageContent};
+use crate::{Chaincode, Channel, CreatedBy, Install, PackageContent};
 use fabkube_diagnostics::{Code, Place};
 use fabkube_project::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
 use fabkube_yaml::Spanned;
@@ -251,9 +251,8 @@ fn without_dots(path: &Path) -> PathBuf {
 
 /// The folder from which fabkube or the peers build a version; `None` if it has an image, or if no
 /// org installs it.
-fn sources_of(version: &Version<'_>, chaincode: &Chaincode) -> Option<Spanned<PathBuf>> {
-    chaincode
-        .installs
+pub(super) fn sources_of(version: &Version<'_>, installs: &[Install]) -> Option<Spanned<PathBuf>> {
+    installs
         .iter()
         .find_map(|install| match (&install.content, &version.entry.path) {
             (PackageContent::Source { path: folder, .. }, _) => Some(Spanned::new(
@@ -267,16 +266,11 @@ fn sources_of(version: &Version<'_>, chaincode: &Chaincode) -> Option<Spanned<Pa
         })
 }
 
-/// Reports if two of the `versions` of a chaincode are built from one folder. `chaincodes` has what
-/// each was resolved to, in the same order.
-pub(super) fn check_separate_sources(
-    cx: &Context<'_>,
-    versions: &[&Version<'_>],
-    chaincodes: &[Chaincode],
-) {
-    let mut earlier_sources: Vec<(&str, Spanned<PathBuf>)> = Vec::new();
-    for (version, chaincode) in versions.iter().zip(chaincodes) {
-        let Some(folder) = sources_of(version, chaincode) else {
+/// Reports if two of the versions of a chaincode are built from one folder.
+pub(super) fn check_separate_sources(cx: &Context<'_>, versions: &[Chaincode]) {
+    let mut earlier_sources: Vec<(&str, &Spanned<PathBuf>)> = Vec::new();
+    for chaincode in versions {
+        let Some(folder) = &chaincode.source_folder else {
             continue;
         };
         if let Some((earlier_version, earlier_folder)) =

@@ -143,8 +143,8 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
         in_secret_scope(admin_msp),
         in_secret_scope(admin_tls),
     ];
-    if let Some(tls) = org.monitoring.scrape_tls() {
-        object_names.push(in_secret_scope(&tls.ca_secret));
+    if let Some(secret) = org.prometheus_secret() {
+        object_names.push(in_secret_scope(&secret));
     }
     if let Some(service) = &org.service {
         object_names.push(in_workload_scope(&service.name));

@@ -13,6 +13,7 @@ use crate::{
 };
 use fabkube_diagnostics::{Code, Place, Problem, advice, command};
 use fabkube_project::values::is_default;
+use fabkube_yaml::Spanned;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -229,6 +230,23 @@ fn should_create(cx: &Context<'_>, name: &str) -> bool {
     cx.inputs.values.settings.namespaces.create.value && !is_system_namespace(name)
 }
 
+/// The common namespace, if it is rendered only by default, and its name does not show that it is
+/// meant for this network.
+pub(crate) fn possibly_foreign(
+    cx: &Context<'_>,
+    placement: &NamespacePlacement<'_>,
+) -> Option<Spanned<String>> {
+    let name = placement.common_namespace()?;
+    let is_named_after_network = name
+        .strip_prefix(&cx.network_name)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with('-'));
+    let is_chosen = !is_default(&cx.inputs.values.settings.namespaces.create);
+    if is_chosen || is_named_after_network || name.contains("fabric") || !should_create(cx, &name) {
+        return None;
+    }
+    Some(Spanned::new(name, place_of_name(cx)?))
+}
+
 /// Warns of namespaces whose pods need more than the Pod Security level `restricted`, but which
 /// fabkube neither creates nor labels: their owner must allow that level.
 pub(crate) fn warn_of_missing_pod_security_labels(cx: &Context<'_>, namespaces: &[Namespace]) {
@@ -262,10 +280,18 @@ pub(crate) fn warn_of_missing_pod_security_labels(cx: &Context<'_>, namespaces: 
 
 /// The setting or option because of which fabkube does not create a namespace.
 fn place_that_prevents_creation(cx: &Context<'_>) -> Option<Place> {
+    let create = &cx.inputs.values.settings.namespaces.create;
+    if create.value {
+        place_of_name(cx)
+    } else {
+        Some(create.place.clone())
+    }
+}
+
+/// The setting or option that names the common namespace; `None` if it is the default one.
+fn place_of_name(cx: &Context<'_>) -> Option<Place> {
     let settings = &cx.inputs.values.settings.namespaces;
-    if !settings.create.value {
-        Some(settings.create.place.clone())
-    } else if let Some(cli_namespace) = &cx.inputs.namespace {
+    if let Some(cli_namespace) = &cx.inputs.namespace {
         Some(Place::cli_option(&format!("-n {cli_namespace}")))
     } else if is_default(&settings.name) {
         None

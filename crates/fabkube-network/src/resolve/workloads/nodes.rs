@@ -69,7 +69,7 @@ impl NodeBuilder<'_> {
         );
         operations::check_log_format(self.cx, &node_settings.log_format);
         if let Some(database) = &state_database {
-            operations::warn_if_password_is_logged(self.cx, &node_settings.log_spec, database);
+            operations::hide_password(self.cx, &mut node_settings.log_spec, database);
         }
 
         let mut env = self.managed_env(draft, &node_settings, &operations, state_database.as_ref());

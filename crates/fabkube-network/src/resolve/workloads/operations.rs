@@ -18,20 +18,9 @@ pub(super) fn resolve(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations
     let tls = &cx.inputs.values.settings.operations.tls;
     let secret = &tls.client_secret;
     let client_secret = is_non_empty(secret).then(|| secret.value.clone());
-    let is_scraped = cx
-        .inputs
-        .values
-        .settings
-        .monitoring
-        .service_monitor
-        .enabled
-        .value;
     OperationsPort {
         metrics: self::metrics_config(cx, metrics),
-        tls: tls.enabled.then_some(OperationsTls {
-            trusts_prometheus_ca: is_scraped && client_secret.is_none(),
-            client_secret,
-        }),
+        tls: tls.enabled.then_some(OperationsTls { client_secret }),
     }
 }
 
@@ -90,20 +79,15 @@ pub(super) fn env(operations: &OperationsPort, role: Role, node_name: &str) -> V
         &format!("0.0.0.0:{}", port::OPERATIONS),
     )];
     if let Some(tls) = tls {
-        let client_ca_dir = if tls.client_secret.is_some() {
-            paths.operations
-        } else {
-            paths.tls
-        };
         let certificate = format!("{}/tls.crt", paths.tls);
         let private_key = format!("{}/tls.key", paths.tls);
-        let mut client_cas = vec![format!("{client_ca_dir}/ca.crt")];
-        if tls.trusts_prometheus_ca {
-            client_cas.push(format!(
-                "{}/{}",
-                paths.tls,
-                OperationsTls::PROMETHEUS_CA_FILE
-            ));
+        let mut client_cas = vec![format!(
+            "{}/{}",
+            paths.tls,
+            OperationsTls::PROMETHEUS_CA_FILE
+        )];
+        if tls.client_secret.is_some() {
+            client_cas.push(format!("{}/ca.crt", paths.operations));
         }
         let tls_files = match role {
             Role::Peer => [
@@ -168,25 +152,29 @@ pub(super) fn check_log_format(cx: &Context<'_>, format: &Spanned<String>) {
     }
 }
 
-/// Warns if a peer's log would contain the password of its CouchDB.
-pub(super) fn warn_if_password_is_logged(
+/// Keeps the password of a peer's CouchDB out of its log. Only warns if `spec` asks for that very
+/// logger.
+pub(super) fn hide_password(
     cx: &Context<'_>,
-    spec: &Spanned<String>,
+    spec: &mut Spanned<String>,
     database: &StateDatabase,
 ) {
     let uses_couchdb = !matches!(database, StateDatabase::LevelDb);
-    if uses_couchdb
-        && let Some(logger) = log_spec::password_leaking_logger(cx.version)
-        && log_spec::prints_debug(spec, logger)
-    {
+    let Some(logger) = log_spec::password_leaking_logger(cx.version) else {
+        return;
+    };
+    if !uses_couchdb || !log_spec::prints_debug(spec, logger) {
+        return;
+    }
+
+    if log_spec::own_level(spec, logger).is_none() {
+        spec.value += &format!(":{logger}=info");
+    } else {
         let message = format!(
             "with the logging specification `{spec}`, peers print the password of their CouchDB \
              to the log"
         );
-        let spec_without_logger = spec.replace(&format!(":{logger}=debug"), "");
-        let help = format!(
-            "write `{spec_without_logger}:{logger}=info` to keep the password out of the log"
-        );
+        let help = format!("remove `{logger}` from it to keep the password out of the log");
         cx.report_at(Code::PasswordInLog, &spec.place, message, help);
     }
 }

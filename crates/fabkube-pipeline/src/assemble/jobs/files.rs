@@ -134,7 +134,7 @@ impl<'a> ScriptFiles<'a> {
                 .collect(),
             code_checksum: checksum(&self.scripts),
             copies_peer: copies_peer_binary,
-            protects_volumes: self.generated.protects_volumes == Some(true),
+            protects_volumes: network.protects_volumes,
             checksum: config_maps.checksum(),
             config_maps: config_maps.by_name,
             certificates: certificate_secrets,

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-2c2e963f44
+  name: harbor-job-2750d0f003
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f315665e209aaf37b43efbcde5fd27e1fed4aeffef5716af8593f916b7f02770"
+              value: "95a82b312871cd481e3347d88ab95da0cd65b4649838eca06f8b82d4cc4077e9"
           resources:
             requests:
               cpu: 50m
@@ -163,8 +163,8 @@ spec:
           projected:
             sources:
               - {secret: {name: harbor-peer0-msp, items: [{key: cacert.pem, path: harbor-peer0-msp.cacert.pem}, {key: cert.pem, path: harbor-peer0-msp.cert.pem}, {key: config.yaml, path: harbor-peer0-msp.config.yaml}, {key: tlscacert.pem, path: harbor-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: harbor-peer0-tls, items: [{key: ca.crt, path: harbor-peer0-tls.ca.crt}, {key: tls.crt, path: harbor-peer0-tls.tls.crt}]}}
+              - {secret: {name: harbor-peer0-tls, items: [{key: ca.crt, path: harbor-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbor-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbor-peer0-tls.tls.crt}]}}
               - {secret: {name: harbor-peer1-msp, items: [{key: cacert.pem, path: harbor-peer1-msp.cacert.pem}, {key: cert.pem, path: harbor-peer1-msp.cert.pem}, {key: config.yaml, path: harbor-peer1-msp.config.yaml}, {key: tlscacert.pem, path: harbor-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: harbor-peer1-tls, items: [{key: ca.crt, path: harbor-peer1-tls.ca.crt}, {key: tls.crt, path: harbor-peer1-tls.tls.crt}]}}
+              - {secret: {name: harbor-peer1-tls, items: [{key: ca.crt, path: harbor-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbor-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbor-peer1-tls.tls.crt}]}}
               - {secret: {name: harbororderer-orderer-msp, items: [{key: cacert.pem, path: harbororderer-orderer-msp.cacert.pem}, {key: cert.pem, path: harbororderer-orderer-msp.cert.pem}, {key: config.yaml, path: harbororderer-orderer-msp.config.yaml}, {key: tlscacert.pem, path: harbororderer-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: harbororderer-orderer-tls, items: [{key: admins.crt, path: harbororderer-orderer-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer-tls.ca.crt}, {key: tls.crt, path: harbororderer-orderer-tls.tls.crt}]}}
+              - {secret: {name: harbororderer-orderer-tls, items: [{key: admins.crt, path: harbororderer-orderer-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbororderer-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbororderer-orderer-tls.tls.crt}]}}

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-592f740245676ff7133a
+    checksum/manifest: sha256-f27edfae83fd4202fa1b
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -114,7 +114,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "38c3c2733cd0c8ce00f0e97a388f90f1c7f3ef8bb2024cb3c0953f744a74fca6"
+        checksum/material: "24aaf71968ff32e37c78edfefa94bb0a7bb0083d3733ecc93a1e2c630007135f"
     spec:
       serviceAccountName: harbororderer-orderer
       automountServiceAccountToken: false
@@ -209,7 +209,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-8c461d91ee
+  name: mill-job-b8c99dafb0
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "976bafba65776fe1bbacd38684ae407112c2119e4183eae4c6c5872e2baeb217"
+              value: "65f5fd22064f7a33e730d7118f8bb90d1b2deba4012c1d60ac796fc6972798bd"
           resources:
             requests:
               cpu: 50m
@@ -163,8 +163,8 @@ spec:
           projected:
             sources:
               - {secret: {name: mill-peer0-msp, items: [{key: cacert.pem, path: mill-peer0-msp.cacert.pem}, {key: cert.pem, path: mill-peer0-msp.cert.pem}, {key: config.yaml, path: mill-peer0-msp.config.yaml}, {key: tlscacert.pem, path: mill-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: mill-peer0-tls, items: [{key: ca.crt, path: mill-peer0-tls.ca.crt}, {key: tls.crt, path: mill-peer0-tls.tls.crt}]}}
+              - {secret: {name: mill-peer0-tls, items: [{key: ca.crt, path: mill-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".mill-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: mill-peer0-tls.tls.crt}]}}
               - {secret: {name: mill-peer1-msp, items: [{key: cacert.pem, path: mill-peer1-msp.cacert.pem}, {key: cert.pem, path: mill-peer1-msp.cert.pem}, {key: config.yaml, path: mill-peer1-msp.config.yaml}, {key: tlscacert.pem, path: mill-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: mill-peer1-tls, items: [{key: ca.crt, path: mill-peer1-tls.ca.crt}, {key: tls.crt, path: mill-peer1-tls.tls.crt}]}}
+              - {secret: {name: mill-peer1-tls, items: [{key: ca.crt, path: mill-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".mill-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: mill-peer1-tls.tls.crt}]}}
               - {secret: {name: millorderer-orderer-msp, items: [{key: cacert.pem, path: millorderer-orderer-msp.cacert.pem}, {key: cert.pem, path: millorderer-orderer-msp.cert.pem}, {key: config.yaml, path: millorderer-orderer-msp.config.yaml}, {key: tlscacert.pem, path: millorderer-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: millorderer-orderer-tls, items: [{key: admins.crt, path: millorderer-orderer-tls.admins.crt}, {key: ca.crt, path: millorderer-orderer-tls.ca.crt}, {key: tls.crt, path: millorderer-orderer-tls.tls.crt}]}}
+              - {secret: {name: millorderer-orderer-tls, items: [{key: admins.crt, path: millorderer-orderer-tls.admins.crt}, {key: ca.crt, path: millorderer-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".millorderer-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: millorderer-orderer-tls.tls.crt}]}}

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: quay
     fabkube/job: quay
 data:
-  current: quay-job-c3a9c2609d
+  current: quay-job-24d8f8d9e1

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-c3a9c2609d
+  name: quay-job-24d8f8d9e1
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "0f0734bbc6450c5786847392d325882e17777c1d07fcf3792ca357db0b4c32e1"
+              value: "8dcfd58c5c1fc27fdc822c0507deccd16a8e4d3a1296229fb600f23d7a824887"
           resources:
             requests:
               cpu: 50m
@@ -163,8 +163,8 @@ spec:
           projected:
             sources:
               - {secret: {name: quay-peer0-msp, items: [{key: cacert.pem, path: quay-peer0-msp.cacert.pem}, {key: cert.pem, path: quay-peer0-msp.cert.pem}, {key: config.yaml, path: quay-peer0-msp.config.yaml}, {key: tlscacert.pem, path: quay-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: quay-peer0-tls, items: [{key: ca.crt, path: quay-peer0-tls.ca.crt}, {key: tls.crt, path: quay-peer0-tls.tls.crt}]}}
+              - {secret: {name: quay-peer0-tls, items: [{key: ca.crt, path: quay-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".quay-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: quay-peer0-tls.tls.crt}]}}
               - {secret: {name: quay-peer1-msp, items: [{key: cacert.pem, path: quay-peer1-msp.cacert.pem}, {key: cert.pem, path: quay-peer1-msp.cert.pem}, {key: config.yaml, path: quay-peer1-msp.config.yaml}, {key: tlscacert.pem, path: quay-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: quay-peer1-tls, items: [{key: ca.crt, path: quay-peer1-tls.ca.crt}, {key: tls.crt, path: quay-peer1-tls.tls.crt}]}}
+              - {secret: {name: quay-peer1-tls, items: [{key: ca.crt, path: quay-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".quay-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: quay-peer1-tls.tls.crt}]}}
               - {secret: {name: quayorderer-orderer-msp, items: [{key: cacert.pem, path: quayorderer-orderer-msp.cacert.pem}, {key: cert.pem, path: quayorderer-orderer-msp.cert.pem}, {key: config.yaml, path: quayorderer-orderer-msp.config.yaml}, {key: tlscacert.pem, path: quayorderer-orderer-msp.tlscacert.pem}]}}
-              - {secret: {name: quayorderer-orderer-tls, items: [{key: admins.crt, path: quayorderer-orderer-tls.admins.crt}, {key: ca.crt, path: quayorderer-orderer-tls.ca.crt}, {key: tls.crt, path: quayorderer-orderer-tls.tls.crt}]}}
+              - {secret: {name: quayorderer-orderer-tls, items: [{key: admins.crt, path: quayorderer-orderer-tls.admins.crt}, {key: ca.crt, path: quayorderer-orderer-tls.ca.crt}, {key: prometheus-ca.crt, path: ".quayorderer-orderer-tls.prometheus-ca.crt"}, {key: tls.crt, path: quayorderer-orderer-tls.tls.crt}]}}

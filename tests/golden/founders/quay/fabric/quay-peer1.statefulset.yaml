@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b0ae5ecf30890814707b
+    checksum/manifest: sha256-f23759f93eecaa66df8f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: quay
       annotations:
         checksum/config: "eedffb9e7eaee962b33a870979406968d08a1306518cc37d2c9c743a0cbc7616"
-        checksum/material: "31c2f6fe08eb21729eb1daa05aa8e02fe6aa60b752694d8ab74b91a80233fc63"
+        checksum/material: "0d337c97f39b56739e1bb6e25114fb40c00f5b1dc3a3dd7aa39c872af8dfd9f3"
     spec:
       serviceAccountName: quay-peer1
       automountServiceAccountToken: false
@@ -212,7 +212,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-942fdedb83d799fc6b3b
+    checksum/manifest: sha256-26c68dc49f74ec12432a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -114,7 +114,7 @@ spec:
           Consensus:
             WALDir: /var/hyperledger/production/orderer/etcdraft/wal
             SnapDir: /var/hyperledger/production/orderer/etcdraft/snapshot
-        checksum/material: "5d0de74aee13958bec385fa1cc3e5484031069b07dec6d8f0a8d42afb16044a8"
+        checksum/material: "ae242da0f6f5c64c9e5ca6ed40140f6f4983010a9974e78bd0d9cd7ecb948bbb"
     spec:
       serviceAccountName: quayorderer-orderer
       automountServiceAccountToken: false
@@ -209,7 +209,7 @@ spec:
             - name: ORDERER_OPERATIONS_TLS_PRIVATEKEY
               value: /etc/hyperledger/tls/tls.key
             - name: ORDERER_OPERATIONS_TLS_CLIENTROOTCAS
-              value: "[/etc/hyperledger/tls/ca.crt]"
+              value: "[/etc/hyperledger/tls/prometheus-ca.crt]"
             - name: ORDERER_METRICS_PROVIDER
               value: prometheus
             - name: ORDERER_FILELEDGER_LOCATION

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-0c96462c30
+  name: harbor-job-cf192c910b
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "e2a5b051d1abb4ccd062b36fdc5e51d06885a4999f2909741242fd05d3923646"
+              value: "f6933130fcde010f5b0c0f8c22128470ac8c65e80de9f0a8b6a76208bf5a5b1a"
           resources:
             requests:
               cpu: 50m
@@ -163,12 +163,12 @@ spec:
           projected:
             sources:
               - {secret: {name: harbor-peer0-msp, items: [{key: cacert.pem, path: harbor-peer0-msp.cacert.pem}, {key: cert.pem, path: harbor-peer0-msp.cert.pem}, {key: config.yaml, path: harbor-peer0-msp.config.yaml}, {key: tlscacert.pem, path: harbor-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: harbor-peer0-tls, items: [{key: ca.crt, path: harbor-peer0-tls.ca.crt}, {key: tls.crt, path: harbor-peer0-tls.tls.crt}]}}
+              - {secret: {name: harbor-peer0-tls, items: [{key: ca.crt, path: harbor-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbor-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbor-peer0-tls.tls.crt}]}}
               - {secret: {name: harbor-peer1-msp, items: [{key: cacert.pem, path: harbor-peer1-msp.cacert.pem}, {key: cert.pem, path: harbor-peer1-msp.cert.pem}, {key: config.yaml, path: harbor-peer1-msp.config.yaml}, {key: tlscacert.pem, path: harbor-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: harbor-peer1-tls, items: [{key: ca.crt, path: harbor-peer1-tls.ca.crt}, {key: tls.crt, path: harbor-peer1-tls.tls.crt}]}}
+              - {secret: {name: harbor-peer1-tls, items: [{key: ca.crt, path: harbor-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbor-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbor-peer1-tls.tls.crt}]}}
               - {secret: {name: harbororderer-orderer0-msp, items: [{key: cacert.pem, path: harbororderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: harbororderer-orderer0-msp.cert.pem}, {key: config.yaml, path: harbororderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: harbororderer-orderer0-msp.tlscacert.pem}]}}
-              - {secret: {name: harbororderer-orderer0-tls, items: [{key: admins.crt, path: harbororderer-orderer0-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer0-tls.ca.crt}, {key: tls.crt, path: harbororderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: harbororderer-orderer0-tls, items: [{key: admins.crt, path: harbororderer-orderer0-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbororderer-orderer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbororderer-orderer0-tls.tls.crt}]}}
               - {secret: {name: harbororderer-orderer1-msp, items: [{key: cacert.pem, path: harbororderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: harbororderer-orderer1-msp.cert.pem}, {key: config.yaml, path: harbororderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: harbororderer-orderer1-msp.tlscacert.pem}]}}
-              - {secret: {name: harbororderer-orderer1-tls, items: [{key: admins.crt, path: harbororderer-orderer1-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer1-tls.ca.crt}, {key: tls.crt, path: harbororderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: harbororderer-orderer1-tls, items: [{key: admins.crt, path: harbororderer-orderer1-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbororderer-orderer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbororderer-orderer1-tls.tls.crt}]}}
               - {secret: {name: harbororderer-orderer2-msp, items: [{key: cacert.pem, path: harbororderer-orderer2-msp.cacert.pem}, {key: cert.pem, path: harbororderer-orderer2-msp.cert.pem}, {key: config.yaml, path: harbororderer-orderer2-msp.config.yaml}, {key: tlscacert.pem, path: harbororderer-orderer2-msp.tlscacert.pem}]}}
-              - {secret: {name: harbororderer-orderer2-tls, items: [{key: admins.crt, path: harbororderer-orderer2-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer2-tls.ca.crt}, {key: tls.crt, path: harbororderer-orderer2-tls.tls.crt}]}}
+              - {secret: {name: harbororderer-orderer2-tls, items: [{key: admins.crt, path: harbororderer-orderer2-tls.admins.crt}, {key: ca.crt, path: harbororderer-orderer2-tls.ca.crt}, {key: prometheus-ca.crt, path: ".harbororderer-orderer2-tls.prometheus-ca.crt"}, {key: tls.crt, path: harbororderer-orderer2-tls.tls.crt}]}}

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
 data:
-  current: mill-job-44c2a7ecc6
+  current: mill-job-58b4a9b8d3

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-44c2a7ecc6
+  name: mill-job-58b4a9b8d3
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "bd3c869086f55acb58a2aac3a86f34d0e48f01b55622c2990ac8248a1d84ec2e"
+              value: "005e07496bfe0d14f47210214bd550bbf9418d088b6e41cebf0f0fc13f765d50"
           resources:
             requests:
               cpu: 50m
@@ -140,6 +140,6 @@ spec:
           projected:
             sources:
               - {secret: {name: mill-peer0-msp, items: [{key: cacert.pem, path: mill-peer0-msp.cacert.pem}, {key: cert.pem, path: mill-peer0-msp.cert.pem}, {key: config.yaml, path: mill-peer0-msp.config.yaml}, {key: tlscacert.pem, path: mill-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: mill-peer0-tls, items: [{key: ca.crt, path: mill-peer0-tls.ca.crt}, {key: tls.crt, path: mill-peer0-tls.tls.crt}]}}
+              - {secret: {name: mill-peer0-tls, items: [{key: ca.crt, path: mill-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".mill-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: mill-peer0-tls.tls.crt}]}}
               - {secret: {name: mill-peer1-msp, items: [{key: cacert.pem, path: mill-peer1-msp.cacert.pem}, {key: cert.pem, path: mill-peer1-msp.cert.pem}, {key: config.yaml, path: mill-peer1-msp.config.yaml}, {key: tlscacert.pem, path: mill-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: mill-peer1-tls, items: [{key: ca.crt, path: mill-peer1-tls.ca.crt}, {key: tls.crt, path: mill-peer1-tls.tls.crt}]}}
+              - {secret: {name: mill-peer1-tls, items: [{key: ca.crt, path: mill-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".mill-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: mill-peer1-tls.tls.crt}]}}

@@ -8,7 +8,7 @@ use crate::resolve::context::Context;
 use crate::{Network, Node, Org, Role};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Place, Problem};
-use fabkube_project::values::ChangedSetting;
+use fabkube_project::values::{ChangedSetting, is_default};
 use rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,6 +31,8 @@ struct RuleMatch {
 
 /// Reports the settings without effect, in one warning for each reason.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
+    check_clients_are_enforced(cx);
+
     let mut ignored_by_reason = BTreeMap::<_, IgnoredSettings>::new();
     for setting in cx.inputs.values.changed_settings() {
         let Some(RuleMatch { rule, path }) = find_ignoring_rule(cx, network, &setting) else {
@@ -59,6 +61,21 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
                 .at_places(places)
                 .help(help),
         );
+    }
+}
+
+/// Reports a list of clients that no policy enforces. It is an error, because everybody would be
+/// admitted.
+fn check_clients_are_enforced(cx: &Context<'_>) {
+    let settings = &cx.inputs.values.settings.network_policies;
+    if let Some(client) = settings.clients.first()
+        && is_default(&settings.enabled)
+    {
+        let message = "`networkPolicies.clients` is set, but network policies are not enabled, so \
+                       everybody can connect";
+        let help = "add `enabled: true` to `networkPolicies`, or `enabled: false` to keep the list \
+                    for later";
+        cx.report_at(Code::ClientsNotEnforced, &client.place, message, help);
     }
 }
 

@@ -111,7 +111,7 @@ fn network_policy_rules(cx: &Context<'_>, network: &Network) -> Vec<Rule> {
         // A user who writes these lists expects them to be enforced, so only an explicit
         // `enabled: false` silences the warning.
         Rule {
-            paths: &["clients", "admins", "chaincodes", "consenters"],
+            paths: &["admins", "chaincodes", "consenters"],
             is_ignored: is_default(enabled),
             reason: "because network policies are not enabled",
             help: "add `enabled: true` to `networkPolicies`, or `enabled: false` to keep \

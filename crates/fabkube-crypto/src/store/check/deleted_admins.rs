@@ -1,0 +1,114 @@
+//! Finds administrators who have left the files, but whose certificates still give them their rights.
+
+use super::orphans::orphaned_dirs;
+use crate::store::layout::USERS_DIR;
+use crate::store::material::{Material, OrgCerts};
+use crate::store::reader::IssuedCerts;
+use crate::x509::certificate::Certificate;
+use crate::x509::profile::Usage;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
+use fabkube_network::{Network, Org};
+use fabkube_project::lock::{self, Lock, OrgLock};
+use fabkube_project::store::Store;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+/// With pinned blocks, reports each such administrator. Records the present ones in `lock`, so that
+/// they are also noticed if their folders are deleted with them.
+pub fn check_deleted_admins(
+    network: &Network,
+    material: &Material,
+    store: &Store,
+    lock: &mut Lock,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let is_pinned = lock.is_pinned();
+    let unused_dirs = if is_pinned {
+        orphaned_dirs(network, store)?
+    } else {
+        Vec::new()
+    };
+    for org in &network.orgs {
+        let certs = material.public().org(org.id);
+        let mut places = BTreeMap::new();
+        if let Some(org_lock) = lock.orgs.get_mut(&lock::folder_key(&org.dir())) {
+            record_admins(org, certs, org_lock);
+            if !is_pinned {
+                org_lock.admin_serials.retain(|name, _| has_user(org, name));
+            }
+            let deleted_names = org_lock
+                .admin_serials
+                .keys()
+                .filter(|name| !has_user(org, name));
+            places.extend(deleted_names.map(|name| (name.clone(), lock::place())));
+        }
+
+        let users_dir = org.dir().join(USERS_DIR);
+        for dir in unused_dirs.iter().filter(|dir| dir.starts_with(&users_dir)) {
+            let name = dir.file_name().unwrap_or_default().to_string_lossy();
+            let certificates = IssuedCerts::read(store, org)?.for_holder(&name);
+            if certificates
+                .iter()
+                .any(|certificate| is_valid_admin(certificate, certs))
+            {
+                places.insert(name.into_owned(), store.place(dir));
+            }
+        }
+        for (name, place) in places {
+            problems.push(deleted_admin_problem(
+                &name,
+                &place,
+                &store.path(&users_dir),
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn has_user(org: &Org, name: &str) -> bool {
+    org.users.iter().any(|user| user.common_name == name)
+}
+
+/// Records the administrators in the files, and forgets those whose certificates are revoked.
+fn record_admins(org: &Org, certs: &OrgCerts, org_lock: &mut OrgLock) {
+    let serials = &mut org_lock.admin_serials;
+    serials.retain(|name, _| !has_user(org, name));
+    for (user, user_certs) in certs.users_with_certificates(org) {
+        if user.has_admin_rights() && !user.is_default_admin {
+            let serial = hex::encode(&user_certs.signing_cert.serial);
+            serials.insert(user.common_name.clone(), serial);
+        }
+    }
+    serials.retain(|_, serial| !certs.revocations.is_serial_revoked(serial));
+}
+
+fn is_valid_admin(certificate: &Certificate, certs: &OrgCerts) -> bool {
+    let is_in_admincerts = certs.msp.admincerts.iter().any(|file| {
+        file.certificate()
+            .is_ok_and(|listed| listed.is_same_as(certificate))
+    });
+    (is_in_admincerts || certificate.role() == Some("admin"))
+        && certs.msp.has_issued(certificate, Usage::Identity)
+        && !certs.revocations.is_revoked(certificate)
+}
+
+fn deleted_admin_problem(name: &str, place: &Place, users_dir: &Path) -> Problem {
+    let message = format!(
+        "your files no longer have the administrator `{name}`, but the certificate is still valid"
+    );
+    let mut help = advice!(
+        "revoke it with {}, and run {}; to keep the administrator, list the user in values.yaml, \
+         with `role: admin`",
+        command::fabkube(format!("crypto revoke {}", command::shell_quoted(name))),
+        command::apply()
+    );
+    if *place == lock::place() {
+        help += format!(
+            "\nfirst restore `{}` from git",
+            users_dir.join(name).display()
+        );
+    }
+    Problem::new(Code::DeletedAdmin, message)
+        .at(place)
+        .help(help)
+}
