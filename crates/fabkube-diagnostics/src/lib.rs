@@ -21,7 +21,7 @@ pub use near::{closest_match, edit_distance, resembles};
 pub use place::Place;
 
 use crate::advice::Advice;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::Path;
 
@@ -212,7 +212,13 @@ impl Problems {
 
     /// Removes and returns the errors that wait for [`Self::guard_deployment`].
     pub fn take_deployment_errors(&mut self) -> Vec<Problem> {
-        std::mem::take(&mut self.deployment_errors)
+        let errors = std::mem::take(&mut self.deployment_errors);
+        // The warnings that stood for some of them must not stay beside them.
+        let codes: BTreeSet<Code> = errors.iter().map(|error| error.code).collect();
+        self.retain(|problem| {
+            !problem.code.has(Exemption::WarnsOtherCommands) || !codes.contains(&problem.code)
+        });
+        errors
     }
 
     /// Adds a problem, unless it is already there: the same one can be found twice, for example
@@ -221,6 +227,12 @@ impl Problems {
         let stops_only_deployments =
             problem.severity == Severity::Error && problem.code.has(Exemption::OnlyDeployments);
         if stops_only_deployments && !self.guards_deployment {
+            if problem.code.has(Exemption::WarnsOtherCommands) {
+                self.add_to_list(Problem {
+                    severity: Severity::Warning,
+                    ..problem.clone()
+                });
+            }
             self.deployment_errors.push(problem);
         } else {
             self.add_to_list(problem);
@@ -316,7 +328,12 @@ impl Problems {
     pub fn append(&mut self, problems: Problems) {
         self.extend(problems.deployment_errors);
         for problem in problems.list {
-            self.add_to_list(problem);
+            // Such a warning stands for one of the errors above.
+            let is_stand_in = problem.severity == Severity::Warning
+                && problem.code.has(Exemption::WarnsOtherCommands);
+            if !is_stand_in {
+                self.add_to_list(problem);
+            }
         }
     }
 
