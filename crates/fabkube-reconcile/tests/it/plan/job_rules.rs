@@ -86,6 +86,28 @@ fn the_job_takes_no_other_steps_than_the_planner_with_jq() {
     }
 }
 
+#[test]
+#[ignore = "needs jq"]
+fn the_job_admits_no_member_while_a_closed_collection_is_awaited_with_jq() {
+    let admits = |record: Value, is_closed: bool| {
+        let collections = json!([{"member_only_read": is_closed}]);
+        let input = json!({
+            "record": record,
+            "digests": {"Mill": "new"},
+            "parts": [{"subject": "Mill", "is_org": true}],
+            "chaincodes": [{"name": "cc", "definition": {"collections": collections}}],
+        });
+        holds_in_jq(
+            ".record as $record | refused_edits($record) | length == 0",
+            &input,
+        )
+    };
+    let awaited = json!({"value of chaincode cc awaited": ["2"]});
+    assert!(admits(json!({}), true));
+    assert!(admits(awaited.clone(), false));
+    assert!(!admits(awaited, true));
+}
+
 fn prices(definition: &mut Definition) -> &mut StaticCollectionConfig {
     let config = &mut definition.collections.as_mut().unwrap().config[0];
     config.static_collection_config.as_mut().unwrap()

@@ -198,7 +198,56 @@ async fn no_flipped_byte_and_no_missing_file_makes_data_seem_absent() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lasting_error_is_no_reason_to_wait() {
+async fn a_store_is_read_while_it_changes_and_no_table_is_fetched_twice() {
+    let mut peer = Peer::new();
+    peer.compact("one");
+    peer.commit("two", 1, &["a"], &[]);
+    peer.put(b"two\0\x01", &[1]);
+    peer.compact("two");
+
+    let mut tables = Tables::new();
+    let mut fetched_tables = Vec::new();
+    let mut last_block = 1;
+    let mut read_until = async |quiet_block| {
+        retry_while_changing(async || {
+            let fetch = async |path: String| {
+                // The table of `two` is replaced after the manifest has named it.
+                let file = peer.files().remove(&path);
+                if path.contains("MANIFEST") && last_block < quiet_block {
+                    last_block += 1;
+                    peer.commit("two", last_block, &["a"], &[]);
+                    peer.put(b"two\0\x01", &[last_block]);
+                    peer.compact("two");
+                }
+                if has_extension(&path, "ldb") && file.is_some() {
+                    assert!(!fetched_tables.contains(&path), "{path}");
+                    fetched_tables.push(path);
+                }
+                Ok(file)
+            };
+            copy_store(fetch, &mut tables).await
+        })
+        .await
+    };
+
+    let store = read_until(4).await.unwrap();
+    assert_eq!(store["one"].height, 301);
+    assert_eq!(
+        store["two"].held[&CollectionId::new("cc", "prices")].len(),
+        4
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_changing_error_is_a_reason_to_wait() {
+    let mut table = 0_u32;
+    let store = retry_while_changing(async || {
+        table += 1;
+        Err(format!("table {table} is missing"))
+    })
+    .await;
+    assert_eq!(store, Err(StoreError::KeepsChanging));
+
     let store = retry_while_changing(async || Err("damaged".to_owned())).await;
     assert_eq!(store, Err(StoreError::Unreadable("damaged".to_owned())));
 }
