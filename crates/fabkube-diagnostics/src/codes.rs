@@ -22,6 +22,9 @@ pub enum Exemption {
     /// It stops only `check`, `render`, `flow`, `plan` and `apply`. No other command reports it, so that
     /// `status`, backups, repairs and revocations work in an emergency.
     OnlyDeployments,
+    /// Beside `OnlyDeployments`: the other commands show it as a warning, because it can mislead
+    /// them too.
+    WarnsOtherCommands,
     /// Users may allow it like a warning, because the files do not show whether it does harm.
     Allowable,
     /// `--allow` accepts it for one run. `allow` in values.yaml does not, because that would also
@@ -476,20 +479,20 @@ codes! {
     FK1190 Error MisreadAmazonUrl {OnlyDeployments}
     FK1191 Note FaultyPatchRelease [ByEveryRender]
     FK1192 Warning VolumeNotGrown
-    FK1200 Error UnreadText {OnlyDeployments}
-    FK1201 Note SkippedTemplate
+    FK1200 Error UnreadText {OnlyDeployments, WarnsOtherCommands}
+    FK1201 Note SkippedTemplate [ByEveryRender]
     FK1202 Warning GuessedSystemProfile
     FK1203 Warning ClashingBudget
     FK1220 Error PrivateDataLoss {AllowableOnce}
     FK1221 Error MemberBeforeClosing
-    FK1250 Error OtherFabkube {OnlyDeployments}
-    FK1251 Warning UnknownFabkubeCommit
-    FK1252 Error UnusableBase
-    FK1253 Error UnknownEffect
     FK1230 Error ForeignNamespace {OnlyDeployments}
     FK1231 Error DeletedAdmin {OnlyDeployments, AllowableOnce}
     FK1232 Error ClientsNotEnforced {OnlyDeployments}
     FK1233 Error DatabaseNotChosen
+    FK1250 Error OtherFabkube {OnlyDeployments}
+    FK1251 Warning UnknownFabkubeCommit
+    FK1252 Error UnusableBase
+    FK1253 Error UnknownEffect
     FK1260 Error CaNeedsRenewal
     FK1261 Error RenewalWouldCountTwice
     FK1262 Error RenewalBreaksConsenter
