@@ -16,7 +16,7 @@ fn fabkube_equivalent(helm_word: &str) -> Option<Advice> {
         "--reuse-values" => "values.yaml, or the same options as before".into(),
         "template" | "get" => command::fabkube("render").into(),
         "lint" => command::fabkube("check").into(),
-        "diff" | "--dry-run" => command::on_cluster("plan").into(),
+        "--dry-run" => command::on_cluster("plan").into(),
         "install" | "upgrade" | "--install" => {
             advice!(
                 "{}, or {}",

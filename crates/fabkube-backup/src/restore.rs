@@ -347,7 +347,7 @@ fn describe_data_loss(
         .iter()
         .any(|target| target.workload.component == names::CA);
     if restores_fabric_ca {
-        text += ", undo the later registrations of Fabric CAs";
+        text += ", undo the later registrations of Fabric CAs, and the revocations that your files lack";
     }
 
     let heights = &index.heights;

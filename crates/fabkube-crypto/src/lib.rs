@@ -26,11 +26,11 @@ pub use rotate::{
 pub use store::ca_rotation::rotation_in_cluster;
 pub use store::check::check_external_msp;
 pub use store::check::counted_twice::{multi_signer_rules, warn_of_keys_counted_twice};
-pub use store::check::deleted_admins::check_deleted_admins;
 pub use store::check::gitignore::{
     gitignore_existing_keys, warn_of_committable_keys, warn_of_keys_among,
 };
 pub use store::check::orphans::note_orphaned_folders;
+pub use store::deleted_admins::check_deleted_admins;
 pub use store::expiry::{CertificateValidity, expiry_help, renewal_help};
 pub use store::inventory::{CertificateEntry, EntryRole, list_certificates};
 pub use store::layout::{is_archive_dir, tls_root_path, user_dir};

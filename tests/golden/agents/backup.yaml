@@ -57,7 +57,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-40b0d52ee07603571e18
+    checksum/manifest: sha256-477a6b05085e196b3dc5
 rules:
   - apiGroups:
       - ""
@@ -109,17 +109,8 @@ rules:
       - secrets
     resourceNames:
       - orderer-msp
+      - orderer-prometheus
       - apart-backup
-    verbs:
-      - get
-  - apiGroups:
-      - ""
-    resources:
-      - secrets
-    resourceNames:
-      - orderer-orderer0-tls
-      - orderer-orderer1-tls
-      - orderer-orderer2-tls
     verbs:
       - get
   - apiGroups:
@@ -176,7 +167,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-c11ad6a02dce6897d206
+    checksum/manifest: sha256-6dd4c8494b00d8451e11
 rules:
   - apiGroups:
       - ""
@@ -228,15 +219,7 @@ rules:
       - secrets
     resourceNames:
       - org1-msp
-    verbs:
-      - get
-  - apiGroups:
-      - ""
-    resources:
-      - secrets
-    resourceNames:
-      - org1-peer0-tls
-      - org1-peer1-tls
+      - org1-prometheus
     verbs:
       - get
   - apiGroups:
@@ -347,7 +330,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-53758c73d19e6d5a0634
+    checksum/manifest: sha256-95b2c8295547fa1b53e1
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -37,7 +37,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e9e02b2bfff82f084939
+    checksum/manifest: sha256-c7790c99a4a9b3dfdd79
 rules:
   - apiGroups:
       - ""
@@ -89,9 +89,13 @@ rules:
       - secrets
     resourceNames:
       - orderer-msp
+      - orderer-prometheus
       - org1-msp
+      - org1-prometheus
       - org2-msp
+      - org2-prometheus
       - org3-msp
+      - org3-prometheus
       - orderer-orderer0-msp
       - orderer-orderer0-tls
       - org1-peer0-msp

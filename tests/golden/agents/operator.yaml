@@ -126,7 +126,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-98acd1abbe8ccf4bdc80
+    checksum/manifest: sha256-4e01e69ce2c2806e569b
 rules:
   - apiGroups:
       - ""
@@ -178,6 +178,7 @@ rules:
       - secrets
     resourceNames:
       - orderer-msp
+      - orderer-prometheus
       - orderer-orderer0-msp
       - orderer-orderer0-tls
       - orderer-orderer1-msp
@@ -324,7 +325,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-ace44382f4861a1aa2f2
+    checksum/manifest: sha256-e8cb1e6b66543c21555e
 rules:
   - apiGroups:
       - ""
@@ -376,6 +377,7 @@ rules:
       - secrets
     resourceNames:
       - org1-msp
+      - org1-prometheus
       - org1-peer0-msp
       - org1-peer0-tls
       - org1-peer1-msp
@@ -690,7 +692,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-827dabefba0cab929953
+    checksum/manifest: sha256-41cb571ee61bb7f2743d
 spec:
   replicas: 1
   strategy:
@@ -808,7 +810,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-82ea041eea72016c225e
+    checksum/manifest: sha256-299f5682e4b01b9aefbf
 spec:
   replicas: 1
   strategy:

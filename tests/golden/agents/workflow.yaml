@@ -35,7 +35,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-799ca051b85f6dc6dcc0
+    checksum/manifest: sha256-3f0ad6f722cc7088ea25
 rules:
   - apiGroups:
       - ""
@@ -87,9 +87,13 @@ rules:
       - secrets
     resourceNames:
       - orderer-msp
+      - orderer-prometheus
       - org1-msp
+      - org1-prometheus
       - org2-msp
+      - org2-prometheus
       - org3-msp
+      - org3-prometheus
       - orderer-orderer0-msp
       - orderer-orderer0-tls
       - org1-peer0-msp
@@ -212,7 +216,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-dfec9cd16f66708ecdbc
+    checksum/manifest: sha256-d667bd0302b66bac1d7f
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

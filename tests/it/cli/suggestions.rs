@@ -32,6 +32,11 @@ const LITERAL: &[(&str, &str)] = &[
     ("pipeline/src/assemble/jobs/document.rs", ""),
     ("render/src/ejected.rs", "fabkube check`"),
     ("status/activity.rs", "fabkube apply`"),
+    // These are in the report of `diff`, which covers all environments, and goes into pull requests.
+    ("cli/live/diff/mod.rs", "fabkube destroy`"),
+    ("cli/live/diff/report.rs", "fabkube apply`"),
+    ("forecast/mod.rs", "fabkube apply`"),
+    ("forecast/pipe.rs", "fabkube chaincode build`"),
     // These follow a change to the project's folder.
     ("cli/init.rs", "fabkube chaincode invoke"),
     ("cli/init.rs", "fabkube ui`"),

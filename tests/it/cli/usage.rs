@@ -490,7 +490,6 @@ fn the_commands_of_helm_lead_to_ours() {
     for (line, ours) in [
         ("template x ./chart", "`fabkube render`"),
         ("lint", "`fabkube check`"),
-        ("-n x diff upgrade", "`fabkube plan`"),
         ("uninstall x", "`fabkube destroy`"),
         ("status --kube-context x", "`--context`"),
         ("restart org1-peer0", "`fabkube explain restart a node`"),

@@ -207,8 +207,10 @@ fn each_environment_gets_a_verdict_and_the_worst_counts() {
     let pair = Pair::sample();
     // The running network becomes `staging`, and `prod` is new.
     pair.head.write("environments/staging/values.yaml", "");
-    pair.head
-        .write("environments/prod/values.yaml", "namespaces: {name: prod}");
+    pair.head.write(
+        "environments/prod/values.yaml",
+        "namespaces: {name: fabric-prod}",
+    );
     for name in ["crypto-config", "channel-artifacts", "fabkube.lock"] {
         let moved = pair.head.join("environments/staging").join(name);
         std::fs::rename(pair.head.join(name), moved).unwrap();

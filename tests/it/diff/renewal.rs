@@ -81,7 +81,7 @@ fn any_other_edit_makes_it_more_than_a_renewal() {
 fn a_new_identity_in_another_environment_makes_it_more_than_a_renewal() {
     let base = Project::sample();
     for name in ["staging", "prod"] {
-        let values = format!("namespaces: {{name: {name}}}");
+        let values = format!("namespaces: {{name: fabric-{name}}}");
         base.write(&format!("environments/{name}/values.yaml"), &values);
         base.ok(&format!("render -e {name}"));
     }

@@ -118,6 +118,7 @@ fn a_bundle_opens_whole() {
     for file in [
         frozen("cluster/bundle.json"),
         frozen_by("60c87f4c0", "bundle.json"),
+        frozen_by("after-60c87f4c0", "bundle.json"),
     ] {
         let text = read(&file);
         let bundle = AgentBundle::from_text(&text).unwrap();

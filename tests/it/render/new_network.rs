@@ -12,7 +12,7 @@ const ORG1: &str = "crypto-config/peerOrganizations/org1.example.com";
 /// Texts to replace in all YAML files.
 type Edit = &'static [(&'static str, &'static str)];
 
-const NAMESPACE: Edit = &[("{name: first, create: true}", "{name: second}")];
+const NAMESPACE: Edit = &[("{name: first,", "{name: second,")];
 const DOMAIN: Edit = &[("org1.example.com", "one.example.net")];
 const NO_ROLES: Edit = &[
     ("OUs: true", "OUs: false"),

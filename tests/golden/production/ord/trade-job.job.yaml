@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-80a4911857
+  name: trade-job-ea02ebedda
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-7dcd62c029
+  name: trade-job-455eb1306f
   namespace: org2
   labels:
     app.kubernetes.io/component: flow

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-90475a0997954fb28575
+    checksum/manifest: sha256-2fe1a7e1d06d07042555
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "eedffb9e7eaee962b33a870979406968d08a1306518cc37d2c9c743a0cbc7616"
-        checksum/material: "d3b59413a30d28d3658a9810859ee4293a8135f4f060c2406afb4f3ee1338edc"
+        checksum/material: "2ade716f5124c0e95121ef401fc572262f374a3ebe5cb6268f80e3de64227717"
     spec:
       serviceAccountName: org1-peer0
       automountServiceAccountToken: false
@@ -222,7 +222,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-138d7ed15dd76ce4ef19
+    checksum/manifest: sha256-26d175961516a0ad611b
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org1
       annotations:
         checksum/config: "eedffb9e7eaee962b33a870979406968d08a1306518cc37d2c9c743a0cbc7616"
-        checksum/material: "821a09340e3c1b5185434e91d7193576a3457f4e1e8e34191a0048c5eb44253e"
+        checksum/material: "32addd48a7ed7b62f42f65bcb3737a1c43c8eb0d3dc179fcda23f96698c52db2"
     spec:
       serviceAccountName: org1-peer1
       automountServiceAccountToken: false
@@ -222,7 +222,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9d0f814507bddb93de80
+    checksum/manifest: sha256-1691e4e39007d512a57d
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org2
       annotations:
         checksum/config: "eedffb9e7eaee962b33a870979406968d08a1306518cc37d2c9c743a0cbc7616"
-        checksum/material: "c7bd7b8bf1394d8589360feb0c7b7bb90700ccf9bb6d4cd0ec2a1271acf89a47"
+        checksum/material: "8bd244e1cbfbd728d98cbeec4c3055ec9035f076ce64cac9cd1d20f62ad678d9"
     spec:
       serviceAccountName: org2-peer0
       automountServiceAccountToken: false
@@ -222,7 +222,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-b3db83647e9b97df1cfa
+    checksum/manifest: sha256-f764752237ea1eeab0d7
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         org: org2
       annotations:
         checksum/config: "eedffb9e7eaee962b33a870979406968d08a1306518cc37d2c9c743a0cbc7616"
-        checksum/material: "b307ddb8bd118d3b8a71803616c2d3cd3b7a4ec8b2d8ad14cc0373c6e00f17e5"
+        checksum/material: "ff29ea59294c21e13db62da39dde657399aa8c0a87b51a5cc6c4c50d14297b7c"
     spec:
       serviceAccountName: org2-peer1
       automountServiceAccountToken: false
@@ -222,7 +222,7 @@ spec:
             - name: CORE_OPERATIONS_TLS_KEY_FILE
               value: /etc/hyperledger/tls/tls.key
             - name: CORE_OPERATIONS_TLS_CLIENTROOTCAS_FILES
-              value: /etc/hyperledger/tls/ca.crt
+              value: /etc/hyperledger/tls/prometheus-ca.crt
             - name: CORE_METRICS_PROVIDER
               value: prometheus
             - name: CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG

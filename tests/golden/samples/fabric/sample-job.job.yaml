@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-4949d25c7d
+  name: sample-job-b7b6a2a504
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "9c197a37d33b451193270387b1c57fd24f1d716307d4fdb3338ea35324fdfbc4"
+            - "ef844b857b89fb7d32aa4cf3ae02a80c1bd2476bbb5e3f72632303635d5f6700"
           env:
             - name: NAMESPACE
               value: fabric
@@ -82,7 +82,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c9b91d48b2ad1382b12fe68be3c840b06a7c3d8375b5a437c9614f96d558d914"
+              value: "e8793772f00e78343b95df5a5961d941cdb4f16eb59d1e213c211e77df5f099c"
           resources:
             requests:
               cpu: 50m
@@ -188,16 +188,16 @@ spec:
           projected:
             sources:
               - {secret: {name: orderer-orderer0-msp, items: [{key: cacert.pem, path: orderer-orderer0-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer0-msp.cert.pem}, {key: config.yaml, path: orderer-orderer0-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer0-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer0-tls, items: [{key: admins.crt, path: orderer-orderer0-tls.admins.crt}, {key: ca.crt, path: orderer-orderer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer0-tls.tls.crt}]}}
               - {secret: {name: orderer-orderer1-msp, items: [{key: cacert.pem, path: orderer-orderer1-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer1-msp.cert.pem}, {key: config.yaml, path: orderer-orderer1-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer1-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer1-tls, items: [{key: admins.crt, path: orderer-orderer1-tls.admins.crt}, {key: ca.crt, path: orderer-orderer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer1-tls.tls.crt}]}}
               - {secret: {name: orderer-orderer2-msp, items: [{key: cacert.pem, path: orderer-orderer2-msp.cacert.pem}, {key: cert.pem, path: orderer-orderer2-msp.cert.pem}, {key: config.yaml, path: orderer-orderer2-msp.config.yaml}, {key: tlscacert.pem, path: orderer-orderer2-msp.tlscacert.pem}]}}
-              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}
+              - {secret: {name: orderer-orderer2-tls, items: [{key: admins.crt, path: orderer-orderer2-tls.admins.crt}, {key: ca.crt, path: orderer-orderer2-tls.ca.crt}, {key: prometheus-ca.crt, path: ".orderer-orderer2-tls.prometheus-ca.crt"}, {key: tls.crt, path: orderer-orderer2-tls.tls.crt}]}}
               - {secret: {name: org1-peer0-msp, items: [{key: cacert.pem, path: org1-peer0-msp.cacert.pem}, {key: cert.pem, path: org1-peer0-msp.cert.pem}, {key: config.yaml, path: org1-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
+              - {secret: {name: org1-peer0-tls, items: [{key: ca.crt, path: org1-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer0-tls.tls.crt}]}}
               - {secret: {name: org1-peer1-msp, items: [{key: cacert.pem, path: org1-peer1-msp.cacert.pem}, {key: cert.pem, path: org1-peer1-msp.cert.pem}, {key: config.yaml, path: org1-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org1-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}
+              - {secret: {name: org1-peer1-tls, items: [{key: ca.crt, path: org1-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org1-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: org1-peer1-tls.tls.crt}]}}
               - {secret: {name: org2-peer0-msp, items: [{key: cacert.pem, path: org2-peer0-msp.cacert.pem}, {key: cert.pem, path: org2-peer0-msp.cert.pem}, {key: config.yaml, path: org2-peer0-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer0-msp.tlscacert.pem}]}}
-              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
+              - {secret: {name: org2-peer0-tls, items: [{key: ca.crt, path: org2-peer0-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org2-peer0-tls.prometheus-ca.crt"}, {key: tls.crt, path: org2-peer0-tls.tls.crt}]}}
               - {secret: {name: org2-peer1-msp, items: [{key: cacert.pem, path: org2-peer1-msp.cacert.pem}, {key: cert.pem, path: org2-peer1-msp.cert.pem}, {key: config.yaml, path: org2-peer1-msp.config.yaml}, {key: tlscacert.pem, path: org2-peer1-msp.tlscacert.pem}]}}
-              - {secret: {name: org2-peer1-tls, items: [{key: ca.crt, path: org2-peer1-tls.ca.crt}, {key: tls.crt, path: org2-peer1-tls.tls.crt}]}}
+              - {secret: {name: org2-peer1-tls, items: [{key: ca.crt, path: org2-peer1-tls.ca.crt}, {key: prometheus-ca.crt, path: ".org2-peer1-tls.prometheus-ca.crt"}, {key: tls.crt, path: org2-peer1-tls.tls.crt}]}}

@@ -5,7 +5,6 @@ pub(crate) mod gitignore;
 pub(crate) mod counted_twice;
 pub(crate) mod orphans;
 pub(crate) mod old_keys;
-pub(crate) mod deleted_admins;
 mod fabric_ca;
 mod folder;
 mod identity;

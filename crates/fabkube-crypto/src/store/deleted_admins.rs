@@ -1,6 +1,6 @@
 //! Finds administrators who have left the files, but whose certificates still give them their rights.
 
-use super::orphans::orphaned_dirs;
+use crate::store::check::orphans::orphaned_dirs;
 use crate::store::layout::USERS_DIR;
 use crate::store::material::{Material, OrgCerts};
 use crate::store::reader::IssuedCerts;
