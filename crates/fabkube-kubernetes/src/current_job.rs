@@ -1,7 +1,7 @@
 //! Reads the Job of the manifests that were applied last.
 
 use crate::manifests::resource_api;
-use crate::workloads::status_message;
+use crate::pod_status::status_message;
 use crate::{Cluster, Error, objects};
 use fabkube_network::names;
 use fabkube_pipeline::desired::NamespacedName;

@@ -25,6 +25,7 @@ mod logs;
 mod manifests;
 mod objects;
 pub mod offline;
+mod pod_status;
 mod proxy;
 mod records;
 mod scheduled_backups;

@@ -1,6 +1,6 @@
 //! The edits whose verdicts are tested.
 
-use super::files::Files;
+use crate::render::drafts::Files;
 use serde_json::json;
 
 pub struct Edit {

@@ -2,9 +2,6 @@
 
 mod base;
 mod edits;
-#[allow(dead_code, reason = "tests/e2e uses all of it")]
-#[path = "../../e2e/files.rs"]
-mod files;
 mod renewal;
 mod verdicts;
 

@@ -2,8 +2,8 @@
 
 use super::Pair;
 use super::edits::{EDITS, Edit, running};
-use super::files::Files;
 use crate::import::control::Admission;
+use crate::render::drafts::Files;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, root, stdout_of};
 use fabkube_project::test_sampling;

@@ -1,7 +1,7 @@
 //! Genesis blocks follow the files until the project pins them.
 
 #[path = "../../e2e/files.rs"]
-#[expect(dead_code, reason = "the tests on a cluster make more edits")]
+#[allow(dead_code, reason = "the tests on a cluster make more edits")]
 mod files;
 
 use crate::support::{Project, program};

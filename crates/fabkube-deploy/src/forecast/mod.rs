@@ -173,9 +173,9 @@ impl Side {
             manifests.jobs.insert(object, manifest);
         }
         Self {
-            input,
-            manifests,
             build,
+            manifests,
+            input,
         }
     }
 
