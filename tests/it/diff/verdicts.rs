@@ -97,9 +97,11 @@ fn job_documents(project: &Project) -> Option<Value> {
     let ran = project.fabkube("render -s ConfigMap/*-job-document");
     let cluster = Cluster::read(&ran.stdout);
     let documents = cluster.objects.iter().map(|map| {
-        let text = map["data"]["network.json"].as_str().unwrap();
+        // A long document is in several parts.
+        let parts = map["data"].as_object().unwrap().values();
+        let text: String = parts.map(|part| part.as_str().unwrap()).collect();
         let namespace = map["metadata"]["namespace"].as_str().unwrap();
-        (namespace, serde_json::from_str::<Value>(text).unwrap())
+        (namespace, serde_json::from_str::<Value>(&text).unwrap())
     });
     (ran.code == 0).then(|| documents.collect())
 }

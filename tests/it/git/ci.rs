@@ -185,7 +185,7 @@ fn run_job(clone: &Project, job: &str) -> Ran {
 fn the_workflow_checks_and_unseals_two_environments_with_git() {
     let project = repository();
     for name in ["staging", "prod"] {
-        let values = format!("namespaces: {{name: {name}}}\n");
+        let values = format!("namespaces: {{name: {name}, create: true}}\n");
         project.write(&format!("environments/{name}/values.yaml"), &values);
         project.ok(&format!("render -e {name}"));
         let (owner, deployer) = (age_key("owner.pub"), age_key("ci.pub"));

@@ -27,8 +27,9 @@ impl Hosted {
         let (_, rest) = page.split_once("```bash renew.sh\n").unwrap();
         project.write("renew.sh", rest.split_once("```").unwrap().0);
         for (name, days) in [("staging", 30), ("prod", 90)] {
-            let values =
-                format!("namespaces: {{name: {name}}}\ncertificates: {{lifetime: {days}d}}\n");
+            let values = format!(
+                "namespaces: {{name: fabric-{name}}}\ncertificates: {{lifetime: {days}d}}\n"
+            );
             project.write(&format!("environments/{name}/values.yaml"), &values);
             project.ok(&format!("render -e {name}"));
             project.ok(&format!(
