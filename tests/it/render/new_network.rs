@@ -253,8 +253,10 @@ fn old_sealed_keys_stay_unused_until_git_goes_back_with_git() {
     git("add .");
 
     make(&project, NAMESPACE);
-    let new = project.stdout(AGAIN);
+    project.ok(AGAIN);
     assert_lacks!(seal().stderr, "warning[");
+    // Sealing has pinned the new blocks, so this render protects the volumes.
+    let new = project.stdout("render");
     project.ok(&format!(
         "crypto unseal -i {}",
         home.join("identity").display()
