@@ -186,6 +186,10 @@ impl<'a> TreeBuilder<'a> {
             if self.kind == FileKind::Own {
                 self.unread
                     .extend(unread::problem_in_event(&event, span, &place));
+                if self.is_key_without_colon(&event, span, text) {
+                    let problem = unread::missing_colon_problem(&place);
+                    self.unread.push((NO_ANCHOR, problem));
+                }
             }
             if let Some(root) = self.handle_event(event, span, place)? {
                 let rest = self.problem_in_rest(std::iter::from_fn(|| parser.next_event()));

@@ -1,6 +1,6 @@
 //! Finds the text of a file that does not reach its tree, so that nothing is dropped silently.
 
-use super::{FileKind, NO_ANCHOR, TreeBuilder};
+use super::{FileKind, NO_ANCHOR, OpenCollection, TreeBuilder};
 use fabkube_diagnostics::{Code, Place, Problem};
 use granit_parser::{Event, ScalarStyle, ScanError, Span};
 
@@ -44,6 +44,24 @@ impl TreeBuilder<'_> {
         }
         None
     }
+
+    /// Whether an event is a key with no `:` after it, as in `{disk:ssd}`. Its value is null, which
+    /// removes the entry. A `{{ placeholder }}` has a problem of its own.
+    pub(super) fn is_key_without_colon(&self, event: &Event<'_>, span: Span, text: &str) -> bool {
+        let mut parents = self.open_collections.iter().rev();
+        let rest = span.end.byte_offset().and_then(|end| text.get(end..));
+        matches!(event, Event::Scalar(..))
+            && parents.next().is_some_and(OpenCollection::expects_key)
+            && !parents.next().is_some_and(OpenCollection::expects_key)
+            && rest.is_some_and(|rest| !rest.trim_start().starts_with(':'))
+    }
+}
+
+pub(super) fn missing_colon_problem(place: &Place) -> Problem {
+    let message = "this text is ignored, because YAML takes it for a key without a value";
+    let help = "write `KEY: VALUE`, with a space after the colon; put a value that contains a \
+                comma or braces in quotes";
+    Problem::new(Code::UnreadText, message).at(place).help(help)
 }
 
 fn second_document_problem(code: Code, marker: &Place) -> Problem {
