@@ -109,7 +109,9 @@ impl Files {
         values["fabric"]["version"] = self.fabric.into();
         values["network"]["name"] = name.into();
         // These tests delete volumes with kubectl, and have namespaces that are not named after them.
-        values["protectVolumes"] = false.into();
+        if values["protectVolumes"].is_null() {
+            values["protectVolumes"] = false.into();
+        }
         if values["namespaces"]["create"].is_null() {
             values["namespaces"]["create"] = true.into();
         }

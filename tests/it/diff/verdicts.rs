@@ -8,6 +8,7 @@ use crate::support::cluster::Cluster;
 use crate::support::{Project, root, stdout_of};
 use fabkube_project::test_sampling;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::process::Command;
 
 /// The rules of `check_record`, for the documents of the Jobs before and after an edit.
@@ -94,16 +95,21 @@ fn order_by_kafka(project: &Project) {
 /// Renders a project, and returns the document of each Job by its namespace; `None` if `render`
 /// refuses.
 fn job_documents(project: &Project) -> Option<Value> {
-    let ran = project.fabkube("render -s ConfigMap/*-job-document");
-    let cluster = Cluster::read(&ran.stdout);
-    let documents = cluster.objects.iter().map(|map| {
-        // A long document is in several parts.
-        let parts = map["data"].as_object().unwrap().values();
-        let text: String = parts.map(|part| part.as_str().unwrap()).collect();
+    let ran = project.fabkube("render -s ConfigMap/*-job-document*");
+    if ran.code != 0 {
+        return None;
+    }
+    // A long document has several parts, which are rendered in their order.
+    let mut texts = BTreeMap::<String, String>::new();
+    for map in Cluster::read(&ran.stdout).objects {
         let namespace = map["metadata"]["namespace"].as_str().unwrap();
-        (namespace, serde_json::from_str::<Value>(&text).unwrap())
-    });
-    (ran.code == 0).then(|| documents.collect())
+        let parts = map["data"].as_object().unwrap().values();
+        let text = texts.entry(namespace.to_owned()).or_default();
+        text.extend(parts.map(|part| part.as_str().unwrap()));
+    }
+    let parse = |text: String| serde_json::from_str::<Value>(&text).unwrap();
+    let documents = texts.into_iter().map(|(name, text)| (name, parse(text)));
+    Some(documents.collect())
 }
 
 /// Whether the Jobs' own rules let the pipe go on after an edit.
