@@ -185,8 +185,8 @@ pub fn rendered_files(
     })
 }
 
-/// Adds the names that the Jobs had while the blocks were drafts. A pin makes the next Job protect
-/// the volumes, but is no edit that waits for a deployment.
+/// Adds the names that the Jobs had while the blocks were drafts. Pinning changes the Job's name,
+/// because the next Job protects the volumes, but that does not count as an undeployed edit.
 fn add_job_names_before_pin(
     build: &Build,
     options: &DeployOptions,

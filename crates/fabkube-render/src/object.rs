@@ -84,7 +84,7 @@ impl Object {
         })
     }
 
-    /// The files of a Secret that are no secret, by key, each with its content if that is known.
+    /// The public files of a Secret, by key, each with its content if that is known.
     pub fn public_files(&self) -> BTreeMap<&str, Option<Vec<u8>>> {
         self.secret_data.public_files()
     }

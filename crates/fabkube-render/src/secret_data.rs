@@ -83,7 +83,7 @@ impl SecretData {
         Ok(Self { entries, size })
     }
 
-    /// The files that are no secret, by key. The content is `None` for a certificate that is derived
+    /// The Secret's public files, by key. The content is `None` for a certificate that is derived
     /// from a private key, because manifests must not depend on whether that key is available.
     pub(crate) fn public_files(&self) -> BTreeMap<&str, Option<Vec<u8>>> {
         let mut files = BTreeMap::new();

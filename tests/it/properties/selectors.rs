@@ -193,7 +193,7 @@ pub fn policies_and_monitors_select_their_targets(case: &Case) {
                     .unwrap()
             })
             .collect();
-        // The rule for probes comes last, so it is the first only if there is no other.
+        // The rule for probes comes last, so if it is also the first, it is the only rule.
         let first_source = &policy["spec"]["ingress"][0]["from"][0];
         let admits_only_probes = first_source["ipBlock"]["cidr"] == "169.254.7.127/32";
         if policy["spec"].get("ingress").is_some() && !admits_only_probes {

@@ -16,7 +16,7 @@ const WRITE_SCRIPT: &str =
 pub(crate) struct CaRevocations {
     /// The serial numbers in hex, by the file name of their list in the MSP of the CA's org.
     pub lists: BTreeMap<String, BTreeSet<String>>,
-    /// The CA's first user. Revoking it would leave nobody who can register users.
+    /// The CA's first user. It is never revoked, because the CA needs it to register users.
     pub registrar: String,
 }
 

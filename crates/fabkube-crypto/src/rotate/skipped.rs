@@ -18,7 +18,8 @@ use std::iter::zip;
 /// The selected certificates that a renewal does not replace.
 #[derive(Default)]
 pub(super) struct Skipped<'a> {
-    /// For each certificate that already ends with its CA, the name of that CA.
+    /// The name of the CA of each certificate that was skipped because it already expires when its
+    /// CA does. A renewal could not extend such a certificate.
     pub limiting_cas: Vec<String>,
     /// The signing certificates whose holder could sign twice for a rule after a renewal.
     pub counted_twice: Vec<(RenewalTask<'a>, &'a Rule)>,

@@ -37,8 +37,8 @@ impl<'a> Renewal<'a> {
             return tasks;
         }
 
-        // Those that would be due next come along, so that nodes restart once. As they are not due
-        // yet, it is no error if some cannot.
+        // Also renew the certificates that will be due next, so that nodes restart only once. They
+        // are not due yet, so those that cannot be renewed are skipped without an error.
         let early_renewal = Renewal {
             renews_early: true,
             ..*self

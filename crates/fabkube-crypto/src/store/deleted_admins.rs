@@ -13,8 +13,9 @@ use fabkube_project::store::Store;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// With pinned blocks, reports each such administrator. Records the present ones in `lock`, so that
-/// they are also noticed if their folders are deleted with them.
+/// If the blocks are pinned, reports each administrator who was deleted from the files, but whose
+/// certificate is not revoked. Records the present administrators in `lock`, so that a deletion is
+/// also noticed if their folders are gone.
 pub fn check_deleted_admins(
     network: &Network,
     material: &Material,

@@ -61,9 +61,10 @@ impl Lifetime {
 /// A selection of certificates by their end. It is printed as its option, such as `--due`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DateSelection {
-    /// Those in the last third of their lifetime, with at most 90 days left, or a year for a CA.
+    /// Certificates in the last third of their lifetime that have at most 90 days left. For a CA,
+    /// that limit is a year.
     Due,
-    /// Those that expire within this time.
+    /// Certificates that expire within this time.
     Expiring(Duration),
 }
 

@@ -31,7 +31,7 @@ impl Change {
         self.agents().has_jobs && !self.agents().jobs_run_fabkube()
     }
 
-    /// Who carries out the manifests; `None` if nobody does.
+    /// The name of the agent that sets up the network; `None` if the manifests have no agent.
     fn agent_name(&self) -> Option<&'static str> {
         match self.agents() {
             AgentConfig {

@@ -155,8 +155,8 @@ impl Filter {
         })
     }
 
-    /// Those of `files` that git ignores, for example because of the user's global rules. The
-    /// checkout then seems clean. Fails with the reason why git cannot tell.
+    /// The chaincode's `files` that git ignores, for example because of the user's global rules.
+    /// `git status` does not show them. Fails with the reason why git cannot tell.
     fn ignored_files<'f>(&self, files: &'f [PathBuf]) -> Result<Vec<&'f PathBuf>, String> {
         let mut ignored_paths = BTreeSet::new();
         for folder in &self.git_folders {

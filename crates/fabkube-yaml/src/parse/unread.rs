@@ -87,7 +87,7 @@ pub(super) fn placeholder_problem(place: &Place) -> Problem {
 
 /// The problem of a word that YAML takes for a tag or an anchor, although it was probably meant as
 /// a value, such as the password `!secret`, or as a command, such as `!include`. The number is the
-/// anchor, which is no problem if an alias uses it.
+/// ID of the anchor. The caller drops the problem if an alias uses that anchor.
 pub(super) fn problem_in_event(
     event: &Event<'_>,
     span: Span,
