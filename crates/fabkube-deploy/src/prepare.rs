@@ -402,7 +402,7 @@ fn valid_additional_admins(
         .flat_map(|(org, wallet)| {
             org.users
                 .iter()
-                .filter(|user| user.has_admin_rights() && !user.is_default_admin)
+                .filter(|user| user.is_additional_admin())
                 .filter_map(|user| wallet.users.get(&user.common_name))
                 .filter(|admin| !wallet.revocations.is_revoked(&admin.certificate))
         })

@@ -268,6 +268,11 @@ impl User {
         self.settings.as_ref()?.secret_namespace.as_deref()
     }
 
+    /// Whether this user has the rights of `Admin`, but another name.
+    pub fn is_additional_admin(&self) -> bool {
+        self.has_admin_rights() && !self.is_default_admin
+    }
+
     /// Whether this user is `Admin`, or a named user with the same rights.
     pub fn has_admin_rights(&self) -> bool {
         self.is_default_admin

@@ -75,7 +75,7 @@ fn record_admins(org: &Org, certs: &OrgCerts, org_lock: &mut OrgLock) {
     let serials = &mut org_lock.admin_serials;
     serials.retain(|name, _| !has_user(org, name));
     for (user, user_certs) in certs.users_with_certificates(org) {
-        if user.has_admin_rights() && !user.is_default_admin {
+        if user.is_additional_admin() {
             let serial = hex::encode(&user_certs.signing_cert.serial);
             serials.insert(user.common_name.clone(), serial);
         }

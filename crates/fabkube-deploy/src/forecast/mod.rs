@@ -133,7 +133,7 @@ impl Side {
         let additional_admins = network.orgs.iter().flat_map(|org| {
             org.users
                 .iter()
-                .filter(|user| user.has_admin_rights() && !user.is_default_admin)
+                .filter(|user| user.is_additional_admin())
                 .map(|_| org.msp_id.clone())
         });
         let run = CliRun {
