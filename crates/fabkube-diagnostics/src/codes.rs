@@ -485,6 +485,7 @@ codes! {
     FK1203 Warning ClashingBudget
     FK1220 Error PrivateDataLoss {AllowableOnce}
     FK1221 Error MemberBeforeClosing
+    FK1222 Warning SnapshotPeerLacksData
     FK1230 Error ForeignNamespace {OnlyDeployments}
     FK1231 Error DeletedAdmin {OnlyDeployments, AllowableOnce}
     FK1232 Error ClientsNotEnforced {OnlyDeployments}

@@ -64,8 +64,8 @@ fn production(project: &mut Project) {
     };
     project.consenting(|project| {
         // The first plan could not know that the new peer does not get the private data.
-        assert!(project.try_sh(script).unwrap_err().contains("FK0928"));
-        project.sh("fabkube apply");
+        assert!(project.try_sh(script).unwrap_err().contains("FK1220"));
+        project.sh("fabkube apply --allow FK1220");
     });
     project.wait();
     project.sh("kubectl -n org1 get pod org1-peer0-0");

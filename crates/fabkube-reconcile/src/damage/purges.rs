@@ -40,8 +40,8 @@ impl Observed {
 }
 
 impl ObservedPod {
-    /// Whether `templates/peer/_start.sh` has not started the peer, because its blocks have a purge.
+    /// Whether `templates/peer/_start.sh` has not started the peer, because its blocks may have a purge.
     pub(crate) fn has_refused_rebuild(&self) -> bool {
-        self.details_mention_any(&["a purge of private data in "])
+        self.details_mention_any(&["a purge of private data in ", "not be searched for purges"])
     }
 }

@@ -18,6 +18,25 @@ pub struct ObservedPrivateData {
     pub time: i64,
 }
 
+impl ObservedPrivateData {
+    /// A peer's private data in a channel; `None` if it has not joined.
+    pub(crate) fn ledger(
+        &self,
+        peer: &NamespacedName,
+        channel: &str,
+    ) -> Result<Option<&PrivateLedger>, StoreError> {
+        let reason = match self.stores.get(peer).map(Result::as_ref).transpose() {
+            Err(error) => return Err(error.clone()),
+            Ok(None) => "it was not asked",
+            Ok(Some(store)) => match store.get(channel) {
+                Some(ledger) if ledger.height == 0 => "its store has no entries for the channel",
+                ledger => return Ok(ledger),
+            },
+        };
+        Err(StoreError::Unreadable(reason.to_owned()))
+    }
+}
+
 /// A peer's private data in each channel that it has joined, by channel name.
 pub type PrivateStore = BTreeMap<String, PrivateLedger>;
 

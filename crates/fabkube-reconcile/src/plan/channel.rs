@@ -2,7 +2,7 @@
 
 use super::draft::{Draft, Plan};
 use super::planner::Planner;
-use super::private_data::{PrivateDataPlan, with_abandoned_waits};
+use super::private_data::PrivateDataPlan;
 use super::view::ChannelView;
 use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::observed::{ObjectState, ObservedLedger};
@@ -70,7 +70,7 @@ impl<'a> Planner<'a> {
             self.plan_chaincodes(view, draft);
             self.guard_admissions(view, draft);
             self.plan_health_waits(view, draft);
-            let abandoned_waits = self.guard_private_data(view, draft, &mut combined.private_data);
+            self.guard_private_data(view, draft, &mut combined.private_data);
 
             // Each of these steps writes the record, so one is enough.
             let undo_step = view.undo_revocations_step(&draft.record);
@@ -80,7 +80,7 @@ impl<'a> Planner<'a> {
                 .or_else(|| record_step(view, &draft.record));
             let mut plan = std::mem::take(&mut draft.plan);
             if let Some(step) = record_write {
-                plan = with_record_first(plan, with_abandoned_waits(step, abandoned_waits));
+                plan = with_record_first(plan, step);
             }
 
             let is_system_channel = view.desired.created_by == CreatedBy::SystemBlock;

@@ -105,11 +105,12 @@ impl Plan {
         }
     }
 
-    /// Adds the steps, refusals and obstacles of `other`, but not its damage.
+    /// Adds the steps and the problems of `other`, but not its damage.
     pub(super) fn append(&mut self, other: Self) {
         self.steps.extend(other.steps);
         self.refusals.extend(other.refusals);
         self.obstacles.extend(other.obstacles);
+        self.warnings.extend(other.warnings);
         self.channel_parts.extend(other.channel_parts);
     }
 

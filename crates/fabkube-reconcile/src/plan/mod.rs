@@ -125,7 +125,9 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     plan.append(planner.plan_restarts(&views, &restart_reasons, &plan));
     plan.append(planner.plan_readiness_waits(&plan));
     plan.append(planner.plan_deletions(&views, &plan));
-    channel_changes.private_data.add_to(&mut plan);
+    channel_changes
+        .private_data
+        .add_to(&mut plan, &observed.private_data);
 
     if input.scope().is_agent() {
         plan = planner.restrict_to_agent(plan);
@@ -146,7 +148,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
             plan.unread_channels.insert(view.name().to_owned());
         }
     }
-    plan.warnings = objects::trial_pod_warnings(observed);
+    plan.warnings.extend(objects::trial_pod_warnings(observed));
     plan.warnings
         .extend(objects::clashing_budget_warnings(observed));
     plan.warnings.extend(

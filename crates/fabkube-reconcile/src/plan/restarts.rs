@@ -5,13 +5,14 @@ use super::draft::Plan;
 use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
 use crate::action::{Action, Effect, Step, Wait};
-use crate::hazard::Harm;
+use crate::hazard::{Harm, Hazard};
 use crate::observed::{ObservedLedger, PodState, Runnable};
 use crate::quorum::Vote;
 use fabkube_channel::Edit;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
 use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Why nodes restart, besides old settings.
@@ -291,21 +292,20 @@ impl<'a> Planner<'a> {
         } else {
             let channel_list = format!("`{}`", channels_to_leave.join("`, `"));
             let title = format!("leave {channel_list}");
-            let dropped_channel_lines = channels_to_leave
+            let hazards = channels_to_leave
                 .iter()
-                .filter(|channel| self.desired.channel(channel).is_none())
-                .map(|channel| format!("none of your peers keeps the private data of `{channel}`"))
-                .collect();
-            let desertions = channels_to_leave
-                .iter()
-                .filter_map(|channel| self.desertion_hazard(&node.msp_id, channel))
+                .flat_map(|channel| {
+                    let desertion = self.desertion_hazard(&node.msp_id, channel);
+                    desertion
+                        .into_iter()
+                        .chain(self.dropped_data_hazard(node, channel))
+                })
                 .collect();
             let harm = Harm::DeletesLedgers {
                 channels: channels_to_leave,
             };
             let step = Step {
-                hazards: desertions,
-                details: dropped_channel_lines,
+                hazards,
                 ..Step::new(action, Effect::Remove, title, &node.key)
             };
             step.with_reason("not in your files; the peer restarts for this")
@@ -322,6 +322,30 @@ impl<'a> Planner<'a> {
         }
 
         step.with_wait_if_unset(self.restart_wait(node, reasons))
+    }
+
+    /// The possible loss if a peer leaves a channel that the files no longer have, so that none of
+    /// our peers keeps its private data.
+    fn dropped_data_hazard(&self, peer: &DesiredNode, channel: &str) -> Option<Hazard> {
+        if self.desired.channel(channel).is_some() {
+            return None;
+        }
+        let reason = match self.observed.private_data.ledger(&peer.key, channel) {
+            Ok(ledger) => {
+                ledger?
+                    .held
+                    .keys()
+                    .find(|id| id.chaincode != LIFECYCLE_CHAINCODE)?;
+                "none of your peers stays in the channel".to_owned()
+            }
+            Err(_) => format!("fabkube cannot check `{}`", peer.key),
+        };
+        let harm = Harm::MayLosePrivateData {
+            data: format!("any collection in `{channel}`"),
+            reason,
+            remedy: "keep the channel, or save a backup first",
+        };
+        Some(harm.identified_by(&[channel, &peer.key.qualified()]))
     }
 
     fn restart_wait(&self, node: &DesiredNode, reasons: &RestartReasons<'_>) -> Option<Wait> {

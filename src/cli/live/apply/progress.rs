@@ -6,6 +6,7 @@ use crate::cli::progress::spinner;
 use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
 use fabkube_deploy::controller::RunEvent;
+use fabkube_diagnostics::Code;
 use fabkube_diagnostics::words::{and_more, list_at_most};
 use fabkube_reconcile::action::Step;
 use indicatif::ProgressBar;
@@ -64,8 +65,17 @@ impl Printer {
     pub(crate) fn show(&self, event: RunEvent<'_>) {
         match event {
             RunEvent::WaitingForLease(holder) => self.print_line(&lease_wait_message(holder)),
+            // Only one plan has this warning, because its record then ends the wait.
+            RunEvent::Planned(_, plan) => {
+                for warning in &plan.warnings {
+                    if warning.code == Code::SnapshotPeerLacksData {
+                        let line = format!("warning: {} ({})", warning.message, warning.code);
+                        self.print_once(warning.message.clone(), &line);
+                    }
+                }
+            }
             // Only agents delete servers outside of a plan's steps.
-            RunEvent::Planned(..) | RunEvent::ServerDeleted(_) | RunEvent::ServerKept(_) => {}
+            RunEvent::ServerDeleted(_) | RunEvent::ServerKept(_) => {}
             RunEvent::Done(steps) => self.show_done(steps),
             RunEvent::Failed(step, reason) => {
                 let dedup_key = step.label();

@@ -80,8 +80,18 @@ impl Executor<'_> {
         let cluster = &self.live.cluster;
         let manifests = &self.apply_inputs.manifests;
         match &step.action {
-            Action::Apply(object) => cluster.apply(manifests, object).await?,
-            Action::Recreate(object) => cluster.recreate(manifests, object).await?,
+            Action::Apply(object) | Action::Recreate(object) => {
+                // With `rollout: rolling`, Kubernetes restarts the node at once.
+                if object.is_workload()
+                    && let Some(node) = self.live.desired.node(&object.key)
+                {
+                    self.prepare_rebuild(node).await?;
+                }
+                match &step.action {
+                    Action::Recreate(_) => cluster.recreate(manifests, object).await?,
+                    _ => cluster.apply(manifests, object).await?,
+                }
+            }
             Action::Delete(object) => cluster.delete(object).await?,
             Action::GrowVolume { claim, size } => {
                 cluster.resize_claim(claim, size, WriteMode::Write).await?;
@@ -217,6 +227,24 @@ impl Executor<'_> {
             .map_err(at_node(node))
     }
 
+    /// Lets the next start of a peer with another state database pass the purges that do not concern
+    /// it. Fails if one does.
+    async fn prepare_rebuild(&self, node: &DesiredNode) -> Result<(), Error> {
+        if !self.observed.awaits_risky_rebuild(&self.live.desired, node) {
+            return Ok(());
+        }
+        let volume = PeerVolume::in_pod_of(&node.key);
+        let channels = self
+            .live
+            .purged_channels(&volume, AfterSearch::Rebuild)
+            .await?;
+        let Some(channel) = channels.first() else {
+            return Ok(());
+        };
+        let reason = purge_problem(&node.key, channel).message;
+        Err(fabkube_kubernetes::Error::Rejected(reason).into())
+    }
+
     /// Restarts a node by deleting its pod with this UID. A peer leaves the channels in
     /// `channels_to_leave` at its next start.
     async fn restart(
@@ -232,17 +260,7 @@ impl Executor<'_> {
             let mut ended_pods = self.live.pods_ended_to_load_ledgers.borrow_mut();
             ended_pods.insert(node.key.clone(), pod_uid.to_owned());
         }
-        if self.observed.awaits_risky_rebuild(&self.live.desired, node) {
-            let volume = PeerVolume::in_pod_of(&node.key);
-            let channels = self
-                .live
-                .purged_channels(&volume, AfterSearch::Rebuild)
-                .await?;
-            if let Some(channel) = channels.first() {
-                let reason = purge_problem(&node.key, channel).message;
-                return Err(fabkube_kubernetes::Error::Rejected(reason).into());
-            }
-        }
+        self.prepare_rebuild(node).await?;
         if channels_to_leave.is_empty() {
             return Ok(cluster.delete_pod(pod, pod_uid).await?);
         }

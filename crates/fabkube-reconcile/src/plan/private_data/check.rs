@@ -1,6 +1,6 @@
 //! Compares the private data of the holders that leave with that of the holders that remain.
 
-use super::holders::{Collection, Holder};
+use super::holders::Collection;
 use crate::hazard::{Harm, Hazard};
 use crate::observed::{CollectionId, PrivateLedger, StoreError, TransactionPlace, Writes};
 use crate::plan::planner::Planner;
@@ -28,10 +28,8 @@ pub(super) struct PeerWait {
     pub peer: NamespacedName,
     /// What the peer does, as the text that follows its name.
     pub reason: String,
-    /// The blocks of the transactions whose private data the peer lacks.
-    pub blocks: Vec<u64>,
-    /// The number of blocks that the peer has processed; `None` if the wait cannot stall.
-    pub height: Option<u64>,
+    /// How many older blocks and transactions the peer lacks; `None` if the wait cannot stall.
+    pub remaining: Option<u64>,
     /// The hazard of going on without the peer.
     pub hazard: Hazard,
 }
@@ -40,13 +38,17 @@ pub(super) struct PeerWait {
 pub(super) struct Check<'p, 'a> {
     pub planner: &'p Planner<'a>,
     pub view: &'p ChannelView<'a>,
+    /// The height when the wait began. Later blocks do not prolong it.
+    pub goal_height: u64,
     pub collections: &'p BTreeMap<CollectionId, Collection<'a>>,
+    /// The names of the peers that join from a snapshot, or are still fetching after that.
+    pub snapshot_peers: &'p BTreeSet<String>,
     pub waits: Vec<PeerWait>,
     /// The possible losses that no wait can prevent.
     pub losses: BTreeSet<(Change, Hazard)>,
-    pub refusals: Vec<Problem>,
-    /// The peers whose stores were needed, but not observed.
-    pub unread_stores: BTreeSet<NamespacedName>,
+    pub refusals: BTreeMap<CollectionId, Problem>,
+    /// The peers whose stores were needed.
+    pub needed_stores: BTreeSet<NamespacedName>,
 }
 
 /// The private data of one collection that other peers must have.
@@ -61,32 +63,39 @@ struct RequiredData<'c> {
 }
 
 impl<'a> Check<'_, 'a> {
-    /// Checks that the remaining holders have the private data of a peer.
-    pub(super) fn check_holder(&mut self, holder: &Holder<'_>) {
-        let change = &match holder.collection {
-            Some(collection) => Change::NarrowCollection(collection.clone()),
-            None => Change::RemovePeer(holder.key.clone()),
-        };
-        let has_left = holder
-            .msp_id
-            .is_some_and(|id| self.view.runs_without_msp(id));
-        let ledger = match self.ledger(holder.key) {
+    /// Checks that the remaining holders have the private data that a peer loses by `change`.
+    pub(super) fn check_holder(&mut self, holder: &NamespacedName, change: &Change) {
+        let ledger = match self.ledger(holder) {
             Ok(ledger) => ledger,
-            Err(_) if has_left => return,
-            Err(error) => return self.note_unreadable(change, holder.key, &error),
+            Err(error) => return self.note_unreadable(change, holder, &error),
         };
-
+        let workload = self.planner.observed.workloads.get(holder);
         for (collection, held) in ledger.iter().flat_map(|ledger| &ledger.held) {
-            let with_values = held.keys().filter(|place| held[place] != Writes::NoValues);
-            let data = RequiredData {
-                change,
-                owner: &holder.key.name,
-                ledger,
-                collection,
-                places: self.live_places(collection, with_values.copied()),
-            };
-            if !data.places.is_empty() && holder.collection.is_none_or(|only| only == collection) {
-                self.check_copies(&data, holder.msp_id);
+            let mut places = self.live_places(collection, held.keys().copied());
+            if matches!(change, Change::NarrowCollection(only) if only != collection) {
+                continue;
+            }
+            // Such a key outlives the block with its value (fabric `pvtstatepurgemgmt`).
+            let expires = |place| self.last_live_block(collection, place) < u64::MAX;
+            if places
+                .iter()
+                .any(|place| held[place] != Writes::Values && expires(*place))
+            {
+                let reason = "a key's policy has renewed the life of its value".to_owned();
+                let remedy = "keep the old holder for `blockToLive` more blocks";
+                let hazard = self.hazard(&collection.to_string(), reason, remedy);
+                self.losses.insert((change.clone(), hazard));
+            }
+            places.retain(|place| held[place] != Writes::NoValues);
+            if !places.is_empty() {
+                let data = RequiredData {
+                    change,
+                    owner: &holder.name,
+                    ledger,
+                    collection,
+                    places,
+                };
+                self.check_copies(&data, workload.and_then(|peer| peer.msp_id.as_deref()));
             }
         }
     }
@@ -187,17 +196,17 @@ impl<'a> Check<'_, 'a> {
                 }
             };
 
-            let first_block = ledger.map_or(0, |ledger| ledger.snapshot_height);
+            let first_block = match ledger {
+                Some(ledger) => ledger.snapshot_height,
+                None if self.snapshot_peers.contains(&peer.key.name) => view.height,
+                None => 0,
+            };
             let first_block_of_org = first_blocks.entry(&peer.msp_id).or_insert(first_block);
             *first_block_of_org = first_block.min(*first_block_of_org);
             // A peer that restarts may have even what it can no longer fetch.
             let is_unknown = ledger.is_none() && !planner.lacks_ledger(peer, view.name());
             let mut lacking = BTreeSet::new();
-            for &place in data
-                .places
-                .iter()
-                .filter(|place| place.block >= first_block)
-            {
+            for &place in data.places.iter().skip_while(|at| at.block < first_block) {
                 if ledger.is_some_and(|ledger| ledger.writes(data.collection, place).is_some()) {
                     last_copies.remove(&place);
                 } else if is_unknown || self.can_fetch(peer, data.collection, place) {
@@ -218,9 +227,7 @@ impl<'a> Check<'_, 'a> {
             let places = data.places.iter().copied();
             last_copies.extend(places.filter(|place| place.block < newest_snapshot));
         }
-        if !last_copies.is_empty() {
-            self.note_last_copies(data, &last_copies, newest_snapshot);
-        }
+        self.note_last_copies(data, &last_copies, newest_snapshot);
     }
 
     /// Waits for a peer with this `ledger`, if it lacks anything.
@@ -231,10 +238,11 @@ impl<'a> Check<'_, 'a> {
         ledger: Option<&PrivateLedger>,
         lacking: &BTreeSet<TransactionPlace>,
     ) {
-        let height = ledger.map_or(0, |ledger| ledger.height);
+        let goal = self.goal_height;
+        let lacking_blocks = goal.saturating_sub(ledger.map_or(0, |ledger| ledger.height));
         // Only a peer with all blocks knows what it lacks of another company's data.
         let lack = match lacking.len() {
-            0 if data.ledger.is_some() || height >= self.view.private_data_height() => return,
+            0 if data.ledger.is_some() || lacking_blocks == 0 => return,
             0 => "blocks".to_owned(),
             number => count(number, "transaction"),
         };
@@ -245,60 +253,53 @@ impl<'a> Check<'_, 'a> {
         let is_joining =
             self.planner.lacks_ledger(peer, channel) && self.planner.scope.manages(&peer.org);
         let collection = data.collection.to_string();
+        let older_count = lacking.iter().filter(|place| place.block < goal).count();
         self.waits.push(PeerWait {
             change: data.change.clone(),
             peer: peer.key.clone(),
             reason: format!("is fetching the private data of {collection} in `{channel}`"),
-            blocks: lacking.iter().map(|place| place.block).collect(),
-            height: (!is_joining).then_some(height),
-            hazard: self.hazard(data.owner, &collection, reason, remedy),
+            remaining: (!is_joining).then_some(lacking_blocks + older_count as u64),
+            hazard: self.hazard(&collection, reason, remedy),
         });
     }
 
-    /// Notes the possible loss of `places`. A remaining holder has no peer with the blocks below
-    /// `snapshot_height`.
+    /// Notes the possible loss of `places`, with the cause of the newest one. A remaining holder has
+    /// no peer with the blocks below `snapshot_height`.
     fn note_last_copies(
         &mut self,
         data: &RequiredData<'_>,
         places: &BTreeSet<TransactionPlace>,
         snapshot_height: u64,
     ) {
+        let Some(&newest) = places.last() else { return };
         let id = data.collection;
         let collection = self.collections.get(id);
         if let Some(collection) = collection.filter(|collection| collection.changes_hands())
             && data.ledger.is_some()
         {
             let problem = handover_problem(id, collection);
-            if !self.refusals.contains(&problem) {
-                self.refusals.push(problem);
-            }
+            self.refusals.insert(id.clone(), problem);
             return;
         }
 
         let has_all_blocks = data.ledger.is_none_or(|ledger| ledger.snapshot_height == 0);
-        let mut counts = BTreeMap::new();
-        for &place in places {
-            let mut remedy = "keep the old holder";
-            let cause = if self.last_live_block(id, place) <= self.view.height {
-                remedy = "let the channel commit two more blocks, after which the data has expired";
-                "peers no longer fetch data that expires within two blocks"
-            } else if place.block < snapshot_height {
-                if has_all_blocks {
-                    remedy = "give each remaining holder a peer with `joinBy: genesis`";
-                }
-                "a remaining holder has only peers from later snapshots"
-            } else {
-                remedy = "keep the old holder, or add a peer that can fetch its data";
-                "no remaining member is known to have a copy"
-            };
-            *counts.entry((cause, remedy)).or_default() += 1;
-        }
-        for ((cause, remedy), number) in counts {
-            let transactions = count(number, "transaction");
-            let reason = format!("`{}` has {transactions}, and {cause}", data.owner);
-            let hazard = self.hazard(data.owner, &id.to_string(), reason, remedy);
-            self.losses.insert((data.change.clone(), hazard));
-        }
+        let mut remedy = "keep the old holder";
+        let cause = if self.last_live_block(id, newest) <= self.view.height {
+            remedy = "let the channel commit two more blocks, after which the data has expired";
+            "peers no longer fetch data that expires within two blocks"
+        } else if newest.block < snapshot_height {
+            if has_all_blocks {
+                remedy = "give each remaining holder a peer with `joinBy: genesis`";
+            }
+            "a remaining holder has only peers from later snapshots"
+        } else {
+            remedy = "keep the old holder, or add a peer that can fetch its data";
+            "no remaining member is known to have a copy"
+        };
+        let transactions = count(places.len(), "transaction");
+        let reason = format!("`{}` has {transactions}, and {cause}", data.owner);
+        let hazard = self.hazard(&id.to_string(), reason, remedy);
+        self.losses.insert((data.change.clone(), hazard));
     }
 
     /// Waits for a changing store or a starting peer. Any other failure is a possible loss.
@@ -306,7 +307,7 @@ impl<'a> Check<'_, 'a> {
         let StoreError::Unreadable(reason) = error else {
             return self.waits.push(PeerWait {
                 reason: "stores private data faster than fabkube can copy it".to_owned(),
-                height: None,
+                remaining: None,
                 ..self.wait_for_answer(change, peer, "its store keeps changing")
             });
         };
@@ -320,50 +321,38 @@ impl<'a> Check<'_, 'a> {
 
     /// The wait for a peer that cannot be checked, for this `reason`.
     fn wait_for_answer(&self, change: &Change, peer: &NamespacedName, reason: &str) -> PeerWait {
-        let data = match change {
-            Change::NarrowCollection(id) => id.to_string(),
-            Change::RemovePeer(_) | Change::JoinBySnapshot(_) => "any collection".to_owned(),
-        };
         let reason = format!("fabkube cannot check `{peer}` ({reason})");
         let remedy = "start or repair the peer that cannot be checked";
         PeerWait {
             change: change.clone(),
             peer: peer.clone(),
             reason: "has to answer, so that its private data can be checked".to_owned(),
-            blocks: Vec::new(),
-            height: Some(0),
-            hazard: self.hazard(&peer.qualified(), &data, reason, remedy),
+            remaining: Some(0),
+            hazard: self.hazard(&format!("any collection of `{peer}`"), reason, remedy),
         }
     }
 
     /// The remaining peers that the files make members of a collection. `holder_msp_id` counts as
     /// a member of a collection whose chaincode has left the files.
     fn remaining_holders(
-        &mut self,
+        &self,
         id: &CollectionId,
         holder_msp_id: Option<&str>,
     ) -> Vec<&'a DesiredNode> {
         let mut peers = self.view.peers.clone();
-        match (self.collections.get(id), id.implicit_member()) {
-            (Some(collection), _) => peers.retain(|peer| collection.members.contains(&peer.msp_id)),
-            (None, Some(member)) => peers.retain(|peer| peer.msp_id == member),
-            (None, None) => peers.retain(|peer| match self.ledger(&peer.key) {
-                Ok(Some(ledger)) if ledger.held.contains_key(id) => true,
-                Err(StoreError::KeepsChanging) => true,
-                _ => holder_msp_id == Some(&peer.msp_id),
-            }),
-        }
+        peers.retain(|peer| match self.collections.get(id) {
+            Some(collection) => collection.members.contains(&peer.msp_id),
+            None => id.implicit_member().or(holder_msp_id) == Some(&peer.msp_id),
+        });
         peers
     }
 
     /// Whether a peer can fetch a transaction, as far as that is known. Peers fetch no data in the
     /// last two blocks of its life (fabric `gossip/privdata/pull.go`, purgedFilter).
     fn can_fetch(&self, peer: &DesiredNode, id: &CollectionId, place: TransactionPlace) -> bool {
-        let is_member = match self.collections.get(id) {
-            Some(collection) => collection.running_members.contains(&peer.msp_id),
-            None => id
-                .implicit_member()
-                .is_none_or(|member| peer.msp_id == member),
+        let is_member = match (self.collections.get(id), id.implicit_member()) {
+            (Some(collection), _) => collection.running_members.contains(&peer.msp_id),
+            (None, member) => member.is_none_or(|member| peer.msp_id == member),
         };
         is_member && self.last_live_block(id, place) > self.view.height
     }
@@ -391,27 +380,20 @@ impl<'a> Check<'_, 'a> {
 
     /// A peer's private data in the channel; `None` if it has not joined.
     fn ledger(&mut self, peer: &NamespacedName) -> Result<Option<&'a PrivateLedger>, StoreError> {
-        let Some(store) = self.planner.observed.private_data.stores.get(peer) else {
-            self.unread_stores.insert(peer.clone());
-            return Err(StoreError::Unreadable("it was not asked".to_owned()));
-        };
-        match store.as_ref().map_err(Clone::clone)?.get(self.view.name()) {
-            Some(ledger) if ledger.height == 0 => Err(StoreError::Unreadable(
-                "it has joined the channel, but its store has no entries for it".to_owned(),
-            )),
-            ledger => Ok(ledger),
-        }
+        self.needed_stores.insert(peer.clone());
+        let private_data = &self.planner.observed.private_data;
+        private_data.ledger(peer, self.view.name())
     }
 
-    /// A possible loss. Consent to it does not cover the same data if that needs another remedy.
-    fn hazard(&self, owner: &str, data: &str, reason: String, remedy: &'static str) -> Hazard {
+    /// A possible loss. Consent to it covers all holders of the data, but no other remedy.
+    fn hazard(&self, data: &str, reason: String, remedy: &'static str) -> Hazard {
         let channel = self.view.name();
         let harm = Harm::MayLosePrivateData {
             data: format!("{data} in `{channel}`"),
             reason,
             remedy,
         };
-        harm.identified_by(&[channel, owner, data, remedy])
+        harm.identified_by(&[channel, data, remedy])
     }
 }
 

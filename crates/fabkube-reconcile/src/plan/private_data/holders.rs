@@ -40,15 +40,6 @@ impl Collection<'_> {
     }
 }
 
-/// A peer whose private data other peers must have.
-pub(super) struct Holder<'a> {
-    pub key: &'a NamespacedName,
-    /// The MSP ID of the peer; `None` if its namespace has left the files.
-    pub msp_id: Option<&'a str>,
-    /// The only collection that the peer leaves; `None` if it leaves the channel.
-    pub collection: Option<&'a CollectionId>,
-}
-
 /// Whether a step takes a member out of a channel, and with it out of all collections.
 pub(super) fn removes_member(step: &Step) -> bool {
     step.hazards
@@ -101,7 +92,7 @@ pub(super) fn collections<'a>(view: &ChannelView<'a>) -> BTreeMap<CollectionId, 
 
 impl<'a> Planner<'a> {
     /// The peers that this run deletes, or that leave a channel.
-    pub(super) fn leaving_peers(&self, view: &ChannelView<'a>) -> Vec<Holder<'a>> {
+    pub(super) fn leaving_peers(&self, view: &ChannelView<'a>) -> Vec<&'a NamespacedName> {
         let deleted_peers = self
             .deletable_objects()
             .into_iter()
@@ -119,18 +110,7 @@ impl<'a> Planner<'a> {
             .filter(|node| node.role == Role::Peer && !view.has_member(node) && has_joined(node))
             .map(|node| &node.key);
 
-        deleted_peers
-            .chain(unjoining_peers)
-            .map(|key| Holder {
-                key,
-                msp_id: self
-                    .observed
-                    .workloads
-                    .get(key)
-                    .and_then(|workload| workload.msp_id.as_deref()),
-                collection: None,
-            })
-            .collect()
+        deleted_peers.chain(unjoining_peers).collect()
     }
 
     /// Whether a workload does not run yet, but nothing shows that it cannot.

@@ -12,20 +12,23 @@ mod purges;
 use super::draft::{Draft, Plan};
 use super::planner::Planner;
 use super::view::ChannelView;
-use crate::action::{Action, ActionKind, Effect, Step, Wait};
+use crate::action::{Action, ActionKind, Step, Wait};
 use crate::hazard::Hazard;
-use crate::observed::CollectionId;
+use crate::observed::{CollectionId, ObservedPrivateData};
 use crate::record::PrivateDataWait;
 use check::{Change, Check, PeerWait};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::CreatedBy;
 use fabkube_pipeline::desired::NamespacedName;
-use holders::{Collection, Holder, may_narrow, removes_member};
+use holders::{Collection, may_narrow, removes_member};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many seconds peers may go without fetching anything before the wait for them ends. By
 /// default, they retry a failed fetch after a minute.
 const TIME_TO_FETCH: i64 = 180;
+
+/// The collections that may lose a member.
+type Narrowed<'c, 'a> = [(&'c CollectionId, &'c Collection<'a>)];
 
 /// What the private data of all channels means for the stages after them.
 #[derive(Default)]
@@ -34,49 +37,47 @@ pub(super) struct PrivateDataPlan {
     pub kept_peers: BTreeSet<NamespacedName>,
     /// The hazards of deleting each peer, or of letting it leave its channels.
     hazards: BTreeMap<NamespacedName, Vec<Hazard>>,
-    unread_stores: BTreeSet<NamespacedName>,
+    needed_stores: BTreeSet<NamespacedName>,
     unfetched_count: u64,
 }
 
 impl PrivateDataPlan {
     /// Adds the hazards to the steps that take ledgers from peers.
-    pub(super) fn add_to(mut self, plan: &mut Plan) {
+    pub(super) fn add_to(mut self, plan: &mut Plan, observed: &ObservedPrivateData) {
         for step in &mut plan.steps {
             let peer = match &step.action {
                 Action::Delete(object) if object.kind == "StatefulSet" => &object.key,
-                Action::Restart { node, .. } => node,
+                Action::Restart {
+                    node,
+                    channels_to_leave,
+                    ..
+                } if !channels_to_leave.is_empty() => {
+                    self.needed_stores.insert(node.clone());
+                    node
+                }
                 _ => continue,
             };
             step.hazards
                 .extend(self.hazards.remove(peer).unwrap_or_default());
         }
-        plan.unread_stores = self.unread_stores;
+        plan.unread_stores = self.needed_stores;
+        plan.unread_stores
+            .retain(|peer| !observed.stores.contains_key(peer));
         plan.unfetched_count = self.unfetched_count;
-    }
-}
-
-impl ChannelView<'_> {
-    /// The height when the wait for private data began. Later blocks do not prolong it.
-    fn private_data_height(&self) -> u64 {
-        let wait = self
-            .stored_record
-            .and_then(|record| record.private_data_wait);
-        wait.map_or(self.height, |wait| wait.height)
     }
 }
 
 impl<'a> Planner<'a> {
     /// Holds back the steps in `draft` that would take private data away, or adds their hazards.
-    /// Notes in `combined` what follows for deletions and restarts. Returns the hazards of
-    /// writing the channel's record.
+    /// Notes in `combined` what follows for deletions and restarts.
     pub(super) fn guard_private_data(
         &self,
         view: &ChannelView<'a>,
         draft: &mut Draft<'a>,
         combined: &mut PrivateDataPlan,
-    ) -> Vec<Hazard> {
+    ) {
         if view.is_new || view.desired.created_by == CreatedBy::SystemBlock {
-            return Vec::new();
+            return;
         }
         let collections = holders::collections(view);
         let narrowed: Vec<_> = collections
@@ -87,27 +88,48 @@ impl<'a> Planner<'a> {
             })
             .collect();
         if self.scope.is_agent() {
-            leave_narrowing_to_person(view, &narrowed, &mut draft.plan);
-            return Vec::new();
+            return leave_narrowing_to_person(view, &narrowed, &mut draft.plan);
         }
 
+        // The record names the peers that join from a snapshot, so that a later run waits too.
+        let snapshot_peers = &mut draft.record.snapshot_peers;
+        snapshot_peers.retain(|name| view.peers.iter().any(|peer| peer.key.name == *name));
+        for step in &draft.plan.steps {
+            if let Action::Join { node, .. } = &step.action
+                && step.action.kind() == ActionKind::SnapshotJoin
+            {
+                snapshot_peers.insert(node.name.clone());
+            }
+        }
+        let joined_peers: Vec<_> = self
+            .managed_among(&view.peers)
+            .filter(|peer| snapshot_peers.contains(&peer.key.name))
+            .filter(|peer| self.synced_ledger(peer, view).is_some())
+            .collect();
+
+        let old_wait = view.stored_record.and_then(|old| old.private_data_wait);
+        let height = old_wait.map_or(view.height, |wait| wait.height);
         let mut check = Check {
             planner: self,
             view,
+            goal_height: height,
             collections: &collections,
+            snapshot_peers,
             waits: Vec::new(),
             losses: BTreeSet::new(),
-            refusals: Vec::new(),
-            unread_stores: BTreeSet::new(),
+            refusals: BTreeMap::new(),
+            needed_stores: BTreeSet::new(),
         };
-        self.check_holders(view, &narrowed, &mut check);
-        let checked_snapshot_peers = self.check_snapshot_peers(view, draft, &mut check);
-        draft.plan.refusals.append(&mut check.refusals);
-        combined.unread_stores.append(&mut check.unread_stores);
+        self.check_holders(&narrowed, &mut check);
+        for peer in &joined_peers {
+            check.check_snapshot_peer(peer);
+        }
+        draft.plan.refusals.extend(check.refusals.into_values());
+        combined.needed_stores.append(&mut check.needed_stores);
 
         let mut waits = check.waits;
         let mut losses = check.losses;
-        draft.record.private_data_wait = self.next_wait(view, &waits);
+        draft.record.private_data_wait = self.next_wait(old_wait, height, &waits);
         if let Some(progress) = &draft.record.private_data_wait {
             combined.unfetched_count += progress.remaining;
             if self.has_stalled(progress, &waits) {
@@ -115,26 +137,21 @@ impl<'a> Planner<'a> {
             }
         }
 
-        for peer in checked_snapshot_peers {
-            let change = Change::JoinBySnapshot(peer.clone());
+        for peer in joined_peers {
+            let change = Change::JoinBySnapshot(peer.key.clone());
             if !waits.iter().any(|wait| wait.change == change) {
-                draft.record.snapshot_peers.remove(&peer.name);
+                draft.record.snapshot_peers.remove(&peer.key.name);
             }
         }
         add_waits(&waits, &narrowed, &mut draft.plan, combined);
-        ask_consent_to_losses(losses, &mut draft.plan, combined)
+        ask_consent_to_losses(losses, &mut draft.plan, combined);
     }
 
     /// Checks all that leave the channel, or one of the `narrowed` collections.
-    fn check_holders(
-        &self,
-        view: &ChannelView<'a>,
-        narrowed: &[(&CollectionId, &Collection<'a>)],
-        check: &mut Check<'_, 'a>,
-    ) {
-        let leaving_peers = self.leaving_peers(view);
-        for holder in &leaving_peers {
-            check.check_holder(holder);
+    fn check_holders(&self, narrowed: &Narrowed<'_, 'a>, check: &mut Check<'_, 'a>) {
+        let leaving_peers = self.leaving_peers(check.view);
+        for &peer in &leaving_peers {
+            check.check_holder(peer, &Change::RemovePeer(peer.clone()));
         }
 
         for (id, collection) in narrowed {
@@ -146,65 +163,22 @@ impl<'a> Planner<'a> {
                 if peers.is_empty() {
                     check.check_external_holder(msp_id, id);
                 }
-                for key in peers {
-                    if !leaving_peers.iter().any(|holder| holder.key == key) {
-                        check.check_holder(&Holder {
-                            key,
-                            msp_id: Some(msp_id),
-                            collection: Some(id),
-                        });
-                    }
+                for peer in peers.iter().filter(|peer| !leaving_peers.contains(peer)) {
+                    check.check_holder(peer, &Change::NarrowCollection((*id).clone()));
                 }
             }
         }
     }
 
-    /// Records the peers that join from a snapshot, so that even a later run waits for their
-    /// private data. Checks and returns those that have joined.
-    fn check_snapshot_peers(
-        &self,
-        view: &ChannelView<'a>,
-        draft: &mut Draft<'a>,
-        check: &mut Check<'_, 'a>,
-    ) -> Vec<&'a NamespacedName> {
-        let recorded_peers = &mut draft.record.snapshot_peers;
-        recorded_peers.retain(|name| view.peers.iter().any(|peer| peer.key.name == *name));
-        for step in &draft.plan.steps {
-            if let Action::Join { node, .. } = &step.action
-                && step.action.kind() == ActionKind::SnapshotJoin
-            {
-                recorded_peers.insert(node.name.clone());
-            }
-        }
-
-        let mut checked_peers = Vec::new();
-        for peer in self.managed_among(&view.peers) {
-            if recorded_peers.contains(&peer.key.name) && self.synced_ledger(peer, view).is_some() {
-                check.check_snapshot_peer(peer);
-                checked_peers.push(&peer.key);
-            }
-        }
-        checked_peers
-    }
-
     /// The progress of `waits`. `None` if there are none, or one of them cannot stall yet.
-    fn next_wait(&self, view: &ChannelView<'a>, waits: &[PeerWait]) -> Option<PrivateDataWait> {
-        if waits.is_empty() {
-            return None;
-        }
-        let old_wait = view
-            .stored_record
-            .and_then(|record| record.private_data_wait);
-        let height = view.private_data_height();
-
-        let mut remaining = 0;
-        for wait in waits {
-            let lacking_blocks = height.saturating_sub(wait.height?);
-            let lacking_transactions = wait.blocks.iter().filter(|block| **block < height).count();
-            remaining = lacking_blocks
-                .saturating_add(lacking_transactions as u64)
-                .saturating_add(remaining);
-        }
+    fn next_wait(
+        &self,
+        old_wait: Option<PrivateDataWait>,
+        height: u64,
+        waits: &[PeerWait],
+    ) -> Option<PrivateDataWait> {
+        waits.first()?;
+        let remaining = waits.iter().map(|wait| wait.remaining).sum::<Option<_>>()?;
         let since = match old_wait {
             Some(wait) if wait.remaining == remaining => wait.since,
             _ => self.observed.private_data.time,
@@ -229,11 +203,7 @@ impl<'a> Planner<'a> {
 
 /// Holds back the steps that take members out of a collection in which our peers take part.
 /// An agent may not run programs in pods, so it cannot see who has the data.
-fn leave_narrowing_to_person(
-    view: &ChannelView<'_>,
-    narrowed: &[(&CollectionId, &Collection<'_>)],
-    plan: &mut Plan,
-) {
+fn leave_narrowing_to_person(view: &ChannelView<'_>, narrowed: &Narrowed<'_, '_>, plan: &mut Plan) {
     for (id, collection) in narrowed {
         let concerns_us = view.peers.iter().any(|peer| {
             collection.members.contains(&peer.msp_id)
@@ -259,7 +229,7 @@ fn leave_narrowing_to_person(
 /// need no mention, because they wait for all other steps.
 fn add_waits(
     waits: &[PeerWait],
-    narrowed: &[(&CollectionId, &Collection<'_>)],
+    narrowed: &Narrowed<'_, '_>,
     plan: &mut Plan,
     combined: &mut PrivateDataPlan,
 ) {
@@ -287,14 +257,12 @@ fn defer_steps(plan: &mut Plan, must_wait: impl Fn(&Step) -> bool) {
     }
 }
 
-/// Gives the hazard of each loss to the step that causes it. Returns those of peers from snapshots,
-/// which belong to the record that stops waiting for them.
+/// Gives the hazard of each loss to the step that causes it.
 fn ask_consent_to_losses(
     losses: BTreeSet<(Change, Hazard)>,
     plan: &mut Plan,
     combined: &mut PrivateDataPlan,
-) -> Vec<Hazard> {
-    let mut record_hazards = Vec::new();
+) {
     for (change, hazard) in losses {
         match change {
             Change::RemovePeer(peer) => combined.hazards.entry(peer).or_default().push(hazard),
@@ -303,19 +271,18 @@ fn ask_consent_to_losses(
                     step.hazards.push(hazard);
                 }
             }
-            Change::JoinBySnapshot(_) => record_hazards.push(hazard),
+            // No copy is taken away, and a later removal counts this peer only for newer blocks.
+            Change::JoinBySnapshot(peer) => plan.warnings.push(
+                Problem::new(
+                    Code::SnapshotPeerLacksData,
+                    format!(
+                        "`{peer}` has started from a snapshot, and may lack older private data"
+                    ),
+                )
+                .help(
+                    "check the anchor peers and this peer's log; it keeps trying to fetch the data",
+                ),
+            ),
         }
     }
-    record_hazards
-}
-
-/// Turns the step that writes a record into one that asks for consent to `hazards`, if there are
-/// any. They come from [`Planner::guard_private_data`].
-pub(super) fn with_abandoned_waits(mut record_step: Step, hazards: Vec<Hazard>) -> Step {
-    if !hazards.is_empty() && record_step.effect == Effect::None {
-        record_step.effect = Effect::Change;
-        "stop waiting for private data".clone_into(&mut record_step.title);
-    }
-    record_step.hazards.extend(hazards);
-    record_step
 }

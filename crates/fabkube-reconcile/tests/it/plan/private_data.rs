@@ -228,6 +228,50 @@ fn a_peer_from_a_snapshot_is_a_copy_only_of_later_blocks() {
 }
 
 #[test]
+fn a_peer_that_will_join_from_a_snapshot_is_no_copy() {
+    let mut case = with_only_copy_at("a1", |world| {
+        remove_a1(world);
+        world.volume("b1").heights.clear();
+    });
+    case.join_by_snapshot(&["a0", "b0"]);
+    assert_eq!(case.losses(), [""; 0]);
+    for node in &mut case.input.desired.nodes {
+        node.join_by = JoinBy::Snapshot;
+    }
+    assert!(case.losses()[0].contains("from later snapshots"));
+}
+
+#[test]
+fn a_policy_that_renews_the_life_of_a_key_is_a_possible_loss() {
+    let mut case = with_only_copy_at("a1", remove_a1);
+    case.fetch(&["a0", "b0", "b1"]);
+    case.set_writes("a1", Writes::NoValues);
+    case.collection().block_to_live = 100;
+    assert!(case.losses()[0].contains("renewed the life"));
+}
+
+#[test]
+fn leaving_a_dropped_channel_is_a_possible_loss_if_it_has_private_data() {
+    let mut case = with_only_copy_at("a1", |_| {});
+    case.input
+        .desired
+        .channels
+        .retain(|channel| channel.name != "one");
+    for node in &mut case.input.desired.nodes {
+        node.channels.retain(|name| name != "one");
+    }
+    let losses = case.losses();
+    assert!(
+        losses.len() == 1 && losses[0].contains("none of your peers"),
+        "{losses:?}"
+    );
+
+    case.observed.private_data.stores.remove(&key("b0"));
+    assert_eq!(case.plan().unread_stores, [key("b0")].into());
+    assert_eq!(case.losses().len(), 2);
+}
+
+#[test]
 fn peers_from_snapshots_can_hide_the_copy_of_a_later_holder() {
     let losses = |snapshot_peers: &[&str]| {
         let mut case = with_only_copy_at("a1", remove_a1);
@@ -427,7 +471,8 @@ fn even_a_later_run_waits_for_the_private_data_of_a_snapshot_peer() {
 
     case.pass_seconds(200);
     let stalled_plan = plan(&case.input, &case.observed);
-    assert!(stalled_plan.has_destructive_steps() && stalled_plan.changes().count() == 1);
+    assert_eq!(stalled_plan.warnings[0].code, Code::SnapshotPeerLacksData);
+    assert!(!stalled_plan.has_destructive_steps());
 
     case.fetch(&["a1"]);
     assert!(case.plan().is_empty());

@@ -26,20 +26,22 @@ const ATTEMPTS: usize = 5;
 /// The entries of the tables of one store that have arrived. They contain no secrets.
 pub(super) type Tables = BTreeMap<Table, Arc<[Entry]>>;
 
-/// Repeats `copy` until it succeeds. An error counts only if it comes twice in a row, because the
-/// files of a working store vanish, but never the same one again.
+/// Repeats `copy` until it succeeds. An error counts only if it comes twice in a row while no table
+/// arrives: the files of a working store vanish, but never the same one again, and a line can break.
 pub(super) async fn retry_while_changing(
-    mut copy: impl AsyncFnMut() -> Result<PrivateStore, String>,
+    tables: &mut Tables,
+    mut copy: impl AsyncFnMut(&mut Tables) -> Result<PrivateStore, String>,
 ) -> Result<PrivateStore, StoreError> {
-    let mut previous_reason = None;
+    let mut previous_failure = None;
     for _ in 0..ATTEMPTS {
-        match copy().await {
+        let failure = match copy(tables).await {
             Ok(store) => return Ok(store),
-            Err(reason) if previous_reason.as_ref() == Some(&reason) => {
-                return Err(StoreError::Unreadable(reason));
-            }
-            Err(reason) => previous_reason = Some(reason),
+            Err(reason) => (reason, tables.len()),
+        };
+        if previous_failure.as_ref() == Some(&failure) {
+            return Err(StoreError::Unreadable(failure.0));
         }
+        previous_failure = Some(failure);
         sleep(retry::MIN_DELAY).await;
     }
     Err(StoreError::KeepsChanging)

@@ -80,7 +80,7 @@ impl PeerVolume {
         cluster: &Cluster,
         tables: &mut ArrivedTables,
     ) -> Result<PrivateStore, StoreError> {
-        copy::retry_while_changing(async || {
+        copy::retry_while_changing(&mut tables.0, async |tables| {
             let mut stream = match cluster.exec_duplex(self.script(SEND_FILES_SCRIPT)).await {
                 Err(Error::NotFound(_)) => return Err("it does not run".to_owned()),
                 stream => stream.map_err(|error| error.to_string())?,
@@ -92,7 +92,7 @@ impl PeerVolume {
                     .await
                     .map_err(|error| error.to_string())
             };
-            copy::copy_store(fetch, &mut tables.0).await
+            copy::copy_store(fetch, tables).await
         })
         .await
     }

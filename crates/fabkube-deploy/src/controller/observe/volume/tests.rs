@@ -209,7 +209,7 @@ async fn a_store_is_read_while_it_changes_and_no_table_is_fetched_twice() {
     let mut fetched_tables = Vec::new();
     let mut last_block = 1;
     let mut read_until = async |quiet_block| {
-        retry_while_changing(async || {
+        retry_while_changing(&mut tables, async |tables| {
             let fetch = async |path: String| {
                 // The table of `two` is replaced after the manifest has named it.
                 let file = peer.files().remove(&path);
@@ -225,7 +225,7 @@ async fn a_store_is_read_while_it_changes_and_no_table_is_fetched_twice() {
                 }
                 Ok(file)
             };
-            copy_store(fetch, &mut tables).await
+            copy_store(fetch, tables).await
         })
         .await
     };
@@ -241,14 +241,14 @@ async fn a_store_is_read_while_it_changes_and_no_table_is_fetched_twice() {
 #[tokio::test(start_paused = true)]
 async fn only_a_changing_error_is_a_reason_to_wait() {
     let mut table = 0_u32;
-    let store = retry_while_changing(async || {
+    let store = retry_while_changing(&mut Tables::new(), async |_| {
         table += 1;
         Err(format!("table {table} is missing"))
     })
     .await;
     assert_eq!(store, Err(StoreError::KeepsChanging));
 
-    let store = retry_while_changing(async || Err("damaged".to_owned())).await;
+    let store = retry_while_changing(&mut Tables::new(), async |_| Err("damaged".to_owned())).await;
     assert_eq!(store, Err(StoreError::Unreadable("damaged".to_owned())));
 }
 
