@@ -161,6 +161,8 @@ pub struct Problems {
     policy: WarningPolicy,
     /// The codes of `allow` in values.yaml, which count like those of `policy`.
     allowed_by_values: Vec<Code>,
+    /// The code that is never reported, not even as an error.
+    ignored_code: Option<Code>,
     /// Whether [`Self::guard_deployment`] was called.
     guards_deployment: bool,
     /// The errors that wait for that call. Until then, they are neither listed nor counted.
@@ -178,6 +180,14 @@ impl Problems {
     pub fn with_policy(policy: WarningPolicy) -> Self {
         Self {
             policy,
+            ..Self::default()
+        }
+    }
+
+    /// An empty list that drops all problems with this code.
+    pub fn ignoring(code: Code) -> Self {
+        Self {
+            ignored_code: Some(code),
             ..Self::default()
         }
     }
@@ -242,7 +252,9 @@ impl Problems {
     fn add_to_list(&mut self, mut problem: Problem) {
         let can_be_allowed =
             problem.severity != Severity::Error || problem.code.is_allowable_error();
-        if can_be_allowed && self.is_allowed(problem.code) {
+        if (can_be_allowed && self.is_allowed(problem.code))
+            || self.ignored_code == Some(problem.code)
+        {
             return;
         }
 

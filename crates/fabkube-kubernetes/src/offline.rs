@@ -15,14 +15,16 @@ use std::collections::BTreeMap;
 
 /// The fields that Kubernetes never changes, by kind, as JSON pointers. `apply` recreates a
 /// StatefulSet only for its claim templates.
-const IMMUTABLE_FIELDS: [(&str, &str); 10] = [
+const IMMUTABLE_FIELDS: [(&str, &str); 12] = [
     ("Deployment", "/spec/selector"),
     ("EndpointSlice", "/addressType"),
+    ("Job", "/spec/template"),
     ("PersistentVolumeClaim", "/spec/accessModes"),
     ("PersistentVolumeClaim", "/spec/storageClassName"),
     ("RoleBinding", "/roleRef"),
     ("Secret", "/type"),
     ("Service", "/spec/clusterIP"),
+    ("Service", "/spec/loadBalancerClass"),
     ("StatefulSet", "/spec/podManagementPolicy"),
     ("StatefulSet", "/spec/selector"),
     ("StatefulSet", "/spec/serviceName"),
@@ -62,7 +64,13 @@ fn compare(kind: &str, old: &Value, new: &Value) -> ObjectState {
         return ObjectState::InOtherNetwork(old_network.to_owned());
     }
     for (immutable_kind, pointer) in IMMUTABLE_FIELDS {
-        if immutable_kind == kind && old.pointer(pointer) != new.pointer(pointer) {
+        let is_replaced = match pointer {
+            // Each version of fabkube's own Job has another name.
+            "/spec/template" => old["metadata"]["name"] != new["metadata"]["name"],
+            "/spec/loadBalancerClass" => old["spec"]["type"] != new["spec"]["type"],
+            _ => false,
+        };
+        if immutable_kind == kind && !is_replaced && old.pointer(pointer) != new.pointer(pointer) {
             return ObjectState::Rejected {
                 reason: format!("`{}` is immutable", pointer[1..].replace('/', ".")),
                 applying_tool: None,

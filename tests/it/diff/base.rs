@@ -76,6 +76,11 @@ fn a_missing_revision_is_unknown_with_git() {
     commit(&project);
     assert_unknown(&project, "--all", "does not know");
 
+    // A pull request can add a link with the name of a missing tag.
+    std::os::unix::fs::symlink(".", project.join("deployed")).unwrap();
+    commit(&project);
+    assert_unknown(&project, "deployed", "does not know");
+
     let clone = Project::empty();
     git(
         &clone,

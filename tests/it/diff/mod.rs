@@ -187,6 +187,28 @@ fn a_doubt_never_gives_the_pipe() {
     assert_unknown(&pair, "`job/_nodes.sh`");
 
     let pair = edited();
+    let patch = "[{op: replace, path: /spec/template/spec/containers/0/command, value: ['true']}]";
+    pair.head.append(
+        "values.yaml",
+        &format!("patches: [{{target: {{kind: Job}}, patch: \"{patch}\"}}]\n"),
+    );
+    assert_unknown(&pair, "a command from your patches");
+
+    let pair = edited();
+    pair.base.append("values.yaml", "kubeContext: one\n");
+    pair.head.append("values.yaml", "kubeContext: two\n");
+    assert_unknown(&pair, "another cluster");
+
+    let pair = edited();
+    pair.head
+        .append("values.yaml", "peer: {image: {tag: 2.2.15}}\n");
+    assert_unknown(&pair, "2.2.15");
+
+    let pair = edited();
+    pair.base.remove("network.yaml");
+    assert_unknown(&pair, "network.yaml");
+
+    let pair = edited();
     pair.head
         .write(".fabkube-version", &pair.head.stdout("version"));
     pair.base.write(".fabkube-version", "60c87f4c0\n");
@@ -268,4 +290,42 @@ fn the_text_of_a_pull_request_cannot_end_the_block_of_markdown() {
     let markdown = pair.diff("-o markdown").wrong().stdout;
     assert_count!(markdown, "```", 2);
     assert!(markdown.ends_with("\n```\n"), "{markdown}");
+}
+
+#[test]
+fn objects_that_apply_does_not_delete_are_named() {
+    const FILE: &str = "templates/network/route.yaml";
+    let base = Project::sample_with_stores();
+    base.write(
+        FILE,
+        "{apiVersion: example.com/v1, kind: Route, metadata: {name: open}}",
+    );
+    base.ok("render");
+    let pair = Pair::of(base);
+    pair.head
+        .append("values.yaml", "namespaces: {create: false}\n");
+    assert_contains!(pair.diff("--accept pipe").ok().stdout, "`--prune`");
+
+    pair.head.remove(FILE);
+    pair.head.ok("render");
+    assert_contains!(
+        pair.diff("--accept pipe").wrong().stdout,
+        "the Route `open`"
+    );
+}
+
+#[test]
+fn a_new_environment_in_place_of_another_is_unknown() {
+    let base = Project::sample();
+    base.write("environments/prod/values.yaml", "");
+    base.ok("render");
+    let pair = Pair::of(base);
+    pair.head.remove("environments/prod");
+    pair.head.write("environments/production/values.yaml", "");
+    pair.head.ok("render");
+    let ran = pair.diff("-e production");
+    assert!(
+        ran.code == 2 && ran.stdout.contains("may replace"),
+        "{ran:?}"
+    );
 }

@@ -19,7 +19,7 @@ fn a_renewal_is_one_line_and_restarts_its_nodes() {
     let pair = renewed("", "--node peer1.org2.example.com");
     assert_contains!(
         pair.diff("").ok().stdout,
-        "\n~ renew 2 certificates, and nothing else\n"
+        "\n~ renew 2 certificates, and nothing else; restart: org2-peer1\n"
     );
     let diff = pair.json();
     assert_eq!(subjects(&diff, "restart"), ["org2-peer1"]);
@@ -43,7 +43,13 @@ fn a_renewal_of_everything_is_only_a_renewal_with_each_agent() {
 #[test]
 fn any_other_edit_makes_it_more_than_a_renewal() {
     const ADMINS: &str = "crypto-config/peerOrganizations/org2.example.com/peers/peer0.org2.example.com/msp/admincerts";
-    let edits: [fn(&Project); 7] = [
+    let edits: [fn(&Project); 8] = [
+        |head| {
+            head.append(
+                "values.yaml",
+                "monitoring: {prometheusRule: {certificateDays: 1}}\n",
+            );
+        },
         |head| head.replace("configtx.yaml", "BatchTimeout: 2s", "BatchTimeout: 1s"),
         |head| head.replace("values.yaml", "250m", "300m"),
         |head| head.append("values.yaml", "jobs: {image: {repository: other/tools}}\n"),
@@ -112,9 +118,24 @@ fn an_administrator_whom_the_channel_lists_needs_apply() {
     base.replace("configtx.yaml", "'Org2MSP.peer'", "'Org2MSP.member'");
     base.replace("configtx.yaml", "'Org2MSP.client'", "'Org2MSP.member'");
     base.ok("render --secrets omit");
-    let pair = Pair::of(base);
+    let mut pair = Pair::of(base);
+    pair.head.let_days_pass(1);
     pair.head.ok("crypto renew --node Admin@org2.example.com");
 
     let text = pair.diff("--accept pipe").wrong().stdout;
     assert_contains!(text, "cannot change /Channel/Application/Org2MSP MSP");
+    assert_contains!(text, "run `fabkube apply` before");
+    assert_eq!(pair.json()["onlyRenewal"], true);
+}
+
+#[test]
+fn a_renewal_after_the_expiry_has_a_verdict() {
+    let base = Project::sample();
+    base.append("values.yaml", "certificates: {lifetime: 30d}\n");
+    base.ok("render");
+    let mut pair = Pair::of(base);
+    pair.head.let_days_pass(31);
+    pair.head.ok("crypto renew --due");
+    let diff = pair.json();
+    assert_eq!(diff["onlyRenewal"], true, "{diff:#}");
 }

@@ -112,13 +112,13 @@ fn job_documents(project: &Project) -> Option<Value> {
     Some(documents.collect())
 }
 
-/// Whether the Jobs' own rules let the pipe go on after an edit.
-fn job_accepts(pair: &Pair) -> bool {
+/// Whether the Jobs' own rules let the pipe go on after an edit. `before` has their documents in BASE.
+fn job_accepts(pair: &Pair, before: &Value) -> bool {
     let Some(after) = job_documents(&pair.head) else {
         return false;
     };
     let scratch = Project::empty();
-    let input = json!({"before": job_documents(&pair.base).unwrap(), "after": after});
+    let input = json!({"before": before, "after": after});
     scratch.write("input", &input.to_string());
     let mut jq = Command::new("jq");
     jq.arg("-L")
@@ -144,9 +144,8 @@ fn edited(kind: Kind, base: &Project, edits: &[&Edit]) -> Pair {
 }
 
 /// Describes how a diff disagrees with the Job's rules, if it does.
-fn disagreement(pair: &Pair, diff: &Value, is_judged_by_record: bool) -> Option<String> {
+fn disagreement(is_accepted: bool, diff: &Value, is_judged_by_record: bool) -> Option<String> {
     let is_for_pipe = diff["verdict"] == "pipe" || diff["verdict"] == "none";
-    let is_accepted = job_accepts(pair);
     let agrees = is_for_pipe == is_accepted || (is_accepted && !is_judged_by_record);
     (!agrees || diff["verdict"] == "unknown").then(|| {
         format!(
@@ -159,7 +158,9 @@ fn disagreement(pair: &Pair, diff: &Value, is_judged_by_record: bool) -> Option<
 fn assert_expected_verdicts(kind: Kind) {
     let base = kind.deploy();
     let mut mistakes = Vec::new();
-    for edit in test_sampling::cases(&EDITS[1 + kind as usize % 3..], 8) {
+    // Each kind takes another sample.
+    let offset = test_sampling::size(kind as usize % 3, 0);
+    for edit in test_sampling::cases(&EDITS[1 + offset..], 8) {
         let diff = edited(kind, &base, &[edit]).json();
         let expected = if kind.runs_fabkube() {
             edit.with_image
@@ -178,6 +179,7 @@ fn assert_expected_verdicts(kind: Kind) {
 
 fn assert_agrees_with_jq(kind: Kind) {
     let base = kind.deploy();
+    let before = job_documents(&base).unwrap();
     let mut cases: Vec<_> = test_sampling::cases(EDITS, 6)
         .into_iter()
         .map(|edit| vec![edit])
@@ -191,7 +193,11 @@ fn assert_agrees_with_jq(kind: Kind) {
     for edits in cases {
         let pair = edited(kind, &base, &edits);
         let is_judged_by_record = edits.iter().all(|edit| edit.is_judged_by_record);
-        if let Some(mistake) = disagreement(&pair, &pair.json(), is_judged_by_record) {
+        if let Some(mistake) = disagreement(
+            job_accepts(&pair, &before),
+            &pair.json(),
+            is_judged_by_record,
+        ) {
             let names: Vec<_> = edits.iter().map(|edit| edit.name).collect();
             mistakes.push(format!("{names:?}: {mistake}"));
         }
@@ -242,6 +248,7 @@ fn a_followed_channel_agrees_with_jq() {
         &format!("{}\n#end", base.read("values.yaml")),
     );
     base.ok("render");
+    let before = job_documents(&base).unwrap();
 
     for (file, old, new, verdict) in [
         ("values.yaml", "#end", "", "none"),
@@ -263,13 +270,20 @@ fn a_followed_channel_agrees_with_jq() {
             "network.yaml",
             "}]",
             "}, {name: new, version: '1', image: 'new:1', sequence: 1}]",
-            "pipe",
+            "apply",
         ),
     ] {
         let pair = Pair::of(Project::copy_of(base.path()));
         pair.head.replace(file, old, new);
         let diff = pair.json();
-        assert_eq!(disagreement(&pair, &diff, true), None, "{new}");
+        // The Job fails for a new chaincode only later, when nobody has committed it.
+        let is_judged_by_record = !new.contains("name: new");
+        let is_accepted = job_accepts(&pair, &before);
+        assert_eq!(
+            disagreement(is_accepted, &diff, is_judged_by_record),
+            None,
+            "{new}"
+        );
         assert_eq!(diff["verdict"], verdict, "{new}: {diff:#}");
     }
 }

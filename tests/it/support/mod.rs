@@ -164,6 +164,13 @@ impl Project {
         self
     }
 
+    pub fn let_days_pass(&mut self, days: i64) {
+        let now = self
+            .time
+            .unwrap_or_else(|| OffsetDateTime::now_utc().unix_timestamp());
+        self.time = Some(now + days * 86_400);
+    }
+
     /// The environment variable that gives fabkube the time of this project.
     pub fn clock(&self) -> Option<(&'static str, String)> {
         Some(("FABKUBE_TEST_TIME", self.time?.to_string()))

@@ -2,10 +2,12 @@
 //! keys: `fabkube diff`. The planner decides as for `apply`, but its observation is assumed.
 //!
 //! - `assumed` makes that observation from the earlier files, which are called BASE.
+//! - `doubts` finds what the plan does not show.
 //! - `pipe` says why `kubectl apply` would not be enough.
 //! - `renewal` counts the renewed certificates, and tells whether anything else changes.
 
 mod assumed;
+mod doubts;
 mod pipe;
 mod renewal;
 
@@ -50,7 +52,7 @@ pub struct Forecast {
     pub reason: String,
     /// The changes. The plan has neither waits nor problems.
     pub plan: Plan,
-    /// The problems behind the verdicts `unknown` and `impossible`.
+    /// The problems behind the verdicts `unknown` and `impossible`, and objects that stay behind.
     pub problems: Vec<Problem>,
     /// The questions that only the running network can answer.
     pub open_questions: Vec<&'static str>,
@@ -119,6 +121,10 @@ struct Side {
     build: Build,
     manifests: ComparableManifests,
     input: PlanInput,
+    /// The content of the project's YAML files and templates, by their paths.
+    input_files: BTreeMap<String, Option<Vec<u8>>>,
+    /// The warnings about nodes whose image has another version of Fabric than the files.
+    image_warnings: Vec<Problem>,
 }
 
 impl Side {
@@ -163,7 +169,21 @@ impl Side {
         Ok(PlanInput::for_cli(bundle, channel_facts, run))
     }
 
-    fn new(input: PlanInput, build: Build) -> Self {
+    fn new(
+        input: PlanInput,
+        build: Build,
+        project: &Project,
+        problems: &Problems,
+    ) -> Result<Self, Stop> {
+        let project_dir = project.open_dir()?;
+        let mut input_files = BTreeMap::new();
+        for file in &build.generated.stores.new_lock.files {
+            input_files.insert(file.clone(), project_dir.read(file.as_ref())?);
+        }
+        let image_warnings = problems
+            .iter()
+            .filter(|problem| problem.code == Code::ImageVersionDiffers);
+
         let mut manifests = build.comparable_manifests();
         // Each Job is compared with its predecessor, which has another name.
         for (mut object, manifest) in std::mem::take(&mut manifests.jobs) {
@@ -172,11 +192,13 @@ impl Side {
             }
             manifests.jobs.insert(object, manifest);
         }
-        Self {
+        Ok(Self {
             build,
             manifests,
             input,
-        }
+            input_files,
+            image_warnings: image_warnings.cloned().collect(),
+        })
     }
 
     /// The unfinished replacements of CAs.
@@ -203,7 +225,7 @@ struct Change {
     head: Side,
     /// The genesis blocks of BASE that the files have replaced, and that `apply` takes back.
     running_blocks: Vec<KeptBlock>,
-    /// The name of a script of the Job that the user has changed or added.
+    /// The name of a script or a template of the Job that the user has changed or added.
     own_script: Option<String>,
 }
 
@@ -251,13 +273,18 @@ fn build_base(files: &Files) -> Result<Side, Problem> {
         let network = options.load_network(problems)?;
         let build =
             fabkube_pipeline::build_without_deploy_checks(options, network, &templates, problems)?;
-        Ok(Side::new(
-            Side::input(&build, Some(&build), problems)?,
-            build,
-        ))
+        // An object of a missing template would not be seen to disappear.
+        let held_back = problems.take_deployment_errors();
+        let is_missing_file = |problem: &&Problem| problem.code == Code::InputFileGone;
+        if let Some(missing) = problems.iter().chain(&held_back).find(is_missing_file) {
+            return Err(Stop::Internal(missing.message.clone()));
+        }
+        let input = Side::input(&build, Some(&build), problems)?;
+        Side::new(input, build, &files.project, problems)
     };
 
-    let mut problems = Problems::new();
+    // The change may be the renewal that ends an outage.
+    let mut problems = Problems::ignoring(Code::NodeNotValidToday);
     let result = build(&mut problems);
     problems.report_refusal(result).map_err(|stop| {
         let cause = match errors_in(&problems).first() {
@@ -315,7 +342,8 @@ impl Change {
         // Neither the Job nor `apply` can deploy a chaincode without its package.
         build.bundle(&public_wallets(&build), problems)?;
         let deployed = base.as_ref().map(|base| &base.build);
-        let mut head = Side::new(Side::input(&build, deployed, problems)?, build);
+        let input = Side::input(&build, deployed, problems)?;
+        let mut head = Side::new(input, build, &head.project, problems)?;
         let limits = &mut head.input.limits;
         limits.mode = RunMode::WithManifests(head.manifests.network.keys().cloned().collect());
         if let Some(base) = &base {
@@ -327,7 +355,7 @@ impl Change {
             base,
             head,
             running_blocks,
-            own_script: own_script(&templates),
+            own_script: doubts::own_script(&templates),
         })
     }
 
@@ -369,6 +397,7 @@ impl Change {
             .values()
             .chain(job_states.values())
             .any(|state| *state != ObjectState::Same);
+        let observed_objects = observed.inventory.objects.keys().cloned().collect();
         let mut forecast = Forecast {
             open_questions,
             ..Forecast::new(Verdict::None, "the manifests stay the same")
@@ -383,15 +412,9 @@ impl Change {
         if let Some(obstacle) = plan.obstacles.into_iter().next() {
             forecast.doubt(obstacle);
         }
-        if forecast.verdict == Verdict::Pipe
-            && self.runs_scripts()
-            && let Some(script) = &self.own_script
-        {
-            let message = format!("the Job runs your own script `{script}`");
-            forecast.doubt(Problem::new(Code::UnknownEffect, message).help(advice!(
-                "check the steps against your script, or deploy with {}, which does not use it",
-                command::apply()
-            )));
+        self.add_leftovers(&observed_objects, &mut forecast);
+        for doubt in self.doubts(forecast.verdict) {
+            forecast.doubt(doubt);
         }
         Ok(forecast)
     }
@@ -487,7 +510,7 @@ impl Change {
                 "whether other companies sign and approve",
             ),
             (
-                !plan.unread_channels.is_empty(),
+                !plan.unread_channels.is_empty() && plan.refusals.is_empty(),
                 "what other companies have set in a channel that is new to you",
             ),
             (
@@ -513,17 +536,4 @@ impl Change {
             .filter_map(|(is_open, question)| is_open.then_some(question))
             .collect()
     }
-}
-
-/// The name of a script of the Job that differs from the built-in one.
-fn own_script(templates: &Templates) -> Option<String> {
-    let built_in = Templates::built_in();
-    templates
-        .user_templates()
-        .filter(|template| template.name.starts_with("job/") && template.is_script())
-        .find(|script| {
-            let original = built_in.get(&script.name);
-            original.is_none_or(|original| original.code() != script.code())
-        })
-        .map(|script| script.name.clone())
 }

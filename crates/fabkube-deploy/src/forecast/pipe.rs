@@ -120,6 +120,11 @@ impl Change {
             {
                 Actor::Apply("collect the signatures of other companies")
             }
+            Action::CallLifecycle { .. }
+                if self.runs_scripts() && !step.awaited_orgs.is_empty() =>
+            {
+                Actor::Apply("wait for the approvals of other companies")
+            }
             Action::Restart { .. }
             | Action::Join { .. }
             | Action::CreateChannel { .. }

@@ -68,6 +68,7 @@ impl Renewal {
         let manifests = &head.manifests;
         let changes_nothing_else = only_extends
             && steps.iter().all(is_step_of_renewal)
+            && base.input_files == head.input_files
             && changes_only_certificates(objects, &manifests.network)
             && changes_only_certificates(job_objects, &manifests.jobs)
             && has_same_network(base, head)
@@ -186,6 +187,10 @@ fn changes_only_certificates(
 /// Whether a renewal can change the field that a line of [`ObjectState::Changed`] names.
 fn follows_from_certificates(manifest: &Manifest, field: &str) -> bool {
     if field.contains("annotations.checksum/") || field.ends_with("env[CHECKSUM].value") {
+        return true;
+    }
+    // Without NodeOUs, nodes and Jobs mount one more certificate of the administrator.
+    if field.contains(".secret.items[") {
         return true;
     }
     if field.contains(".args[") {

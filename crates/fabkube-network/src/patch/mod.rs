@@ -30,6 +30,8 @@ pub struct Patch {
     /// Whether the patch mentions `image`, so that the images in the manifests may differ from
     /// those in the model.
     pub may_set_images: bool,
+    /// Whether the patch mentions `command` or `args`, and is not only for other kinds than Jobs.
+    pub may_set_commands_of_jobs: bool,
     pub place: Place,
 }
 
@@ -71,9 +73,14 @@ impl Patch {
                 invalid_patch("it has no `target`", help)
             })?,
         };
-        let may_set_images = fabkube_yaml::to_text(&document)
-            .split(|c: char| !c.is_ascii_alphanumeric())
-            .any(|word| word == "image");
+        let text = fabkube_yaml::to_text(&document);
+        let mentions = |field| {
+            text.split(|c: char| !c.is_ascii_alphanumeric())
+                .any(|word| word == field)
+        };
+        let may_set_images = mentions("image");
+        let may_set_commands_of_jobs =
+            (mentions("command") || mentions("args")) && target.may_match_kind("Job");
 
         let body = match &mut document {
             Value::Mapping(fields) => {
@@ -102,6 +109,7 @@ impl Patch {
             managed_variables,
             fabric_version,
             may_set_images,
+            may_set_commands_of_jobs,
             place: place.clone(),
         })
     }

@@ -50,6 +50,12 @@ fn identifying_fields(object: &Value) -> IdentifyingFields<&str> {
 }
 
 impl PatchTarget {
+    /// Whether objects of this kind can match.
+    pub(super) fn may_match_kind(&self, kind: &str) -> bool {
+        let pattern = self.patterns.kind.as_ref();
+        pattern.is_none_or(|pattern| pattern.is_match(kind.as_bytes()))
+    }
+
     pub(super) fn new(settings: &TargetSettings) -> Result<Self, Problem> {
         let parse_pattern = |text: &Spanned<String>| {
             anchored_regex(text).map_err(|_| {

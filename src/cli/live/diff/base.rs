@@ -26,14 +26,20 @@ impl Base {
     pub(super) fn open(name: &str, head: &Project) -> Result<Result<Self, Problem>, Stop> {
         let project_dir = head.open_dir()?;
         let head_dir = project_dir.real_path().to_owned();
-        // The revision comes first, because a pull request can add a folder with its name.
+        // A pull request can add a folder or a link with the name of a revision. No revision begins
+        // with a dot or a slash.
+        let is_committed = || {
+            let first_part = Path::new(name).iter().next().unwrap_or_default();
+            !name.starts_with(['.', '/'])
+                && Dir::at_any_path(".".as_ref()).is_ok_and(|dir| dir.tracks(first_part.as_ref()))
+        };
         Ok(match Revision::read(&project_dir, name) {
             Ok(revision) => Ok(Self {
                 dir: revision.copy_of(&head_dir).unwrap_or_default(),
                 head_dir,
                 revision: Some(revision),
             }),
-            Err(_) if Path::new(name).is_dir() => Ok(Self {
+            Err(_) if Path::new(name).is_dir() && !is_committed() => Ok(Self {
                 dir: Dir::at_any_path(name.as_ref())?.real_path().to_owned(),
                 head_dir,
                 revision: None,
@@ -45,7 +51,7 @@ impl Base {
     /// The files with which the network of `head` runs; `None` if it is new. Fails if it may run
     /// although BASE does not say how.
     pub(super) fn files_for(&self, head: &Files) -> Result<Option<Files>, Problem> {
-        let Some(network) = self.find_network(&head.project) else {
+        let Some(network) = self.find_network(&head.project)? else {
             return self.check_is_new(&head.project).map(|()| None);
         };
 
@@ -84,41 +90,31 @@ impl Base {
 
     /// The environments of the project in BASE that have become none of `projects`. `None` stands
     /// for a project without environments.
-    pub(super) fn networks_missing_from(&self, projects: &[Project]) -> Vec<Option<String>> {
-        let mut networks = self.networks_of_project();
+    pub(super) fn networks_missing_from(
+        &self,
+        projects: &[Project],
+    ) -> Result<Vec<Option<String>>, Problem> {
+        let mut networks = networks_in(&self.dir)?;
         for project in projects {
-            if let Some(found) = self.find_network(project) {
+            if let Some(found) = self.find_network(project)? {
                 networks.retain(|network| network.environment_dir() != found.environment_dir());
             }
         }
-        networks
+        Ok(networks
             .into_iter()
             .map(|network| network.environment)
-            .collect()
-    }
-
-    /// The networks of the project in BASE that have a lock file.
-    fn networks_of_project(&self) -> Vec<Project> {
-        let names = environments::names(&self.dir).unwrap_or_default();
-        std::iter::once(None)
-            .chain(names.into_iter().map(Some))
-            .map(|environment| Project {
-                environment,
-                ..Project::in_dir(&self.dir)
-            })
-            .filter(|network| network.lock_file().exists())
-            .collect()
+            .collect())
     }
 
     /// The network of BASE in the same place as `head`, or else one with the same CAs, whose files
     /// the change has moved.
-    fn find_network(&self, head: &Project) -> Option<Project> {
-        let mut networks = self.networks_of_project();
+    fn find_network(&self, head: &Project) -> Result<Option<Project>, Problem> {
+        let mut networks = networks_in(&self.dir)?;
         let same_place = networks
             .iter()
             .position(|network| network.environment == head.environment);
         if let Some(index) = same_place {
-            return Some(networks.swap_remove(index));
+            return Ok(Some(networks.swap_remove(index)));
         }
 
         for dir in self
@@ -129,10 +125,13 @@ impl Base {
             let environment = environments::project_of_environment_dir(&dir);
             networks.push(environment.unwrap_or_else(|| Project::in_dir(&dir)));
         }
-        let head_cas = ca_keys(head);
-        networks
-            .into_iter()
-            .find(|network| !ca_keys(network).is_disjoint(&head_cas))
+        let head_cas = ca_keys(head)?;
+        for network in networks {
+            if !ca_keys(&network)?.is_disjoint(&head_cas) {
+                return Ok(Some(network));
+            }
+        }
+        Ok(None)
     }
 
     /// Fails if the missing lock file of BASE does not show that a network has never been rendered.
@@ -152,6 +151,14 @@ impl Base {
             (
                 "BASE lacks `fabkube.lock`",
                 "commit that file and all others that `render` saves, or name a folder that has them",
+            )
+        } else if !self
+            .networks_missing_from(&networks_in(&head.dir)?)?
+            .is_empty()
+        {
+            (
+                "this network is new, but may replace one that your files no longer have",
+                "remove the old network and add the new one in separate changes",
             )
         } else {
             return Ok(());
@@ -199,10 +206,36 @@ fn is_ignored_by_git(path: &Path) -> bool {
         .is_ok_and(|dir| dir.would_ignore(path.file_name().unwrap_or_default().as_ref()))
 }
 
-/// The fingerprints of the CAs in a network's lock file; none if that cannot be read.
-fn ca_keys(network: &Project) -> BTreeSet<String> {
-    let lock = fabkube_pipeline::load_lock(network, &mut Problems::new()).unwrap_or_default();
-    lock.orgs.into_values().map(|org| org.ca_key).collect()
+/// The networks of the project in this folder that may have a lock file.
+fn networks_in(dir: &Path) -> Result<Vec<Project>, Problem> {
+    let names = environments::names(dir).map_err(|_| unreadable_part_problem("`environments`"))?;
+    Ok(std::iter::once(None)
+        .chain(names.into_iter().map(Some))
+        .map(|environment| Project {
+            environment,
+            ..Project::in_dir(dir)
+        })
+        .filter(|network| network.lock_file().try_exists().unwrap_or(true))
+        .collect())
+}
+
+/// The fingerprints of the CAs in a network's lock file.
+fn ca_keys(network: &Project) -> Result<BTreeSet<String>, Problem> {
+    let mut problems = Problems::new();
+    match fabkube_pipeline::load_lock(network, &mut problems) {
+        Ok(lock) if !problems.has_errors() => {
+            Ok(lock.orgs.into_values().map(|org| org.ca_key).collect())
+        }
+        _ => Err(unreadable_part_problem("a `fabkube.lock`")),
+    }
+}
+
+fn unreadable_part_problem(part: &str) -> Problem {
+    let message = format!("{part} of BASE or of your files cannot be read");
+    Problem::new(Code::UnusableBase, message).help(advice!(
+        "correct what {} reports, and name a BASE that was deployed",
+        command::fabkube("check")
+    ))
 }
 
 fn unreadable_problem(name: &str, error: &RevisionError) -> Problem {

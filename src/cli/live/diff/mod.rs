@@ -72,6 +72,10 @@ impl Args {
         // The report may have gone to a file, so the log of CI needs the reason too.
         if !matches!(self.output, Format::Text) {
             messages::print_error_or_warning(format!("error: {}", report.conclusion()));
+        } else if verdict <= Verdict::Destructive {
+            messages::print_error_or_warning(
+                "error: this verdict is worse than that of `--accept`",
+            );
         }
         Err(match verdict {
             Verdict::Unknown => Exit::FAILURE,
@@ -99,13 +103,19 @@ impl Args {
         if let Ok(base) = &base
             && project_args.environment.is_none()
         {
-            for environment in base.networks_missing_from(&projects) {
-                let reason = "your files no longer have this network, which keeps running until \
-                              you run `fabkube destroy` with the old ones";
-                networks.push(NetworkForecast {
-                    environment,
-                    forecast: Forecast::new(Verdict::Destructive, reason),
-                });
+            let reason = "your files no longer have this network, which keeps running until you \
+                          run `fabkube destroy` with the old ones";
+            match base.networks_missing_from(&projects) {
+                Ok(missing) => {
+                    networks.extend(missing.into_iter().map(|environment| NetworkForecast {
+                        environment,
+                        forecast: Forecast::new(Verdict::Destructive, reason),
+                    }));
+                }
+                Err(problem) => networks.push(NetworkForecast {
+                    environment: None,
+                    forecast: Forecast::unknown(problem),
+                }),
             }
         }
         Ok(networks)

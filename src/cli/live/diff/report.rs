@@ -5,8 +5,11 @@ use crate::cli::report::{Reporter, format_problem};
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
 use fabkube_deploy::forecast::{Forecast, Verdict};
-use fabkube_diagnostics::words::{count, format_minute};
+use fabkube_diagnostics::words::{count, format_minute, list_at_most};
+use fabkube_reconcile::action::{Action, Step};
 use serde_json::{Value, json};
+
+const MAX_LISTED_NODES: usize = 20;
 
 /// The forecast for one network of a project.
 pub(super) struct NetworkForecast {
@@ -104,11 +107,19 @@ impl Report<'_> {
     fn lines(&self, forecast: &Forecast) -> Text {
         let mut lines = Text::default();
         let renewal = &forecast.renewal;
+        let mut steps = text::visible_steps(&forecast.plan);
         if renewal.count > 0 {
             let title = format!("~ renew {}", count(renewal.count, "certificate"));
             lines.paint(AnsiColor::Yellow.on_default(), &title);
             if renewal.changes_nothing_else {
+                let is_restart = |step: &mut &Step| matches!(step.action, Action::Restart { .. });
+                let restarts = steps.extract_if(.., is_restart);
+                let nodes: Vec<_> = restarts.map(|step| &step.subject).collect();
                 lines.push(", and nothing else");
+                if !nodes.is_empty() {
+                    let nodes = list_at_most(MAX_LISTED_NODES, nodes.into_iter());
+                    lines.push(format!("; restart: {nodes}"));
+                }
             }
             lines.push("\n");
         }
@@ -120,7 +131,7 @@ impl Report<'_> {
             ));
         }
 
-        lines.push(text::format_steps(&text::visible_steps(&forecast.plan)));
+        lines.push(text::format_steps(&steps));
         for question in &forecast.open_questions {
             lines
                 .paint(
