@@ -83,6 +83,7 @@ impl Invented {
                 is_revoked: n == 4,
             });
         Site {
+            expiry_warning_period: None,
             name: "trade".into(),
             context: "kind-kind".into(),
             graph: Graph {

@@ -145,6 +145,7 @@ impl Args {
                 .flat_map(|wallet| &wallet.certificates)
                 .filter_map(CertificateRow::new)
                 .collect(),
+            expiry_warning_period: network.monitoring.expiry_warning_period,
         };
         Ok(Session {
             project_args,

@@ -110,6 +110,8 @@ fn the_job_keeps_one_pull_request_and_notices_when_it_stalls_with_git() {
         assert_lacks!(files, part);
     }
 
+    // A pull request that was closed, or that could not be created, is opened again.
+    hosted.origin.remove("open");
     hosted.run_job(21, &[]).ok();
     assert_contains!(hosted.run_job(26, &[]).wrong().stderr, "merge the branch");
     assert_eq!(hosted.git("rev-parse renew-certificates"), proposal);
@@ -125,7 +127,21 @@ fn the_job_keeps_one_pull_request_and_notices_when_it_stalls_with_git() {
         hosted.git("rev-parse renew-certificates^"),
         hosted.git("rev-parse main")
     );
-    assert_eq!(hosted.origin.read("gh"), "list\ncreate\nlist\n");
+    assert_eq!(hosted.origin.read("gh").matches("create").count(), 2);
+
+    // The job does not keep a branch to which somebody has added a file.
+    let clone = Project::empty();
+    let origin = hosted.origin.path().display();
+    let amend = format!(
+        "git clone -b renew-certificates {origin} .; touch other; git add other
+         git -c user.name=a -c user.email=a@a commit --amend --no-edit; git push --force"
+    );
+    run(&clone, &amend).ok();
+    hosted.run_job(26, &[]).ok();
+    assert_lacks!(
+        hosted.git("ls-tree --name-only renew-certificates"),
+        "other"
+    );
 
     hosted.git("update-ref refs/heads/main renew-certificates");
     assert_contains!(hosted.run_job(27, &[]).wrong().stderr, "not been deployed");

@@ -60,6 +60,7 @@ impl Skipped<'_> {
         late_errors.extend(self.pinned_consenters_problem(request));
         if selection.by_date == Some(DateSelection::Due) {
             late_errors.extend(self.problems.iter().cloned());
+            late_errors.extend(missing_certificates_problem(request, stored_orgs));
         } else {
             problems.append(self.problems);
         }
@@ -178,4 +179,30 @@ impl Skipped<'_> {
                 .help(help),
         )
     }
+}
+
+/// The problem of expected certificates that do not exist. They must not count as "nothing is due".
+fn missing_certificates_problem(
+    request: &KeyRequest<'_>,
+    stored_orgs: &[StoredOrg],
+) -> Option<Problem> {
+    let places: Vec<_> = zip(&request.network.orgs, stored_orgs)
+        .flat_map(|(org, stored_org)| org_entries(org, stored_org, request.store))
+        .filter(|entry| entry.certificate.is_none())
+        .map(|entry| Place::file(&entry.path))
+        .collect();
+    let place = places.first()?;
+    let message = format!(
+        "cannot renew {}",
+        count(places.len(), "missing certificate")
+    );
+    let help = advice!(
+        "restore the folder from git; for a new node or user, run {}",
+        command::fabkube("render")
+    );
+    Some(
+        Problem::new(Code::MissingKeys, message)
+            .at(place)
+            .help(help),
+    )
 }

@@ -32,6 +32,8 @@ pub struct Site<S> {
     /// The ledgers of the channels that a user of the project can read.
     pub ledgers: Vec<LedgerBrowser<S>>,
     pub certificates: Vec<CertificateRow>,
+    /// How long before its end each certificate gets a warning, if the user has set that.
+    pub expiry_warning_period: Option<time::Duration>,
 }
 
 /// Fetches the status, the plan and the past runs of the running network. Errors are messages for

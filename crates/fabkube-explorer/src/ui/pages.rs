@@ -338,10 +338,9 @@ impl<S: BlockSource> Pages<'_, S> {
             let time_left = certificate.expires - now;
             // `whole_days` would give 0, not -1, for a certificate that has just expired.
             row["days"] = time_left.whole_seconds().div_euclid(SECONDS_PER_DAY).into();
-            let custom_period = None;
             row["endsSoon"] = certificate
                 .lifetime
-                .needs_warning(custom_period, now)
+                .needs_warning(self.site.expiry_warning_period, now)
                 .into();
             row
         });
