@@ -43,6 +43,10 @@ impl TemplateArgs {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<Templates, Stop> {
+        // Templates are read before the values, whose `allow` also covers their warnings.
+        if self.dir_or_default(project).exists() {
+            problems.set_allowed_by_values(fabkube_project::allowed_codes(project));
+        }
         match &self.templates {
             Some(dir) => Templates::load(&project.user_path(dir), problems),
             None => Templates::for_project(project, problems),

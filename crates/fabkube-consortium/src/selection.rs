@@ -26,7 +26,7 @@ pub(crate) fn select_blocks<'b>(
         } else if options.orgs.is_empty() && has_several_channels(network) {
             let message = "your files have several channels, so choose the organizations that the \
                            other company gets";
-            let help = org_option_help(network) + "; if you join its channel, add `--no-channels`";
+            let help = org_option_help(network);
             problems.push(Problem::new(Code::ExportNotChosen, message).help(help));
         }
         return Vec::new();

@@ -21,7 +21,7 @@ pub mod world_state;
 pub use apply::{apply, plan};
 pub use prepare::{
     AppliedBy, DeployOptions, Prepared, prepare, prepare_despite_faults, read_retired_keys,
-    rendered_files,
+    rendered_files, stops_deployments,
 };
 pub use proposals::WaitingProposal;
 pub use state::CommandState;

@@ -151,6 +151,24 @@ pub fn prepare_despite_faults(
     prepare_from_build(build, options, problems)
 }
 
+/// Whether a project that can be built has an error that stops only deployments.
+pub fn stops_deployments(options: DeployOptions, problems: &mut Problems) -> Result<bool, Stop> {
+    let options = DeployOptions {
+        applied_by: AppliedBy::OtherTool,
+        ..options
+    };
+    fabkube_project::version::check(&options.project, problems)?;
+    let network = fabkube_pipeline::load_network(&options.project, problems)?;
+    fabkube_pipeline::build_without_deploy_checks(
+        options.build_options(),
+        network,
+        &options.templates,
+        problems,
+    )?;
+    problems.guard_deployment();
+    Ok(problems.has_errors())
+}
+
 /// Builds what `status` needs to check that the network has the current files: the desired network,
 /// the checksums of workloads, the digests of channels and the names of Jobs. Needs no private keys
 /// of nodes.

@@ -4,7 +4,7 @@
 //! Outside of a work tree, all lists are empty. Paths match in any case, as on macOS and Windows.
 
 use crate::error::Result;
-use crate::gitignore::{GitRules, escape_glob, rule_for_path};
+use crate::gitignore::{self, GitRules, escape_glob, rule_for_path};
 use crate::{Dir, FileMode, git_index, to_slash_path};
 use rayon::prelude::*;
 use std::collections::BTreeSet;
@@ -163,8 +163,9 @@ impl Dir {
         Ok(sorted_files.into_iter().collect())
     }
 
-    /// Lists files as `git ls-files` does, from the index and the ignore rules, but without the
-    /// user's global rules. `None` if anything cannot be read.
+    /// Lists files as `git ls-files` does, from the index and the ignore rules. A file that only
+    /// the user's global rules ignore is in both lists, because other clones could commit it.
+    /// `None` if anything cannot be read.
     fn list_without_git(&self, filter: FileFilter, paths: &[PathBuf]) -> Option<BTreeSet<PathBuf>> {
         let work_tree = Dir::at_any_path(self.work_tree()?).ok()?;
         let tracked_files = self.files_in_git_index(paths)?;
@@ -175,17 +176,21 @@ impl Dir {
         let mut ignore_rules = self.local_ignore_rules()?;
         let existing_files = work_tree.existing_files_under(paths).ok()?;
 
+        let global_rules = gitignore::global_rules();
         let mut committable_files = tracked_files.clone();
         let mut ignored_files = BTreeSet::new();
         for file in existing_files {
+            if tracked_files.contains(&file) {
+                continue;
+            }
             let real_path = work_tree.real_path().join(&file);
-            let is_ignored = !tracked_files.contains(&file)
-                && ignore_rules
-                    .ignores_below(&real_path, work_tree.real_path())
-                    .ok()?;
-            if is_ignored {
-                ignored_files.insert(file);
-            } else {
+            let is_ignored = ignore_rules
+                .ignores_below(&real_path, work_tree.real_path())
+                .ok()?;
+            if is_ignored || gitignore::ignores_file(&global_rules, &file) {
+                ignored_files.insert(file.clone());
+            }
+            if !is_ignored {
                 committable_files.insert(file);
             }
         }

@@ -125,6 +125,19 @@ fn read_ignore_file(rules: &GitRules, dir: &Dir, file: &Path) -> Result<Gitignor
         .map_err(|line| RefusalReason::UnsupportedPattern { line }.into_error_at(&path))
 }
 
+/// The user's global rules, for places where git cannot be asked.
+pub fn global_rules() -> Gitignore {
+    // As in git, the other rules count even if one is invalid.
+    let (rules, _invalid_lines) = Gitignore::global();
+    rules
+}
+
+/// Whether `rules` ignore the file at a relative path, or one of its folders.
+pub fn ignores_file(rules: &Gitignore, file: &Path) -> bool {
+    let is_dir = false;
+    rules.matched_path_or_any_parents(file, is_dir).is_ignore()
+}
+
 /// A matcher for relative paths. Fails with the number of a line that the library cannot use.
 pub fn parse(text: &str) -> std::result::Result<Gitignore, u32> {
     let mut builder = GitignoreBuilder::new(".");

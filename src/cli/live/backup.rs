@@ -185,7 +185,11 @@ impl Command {
             Self::List(_) => list_backups(session, terminal).await?,
             Self::Verify { name, .. } => session.verify(name, terminal).await?,
             Self::Restore(restore) => {
-                let applied_by = if restore.skip_manifests {
+                let plan_args = PlanArgs {
+                    skip_manifests: restore.skip_manifests,
+                    ..self.plan_args()
+                };
+                let applied_by = if plan_args.must_skip_manifests(terminal.project_args) {
                     AppliedBy::OtherTool
                 } else {
                     AppliedBy::Fabkube

@@ -1,7 +1,7 @@
 //! The mistakes that stop deployments, and the ways out that their messages name.
 
 use super::{HOMES, assert_stops_deployments, network, pin};
-use crate::support::{Project, stdout_of, words};
+use crate::support::{Project, Ran, stdout_of, words};
 use std::process::Command;
 
 #[test]
@@ -63,10 +63,28 @@ fn a_deleted_administrator_must_be_revoked() {
         without_folder.remove(&format!("{users}/bob@org1.example.com"));
         assert_stops_deployments(&without_folder, "", "FK1231");
 
+        // A new key for the same name leaves the old certificate valid.
+        without_folder.append("values.yaml", BOB);
+        assert_contains!(without_folder.refusal("render"), "FK1231");
+
         project.ok("crypto revoke bob@org1.example.com");
         project.ok("render");
         assert_lacks!(project.read(&format!("{home}/fabkube.lock")), "bob@");
     }
+}
+
+#[test]
+fn an_administrator_from_crypto_generate_is_recorded_and_can_be_renewed() {
+    let project = network(".", "");
+    pin(&project);
+    project.append(
+        "values.yaml",
+        "orgs: {Org1: {users: {bob: {role: admin}}}}\n",
+    );
+    project.ok("crypto generate");
+    assert_contains!(project.read("fabkube.lock"), "bob@");
+    project.ok("crypto renew --node bob@org1.example.com");
+    project.ok("render --frozen");
 }
 
 #[test]
@@ -118,6 +136,10 @@ fn environments_cannot_build_two_versions_from_one_folder() {
     }
     assert_count!(project.fabkube("check").wrong().stdout, "error[FK0835]", 1);
 
+    project.append(staging, "peer: {stateDatabase: lost}\n");
+    assert_stops_deployments(&project, "-e prod", "FK0835");
+    project.replace(staging, "lost", "leveldb");
+
     project.replace(staging, "'1.1'", "'1.1', image: 'assets:1.1'");
     project.ok("check");
 }
@@ -148,7 +170,26 @@ fn an_ignored_file_enters_no_image_and_no_package_with_git() {
 
         project.write("chaincode/.dockerignore", "!secret.txt\n");
         assert_contains!(project.stdout("check"), "warning[FK1128]");
+
+        project.write("chaincode/lib/secret.txt", "secret");
+        project.write("chaincode/lib/source.js", "");
+        project.write("chaincode/.dockerignore", "secret.txt\n!lib\n");
+        assert_contains!(project.refusal("render"), "error[FK1128]");
     }
+}
+
+#[test]
+fn a_globally_ignored_file_enters_no_image_before_git_init() {
+    let project = network(".", "--sample node");
+    project.write("chaincode/secret.txt", "secret");
+    project.ok("render");
+
+    let home = Project::empty();
+    home.write(".config/git/ignore", "secret.txt\n");
+    let mut render = project.command();
+    render.arg("render").env("HOME", home.path());
+    let ran = Ran::new(render.env_remove("XDG_CONFIG_HOME").output().unwrap());
+    assert_contains!(ran.wrong().stderr, "error[FK1128]");
 }
 
 #[test]
@@ -171,6 +212,25 @@ fn peers_that_replace_all_others_keep_their_database() {
         assert_contains!(report, "the peers that it replaces have LevelDB");
         project.ok("render --set peer.stateDatabase=leveldb");
     }
+}
+
+#[test]
+fn running_peers_that_take_over_a_channel_need_its_database() {
+    let project = network(".", "--org Org2 --channel one=Org1 --channel two=Org2");
+    project.append(
+        "values.yaml",
+        "orgs: {Org2: {peer: {stateDatabase: leveldb}}}\n",
+    );
+    pin(&project);
+    let configtx = project.read("configtx.yaml");
+    let (organizations, profiles) = configtx.split_once("Profiles:").unwrap();
+    let profiles = profiles.replace("*Org1", "*Org2");
+    project.write(
+        "configtx.yaml",
+        &format!("{organizations}Profiles:{profiles}"),
+    );
+    let report = project.refusal("render");
+    assert_contains!(report, "the peers that it replaces have CouchDB");
 }
 
 #[test]

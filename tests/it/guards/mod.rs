@@ -64,6 +64,9 @@ fn assert_stops_deployments(project: &Project, options: &str, code: &str) -> Str
     for line in ["status", "backup create", "repair --yes", "destroy --yes"] {
         let ran = without_cluster(project, &format!("{line} {options}"));
         assert_lacks!(ran.stderr, code);
+        if line.starts_with("repair") && !ran.stderr.contains("FK0301") {
+            assert_contains!(ran.stderr, "applies no manifests");
+        }
         // These commands need the keys of all nodes.
         if !ran.stderr.contains("FK0301") {
             assert_contains!(ran.stderr, "no cluster is configured");

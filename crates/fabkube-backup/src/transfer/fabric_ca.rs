@@ -12,12 +12,24 @@ use std::collections::{BTreeMap, BTreeSet};
 const WRITE_SCRIPT: &str =
     r#"cd /volume; head -c "$2" >"$1"; [ "$(stat -c %s "$1")" = "$2" ] && sync"#;
 
+/// What follows the holder's name in the name of a list that `crypto revoke` has written.
+const REVOKED_MARK: &str = "-revoked-";
+
 /// What the project has revoked of the certificates that one Fabric CA can have issued.
 pub(crate) struct CaRevocations {
     /// The serial numbers in hex, by the file name of their list in the MSP of the CA's org.
     pub lists: BTreeMap<String, BTreeSet<String>>,
     /// The CA's first user. It is never revoked, because the CA needs it to register users.
     pub registrar: String,
+}
+
+/// The database of a Fabric CA with the project's revocations.
+struct Revoked {
+    database: Vec<u8>,
+    /// The users who were not revoked in the saved database.
+    users: BTreeSet<String>,
+    /// The users who have lost their password, because they could hold a revoked certificate.
+    locked_users: BTreeSet<String>,
 }
 
 impl VolumeRun<'_> {
@@ -40,7 +52,11 @@ impl VolumeRun<'_> {
             for id in entry.parts() {
                 database.extend(self.store.read_intact_part(index, *id).await?);
             }
-            let (database, users) = match revocations.apply_to(&database) {
+            let Revoked {
+                database,
+                users,
+                locked_users,
+            } = match revocations.apply_to(&database) {
                 Ok(result) => result,
                 // The server cannot read its users either, and the nodes must still be restored.
                 Err(error) => {
@@ -59,10 +75,20 @@ impl VolumeRun<'_> {
             // If this fails, `finish` says why.
             stdin.write(&database).await;
             stdin.finish().await?;
+            let names =
+                |users: &BTreeSet<String>| list_all(users.iter().map(|user| format!("`{user}`")));
             if !users.is_empty() {
-                let names = list_all(users.iter().map(|user| format!("`{user}`")));
+                let names = names(&users);
                 self.progress
                     .note(&format!("revoked {names} again in the restored Fabric CA"));
+            }
+            if !locked_users.is_empty() {
+                self.progress.note(&format!(
+                    "warning: a revoked certificate is newer than the backup, and could belong to \
+                     {}, so their passwords no longer work; set a new one for each user whom you \
+                     trust, with `fabric-ca-client identity modify NAME --secret PASSWORD`",
+                    names(&locked_users)
+                ));
             }
         }
         Ok(())
@@ -75,9 +101,9 @@ fn is_database(entry: &Entry) -> bool {
 }
 
 impl CaRevocations {
-    /// Returns the changed database, and the users who were not revoked in it. The tables are those
-    /// of fabric-ca's `lib/server/db/sqlite/sqlite.go`, and the changes those of its `revokeHandler`.
-    fn apply_to(&self, database: &[u8]) -> rusqlite::Result<(Vec<u8>, BTreeSet<String>)> {
+    /// Revokes the holders in a saved database. The tables are those of fabric-ca's
+    /// `lib/server/db/sqlite/sqlite.go`, and the changes those of its `revokeHandler`.
+    fn apply_to(&self, database: &[u8]) -> rusqlite::Result<Revoked> {
         const REVOKE_CERTIFICATES: &str = "UPDATE certificates \
             SET status = 'revoked', revoked_at = CURRENT_TIMESTAMP, reason = 0 \
             WHERE status != 'revoked' AND (id = ?1 OR serial_number = ?2)";
@@ -87,6 +113,8 @@ impl CaRevocations {
         connection.deserialize_read_exact(MAIN_DB, database, database.len(), is_read_only)?;
 
         let mut revoked_users = BTreeSet::new();
+        // For each certificate that the database lacks, whether a list's name says who holds it.
+        let mut has_holder = BTreeMap::new();
         for (file_name, serials) in &self.lists {
             for serial in serials {
                 let serial = serial.trim_start_matches('0');
@@ -102,7 +130,15 @@ impl CaRevocations {
                     Some((_, true)) => continue,
                     Some((holder, false)) => holder,
                     // The certificate is newer than the backup, and the list has only its number.
-                    None => holder_in_file_name(file_name),
+                    None => {
+                        let holder = holder_in_file_name(file_name);
+                        let is_named = file_name.contains(REVOKED_MARK)
+                            || connection
+                                .prepare("SELECT 1 FROM users WHERE id = ?1")?
+                                .exists([holder])?;
+                        *has_holder.entry(serial).or_default() |= is_named;
+                        holder
+                    }
                 };
 
                 let holder = (holder != self.registrar).then_some(holder);
@@ -113,7 +149,20 @@ impl CaRevocations {
                 }
             }
         }
-        Ok((connection.serialize(MAIN_DB)?.to_vec(), revoked_users))
+
+        // Revoking a user revokes all their certificates, so only a user without one can be missed.
+        let mut locked_users = BTreeSet::new();
+        if has_holder.values().any(|is_named: &bool| !is_named) {
+            locked_users = connection
+                .prepare("UPDATE users SET token = x'' WHERE state = 0 AND id != ?1 RETURNING id")?
+                .query_map([&self.registrar], |row| row.get(0))?
+                .collect::<Result<_, _>>()?;
+        }
+        Ok(Revoked {
+            database: connection.serialize(MAIN_DB)?.to_vec(),
+            users: revoked_users,
+            locked_users,
+        })
     }
 }
 
@@ -121,7 +170,8 @@ impl CaRevocations {
 /// `crypto revoke`.
 fn holder_in_file_name(file_name: &str) -> &str {
     let stem = file_name.trim_end_matches(".pem");
-    stem.rsplit_once("-revoked-").map_or(stem, |(name, _)| name)
+    stem.rsplit_once(REVOKED_MARK)
+        .map_or(stem, |(name, _)| name)
 }
 
 #[cfg(test)]
@@ -129,9 +179,9 @@ mod tests {
     use super::*;
 
     const DATABASE: &str = "
-        CREATE TABLE users (id VARCHAR(255), state INTEGER);
+        CREATE TABLE users (id VARCHAR(255), state INTEGER, token bytea);
         CREATE TABLE certificates (id VARCHAR(255), serial_number blob, status blob, reason int, revoked_at timestamp);
-        INSERT INTO users VALUES ('admin', 1), ('thief', 2), ('spared', 2), ('late', 0), ('other', 1);
+        INSERT INTO users (id, state) VALUES ('new', 0), ('admin', 1), ('thief', 2), ('spared', 2), ('late', 0), ('other', 1);
         INSERT INTO certificates (id, serial_number, status) VALUES
             ('admin', 'a1', 'good'), ('admin', 'a2', 'good'), ('thief', 'b1', 'good'), ('thief', 'b2', 'good'),
             ('spared', 'c1', 'revoked'), ('spared', 'c2', 'good'), ('other', 'd1', 'good');";
@@ -154,10 +204,15 @@ mod tests {
             .into(),
             registrar: "admin".to_owned(),
         };
-        let (database, users) = revocations
+        let Revoked {
+            database,
+            users,
+            locked_users,
+        } = revocations
             .apply_to(&connection.serialize(MAIN_DB).unwrap())
             .unwrap();
         assert_eq!(users, ["late".to_owned(), "thief".to_owned()].into());
+        assert!(locked_users.is_empty());
 
         connection
             .deserialize_read_exact(MAIN_DB, &database[..], database.len(), true)
@@ -174,6 +229,23 @@ mod tests {
         assert_eq!(
             text("SELECT group_concat(serial_number) FROM certificates WHERE status = 'good'"),
             "a2,c2,d1"
+        );
+    }
+
+    #[test]
+    fn users_who_could_hold_an_unknown_certificate_lose_their_password() {
+        let mut connection = Connection::open_in_memory().unwrap();
+        connection.execute_batch(DATABASE).unwrap();
+        let revocations = CaRevocations {
+            lists: [("crl.pem".to_owned(), ["e1".to_owned()].into())].into(),
+            registrar: "admin".to_owned(),
+        };
+        let revoked = revocations
+            .apply_to(&connection.serialize(MAIN_DB).unwrap())
+            .unwrap();
+        assert_eq!(
+            revoked.locked_users,
+            ["late", "new"].map(String::from).into()
         );
     }
 }

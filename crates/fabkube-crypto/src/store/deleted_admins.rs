@@ -33,15 +33,11 @@ pub fn check_deleted_admins(
         let certs = material.public().org(org.id);
         let mut places = BTreeMap::new();
         if let Some(org_lock) = lock.orgs.get_mut(&lock::folder_key(&org.dir())) {
-            record_admins(org, certs, org_lock);
             if !is_pinned {
-                org_lock.admin_serials.retain(|name, _| has_user(org, name));
+                org_lock.admin_serials.clear();
             }
-            let deleted_names = org_lock
-                .admin_serials
-                .keys()
-                .filter(|name| !has_user(org, name));
-            places.extend(deleted_names.map(|name| (name.clone(), lock::place())));
+            let lost_names = record_admins(org, certs, store, org_lock)?;
+            places.extend(lost_names.into_iter().map(|name| (name, lock::place())));
         }
 
         let users_dir = org.dir().join(USERS_DIR);
@@ -66,21 +62,40 @@ pub fn check_deleted_admins(
     Ok(())
 }
 
-fn has_user(org: &Org, name: &str) -> bool {
-    org.users.iter().any(|user| user.common_name == name)
-}
-
 /// Records the administrators in the files, and forgets those whose certificates are revoked.
-fn record_admins(org: &Org, certs: &OrgCerts, org_lock: &mut OrgLock) {
+/// Returns the names of those whose recorded certificate is valid, but has left the project.
+fn record_admins(
+    org: &Org,
+    certs: &OrgCerts,
+    store: &Store,
+    org_lock: &mut OrgLock,
+) -> Result<Vec<String>, Stop> {
     let serials = &mut org_lock.admin_serials;
-    serials.retain(|name, _| !has_user(org, name));
+    let is_valid = |serial: &String| !certs.revocations.is_serial_revoked(serial);
+    serials.retain(|_, serial| is_valid(serial));
+
+    let mut lost_serials = std::mem::take(serials);
     for (user, user_certs) in certs.users_with_certificates(org) {
-        if user.is_additional_admin() {
-            let serial = hex::encode(&user_certs.signing_cert.serial);
-            serials.insert(user.common_name.clone(), serial);
+        let name = &user.common_name;
+        let serial = hex::encode(&user_certs.signing_cert.serial);
+        // A renewal keeps the old certificate, so that a later revocation finds it.
+        if let Some(recorded) = lost_serials.get(name)
+            && (*recorded == serial
+                || IssuedCerts::read(store, org)?
+                    .for_holder(name)
+                    .iter()
+                    .any(|old| hex::encode(&old.serial) == *recorded))
+        {
+            lost_serials.remove(name);
+        }
+        if user.is_additional_admin() && is_valid(&serial) {
+            serials.insert(name.clone(), serial);
         }
     }
-    serials.retain(|_, serial| !certs.revocations.is_serial_revoked(serial));
+
+    let lost_names = lost_serials.keys().cloned().collect();
+    serials.append(&mut lost_serials);
+    Ok(lost_names)
 }
 
 fn is_valid_admin(certificate: &Certificate, certs: &OrgCerts) -> bool {

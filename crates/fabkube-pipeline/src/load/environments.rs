@@ -162,8 +162,9 @@ struct Footprint {
     addresses: BTreeSet<HostPort>,
     /// The URL or absolute path of the backups, with `/` at its end; `None` for a volume claim.
     backup_location: Option<String>,
-    /// The versions of chaincodes that are built from their sources.
-    built_chaincodes: Vec<BuiltChaincode>,
+    /// The versions of chaincodes that are built from their sources; `None` if the environment's
+    /// files have errors.
+    built_chaincodes: Option<Vec<BuiltChaincode>>,
 }
 
 /// One version of a chaincode, and the folder from which it is built.
@@ -171,6 +172,8 @@ struct BuiltChaincode {
     name: String,
     version: String,
     folder: Spanned<PathBuf>,
+    /// The path of that folder without links.
+    real_folder: PathBuf,
 }
 
 impl Footprint {
@@ -227,7 +230,7 @@ impl Footprint {
             secret_namespaces,
             addresses: network.map(global_addresses).unwrap_or_default(),
             backup_location: network.and_then(|network| backup_location(project, network)),
-            built_chaincodes: network.map(built_chaincodes).unwrap_or_default(),
+            built_chaincodes: network.map(|network| built_chaincodes(project, network)),
         }
     }
 
@@ -262,10 +265,13 @@ impl Footprint {
     fn namespace_conflict(&self, other: &Self) -> Option<Problem> {
         let name = self.namespaces.intersection(&other.namespaces).next()?;
         let what = format!("namespace `{name}`");
-        Some(self.conflict_problem(other, Code::SharedNamespace, &what, "values.yaml").help(
-            "give the new one its own, even in another cluster: write `namespaces: {name: NAME}` \
-             in its values.yaml, or `namespaces.of` with `mode: per-org`",
-        ))
+        Some(
+            self.conflict_problem(other, Code::SharedNamespace, &what, "values.yaml")
+                .help(
+                    "give the new one its own, even in another cluster: write `namespaces: {name: \
+             fabric-NAME}` in its values.yaml, or `namespaces.of` with `mode: per-org`",
+                ),
+        )
     }
 
     /// The problem of two environments with Secrets in one namespace, if any. Even Secrets with
@@ -344,16 +350,31 @@ impl Footprint {
             || addresses::namespace_of(&host).is_some_and(|name| self.namespaces.contains(name))
     }
 
-    /// The problem of two versions of a chaincode that are built from one folder, if any. It is
-    /// equal from both sides.
+    /// The problem of two versions of a chaincode that are built from one folder, or that may be.
+    /// The former is equal from both sides.
     fn sources_conflict(&self, other: &Self) -> Option<Problem> {
+        if other.built_chaincodes.is_none() {
+            let own = self.built_chaincodes.as_ref()?.first()?;
+            let message = format!(
+                "the environment `{}` has errors, so it is unknown whether it builds another \
+                 version of `{}` from `{}`",
+                other.environment_name,
+                own.name,
+                own.folder.display()
+            );
+            let check = command::fabkube(format!("-e {} check", other.environment_name));
+            let help = advice!("correct what {} reports", check.without_user_option("-e"));
+            let problem = Problem::new(Code::VersionsShareSources, message);
+            return Some(problem.at(&own.folder.place).help(help));
+        }
+
         let mut footprints = [self, other];
         footprints.sort_by_key(|footprint| &footprint.environment_name);
         let [first, second] = footprints;
-        let (one, another) = first.built_chaincodes.iter().find_map(|one| {
-            let another = second.built_chaincodes.iter().find(|another| {
+        let (one, another) = first.built_chaincodes.iter().flatten().find_map(|one| {
+            let another = second.built_chaincodes.iter().flatten().find(|another| {
                 another.name == one.name
-                    && another.folder == one.folder
+                    && another.real_folder == one.real_folder
                     && another.version != one.version
             })?;
             Some((one, another))
@@ -395,15 +416,18 @@ impl Footprint {
     }
 }
 
-fn built_chaincodes(network: &Network) -> Vec<BuiltChaincode> {
+fn built_chaincodes(project: &Project, network: &Network) -> Vec<BuiltChaincode> {
     network
         .chaincodes
         .iter()
         .filter_map(|chaincode| {
+            let folder = chaincode.source_folder.clone()?;
+            let path = project.dir.join(&folder.value);
             Some(BuiltChaincode {
                 name: chaincode.name.clone(),
                 version: chaincode.version.clone(),
-                folder: chaincode.source_folder.clone()?,
+                real_folder: path.canonicalize().unwrap_or(path),
+                folder,
             })
         })
         .collect()

@@ -47,10 +47,7 @@ impl IgnoreRule {
     }
 
     fn matches(&self, path: &Path) -> bool {
-        let is_dir = false;
-        self.pattern
-            .matched_path_or_any_parents(path, is_dir)
-            .is_ignore()
+        gitignore::ignores_file(&self.pattern, path)
     }
 }
 
@@ -80,6 +77,17 @@ impl DockerRules {
 
     pub(super) fn excludes(&self, path: &Path) -> bool {
         self.last_match_excludes(path) == Some(true)
+    }
+
+    /// The file or folder by which the last matching line includes a path; `None` if that line has
+    /// no `!`, or if no line matches.
+    pub(super) fn included_with<'p>(&self, path: &'p Path) -> Option<&'p Path> {
+        let rule = self.0.iter().rfind(|rule| rule.matches(path))?;
+        let matches = |entry: &&Path| !entry.as_os_str().is_empty() && rule.matches(entry);
+        if !rule.is_exception {
+            return None;
+        }
+        path.ancestors().take_while(matches).last()
     }
 
     /// Whether a line with `!` can match something in a folder.

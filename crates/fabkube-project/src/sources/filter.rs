@@ -5,7 +5,7 @@ use super::dockerignore::DockerRules;
 use super::{DOCKERIGNORE, SourceFolder};
 use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{Code, Place, Problem, Severity, Stop};
-use fabkube_fs::gitignore::GitRules;
+use fabkube_fs::gitignore::{self, GitRules};
 use fabkube_fs::{Dir, PathRefusal, RefusalReason, key_detection};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -119,10 +119,18 @@ impl Filter {
                 .help("repair the repository, so that `git status` works")
         });
         let ignored_files_problems = match ignored_files {
-            Ok(files) => {
-                let (requested, unexpected): (Vec<_>, Vec<_>) = files
-                    .into_iter()
-                    .partition(|file| self.docker_rules.last_match_excludes(file) == Some(false));
+            Ok(ignored_files) => {
+                // `!vendor` asks for ignored files, but `!src` after `*` only asks for the sources.
+                let source_folders: BTreeSet<&Path> = files
+                    .iter()
+                    .filter(|file| !ignored_files.contains(file))
+                    .flat_map(|file| file.ancestors())
+                    .collect();
+                let (requested, unexpected): (Vec<_>, Vec<_>) =
+                    ignored_files.into_iter().partition(|file| {
+                        let entry = self.docker_rules.included_with(file);
+                        entry.is_some_and(|entry| !source_folders.contains(entry))
+                    });
                 [
                     self.ignored_files_problem(&unexpected, Severity::Error),
                     self.ignored_files_problem(&requested, Severity::Warning),
@@ -157,7 +165,13 @@ impl Filter {
 
     /// The chaincode's `files` that git ignores, for example because of the user's global rules.
     /// `git status` does not show them. Fails with the reason why git cannot tell.
-    fn ignored_files<'f>(&self, files: &'f [PathBuf]) -> Result<Vec<&'f PathBuf>, String> {
+    fn ignored_files<'f>(&self, files: &'f [PathBuf]) -> Result<BTreeSet<&'f PathBuf>, String> {
+        if self.dir.work_tree().is_none() {
+            let global_rules = gitignore::global_rules();
+            let is_ignored = |file: &&PathBuf| gitignore::ignores_file(&global_rules, file);
+            return Ok(files.iter().filter(is_ignored).collect());
+        }
+
         let mut ignored_paths = BTreeSet::new();
         for folder in &self.git_folders {
             let dir = Dir::at_any_path(&self.dir.real_path().join(folder))
@@ -166,7 +180,7 @@ impl Filter {
             ignored_paths.extend(paths.iter().map(|path| folder.join(path)));
         }
         // Of an ignored repository, git lists only the folder.
-        let mut ignored_files: Vec<_> = files
+        let mut ignored_files: BTreeSet<_> = files
             .iter()
             .filter(|file| file.ancestors().any(|path| ignored_paths.contains(path)))
             .collect();
@@ -198,7 +212,8 @@ impl Filter {
             list_at_most(MAX_LISTED_FILES, names)
         );
         let help = "if the build needs them, run `git add -f FILE`; otherwise list them in a \
-                    `.gitignore` of the repository, and not after a `!` in `.dockerignore`";
+                    `.gitignore` of the repository, or at the end of `.dockerignore` if a line \
+                    with `!` includes them";
         Some(Problem {
             severity,
             ..Problem::new(Code::IgnoredSourcesIncluded, message).help(help)

@@ -15,7 +15,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
 use fabkube_deploy::{AppliedBy, DeployOptions, DeployTarget, Prepared};
-use fabkube_diagnostics::{Problems, Stop};
+use fabkube_diagnostics::{Problems, Stop, advice, command};
 use fabkube_project::Project;
 use fabkube_project::watch::InputWatcher;
 use std::path::PathBuf;
@@ -99,6 +99,29 @@ impl PlanArgs {
             let network = fabkube_pipeline::load_network(&options.project, problems)?;
             fabkube_deploy::prepare_despite_faults(network, options, problems)
         })
+    }
+
+    /// Whether a repair or a restore must leave the manifests alone: with `--skip-manifests`, or
+    /// if the files have an error that stops deployments. Such an error must not stop the rescue of
+    /// data, but the rescue must not deploy it either.
+    pub(crate) fn must_skip_manifests(&self, project_args: &ProjectArgs) -> bool {
+        if self.skip_manifests {
+            return true;
+        }
+        let problems = &mut project_args.new_problems();
+        let is_refused = self
+            .deploy_options(project_args.project(), problems)
+            .and_then(|options| fabkube_deploy::stops_deployments(options, problems))
+            // The command itself reports all other errors.
+            .unwrap_or(false);
+        if is_refused {
+            project_args.reporter.print_diagnostic(advice!(
+                "warning: this command applies no manifests, because {} reports an error that \
+                 stops deployments",
+                command::fabkube("check")
+            ));
+        }
+        is_refused
     }
 }
 

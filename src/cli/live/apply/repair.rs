@@ -41,13 +41,14 @@ pub(crate) struct Args {
 
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let plan_args = PlanArgs {
+        let mut plan_args = PlanArgs {
             org: self.org.clone(),
             skip_manifests: self.skip_manifests,
             frozen: true,
             templates: self.templates.clone(),
             ..PlanArgs::default()
         };
+        plan_args.skip_manifests = plan_args.must_skip_manifests(project_args);
         let prepared_project = plan_args.prepare_despite_faults(project_args)?;
         let node = self.selected_node(prepared_project.input.scope())?;
 

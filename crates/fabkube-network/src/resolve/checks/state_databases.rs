@@ -99,12 +99,20 @@ fn find_mismatch<'a>(
         }
     }
 
-    // A peer that stays has changed its database together with the others.
+    // A peer that stays has changed its database together with the others, unless another of its
+    // channels shows that it has had the new database all along.
     let former = cx.lock.state_databases.get(&channel.name)?;
+    let had_engine = |peer: &Node| {
+        network.channels.iter().any(|other| {
+            other.members.contains(&peer.id.org())
+                && cx.lock.state_databases.get(&other.name) == Some(&engine)
+        })
+    };
     let has_remaining_peer = || {
-        previous_nodes(cx.lock)
-            .iter()
-            .any(|old| peers.iter().any(|(peer, _)| old.is_same_workload(peer)))
+        let old_nodes = previous_nodes(cx.lock);
+        peers.iter().any(|(peer, _)| {
+            !had_engine(peer) && old_nodes.iter().any(|old| old.is_same_workload(peer))
+        })
     };
     if *former == engine || has_remaining_peer() {
         return None;
