@@ -37,7 +37,16 @@ pub fn generate_keys(
     problems: &mut Problems,
 ) -> Result<(Vec<Org>, Saved), Stop> {
     let network = options.load_up_to(Stage::Keys, problems)?;
-    let (_material, stores) = generate::provision_keys(options, &network, Stage::Keys, problems)?;
+    let (material, mut stores) =
+        generate::provision_keys(options, &network, Stage::Keys, problems)?;
+    // This records new administrators, which a later `render --frozen` cannot do.
+    fabkube_crypto::check_deleted_admins(
+        &network,
+        &material,
+        &stores.keys,
+        &mut stores.new_lock,
+        problems,
+    )?;
     fabkube_crypto::note_orphaned_folders(&network, &stores.keys, problems)?;
     let saved = stores.save(problems)?;
     Ok((network.orgs, saved))

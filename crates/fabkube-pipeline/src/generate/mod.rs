@@ -237,14 +237,6 @@ pub(crate) fn provision_keys(
         stage,
     };
     let material = provision_material(request, &stored_channels, &mut stores, problems)?;
-    // This records new administrators, which a later `render --frozen` cannot do.
-    fabkube_crypto::check_deleted_admins(
-        network,
-        &material,
-        &stores.keys,
-        &mut stores.new_lock,
-        problems,
-    )?;
     Ok((material, stores))
 }
 

@@ -117,7 +117,7 @@ impl PlanArgs {
         if is_refused {
             project_args.reporter.print_diagnostic(advice!(
                 "warning: this command applies no manifests, because {} reports an error that \
-                 stops deployments",
+                 stops deployments; correct that if it waits for them",
                 command::fabkube("check")
             ));
         }
