@@ -29,7 +29,7 @@ const COMMIT: &str =
     "git init -q; git add --all; git -c user.name=A -c user.email=a@example.com commit -qm Deploy";
 
 /// The commands, in an order in which they all work in a new project. Each is timed.
-const COMMANDS: [&str; 26] = [
+const COMMANDS: [&str; 28] = [
     "crypto generate",
     "render",
     "render --frozen",
@@ -50,7 +50,9 @@ const COMMANDS: [&str; 26] = [
     "channel org Org1MSP",
     "chaincode package assets --org Org1 -o assets.tgz",
     "crypto list",
+    "crypto list --due",
     "crypto verify",
+    "crypto renew --due",
     "crypto renew --org Org1",
     // The last commit is from before that renewal.
     "diff",
@@ -91,7 +93,7 @@ fn medians(dimension: &str, size: usize) -> Vec<f64> {
     for _ in 0..shared::runs() {
         let project = project(dimension, size);
         for (command, times) in COMMANDS.iter().zip(&mut times) {
-            if command.starts_with("crypto renew") {
+            if command.starts_with("crypto renew --org") {
                 sh(project.path(), "", COMMIT);
             }
             let mut fabkube = Command::new(shared::program());

@@ -250,7 +250,7 @@ fn prepare_from_build(
 
     let bundle = build.bundle(&wallets, problems)?;
     let desired = &bundle.desired;
-    let channel_facts = bundle.channel_facts(problems)?;
+    let channel_facts = build.channel_facts(&BTreeSet::new(), problems)?;
     let backup_recipient = match &bundle.facts.backup_key {
         Some(key) => Some(key.clone()),
         None => fabkube_crypto::backup_recipient(key_store)?,

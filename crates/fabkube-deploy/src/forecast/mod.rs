@@ -165,7 +165,7 @@ impl Side {
             .flat_map(|deployed| &deployed.generated.network.channels)
             .map(|channel| channel.name.as_str())
             .collect();
-        let channel_facts = bundle.channel_facts_beside(&running_channels, problems)?;
+        let channel_facts = build.channel_facts(&running_channels, problems)?;
         Ok(PlanInput::for_cli(bundle, channel_facts, run))
     }
 

@@ -17,7 +17,7 @@ mod outages;
 mod removals;
 
 use crate::desired::Desired;
-use crate::desired::{Bundle, ManifestChecksums, ObjectKey, secret_files};
+use crate::desired::{Bundle, ChannelFacts, ManifestChecksums, ObjectKey, secret_files};
 use crate::save::{ignored, input_files, lock_file};
 use crate::{BuildMode, BuildOptions, Generated, generate};
 use bundle::BundleContent;
@@ -393,6 +393,18 @@ impl Build {
     /// are in the order of the network's orgs. Fails if a chaincode cannot be packed.
     pub fn bundle(&self, wallets: &[Wallet], problems: &mut Problems) -> Result<Bundle, Stop> {
         self.content.bundle(&self.generated, wallets, problems)
+    }
+
+    /// What a plan needs to know of each channel, with the digests that the Jobs get too. A plan
+    /// cannot start the channels that are given as `running`. Fails if a genesis block is invalid.
+    pub fn channel_facts(
+        &self,
+        running: &BTreeSet<&str>,
+        problems: &mut Problems,
+    ) -> Result<ChannelFacts, Stop> {
+        let digests = |index: usize| self.content.digests[index].clone();
+        self.public_bundle()
+            .channel_facts_with(digests, running, problems)
     }
 }
 

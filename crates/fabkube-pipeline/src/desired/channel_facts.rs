@@ -38,26 +38,27 @@ impl Bundle {
     /// Computes each channel's [`Digests`], and its [`GenesisFacts`] unless a transaction creates
     /// it. Fails if a genesis block is invalid.
     pub fn channel_facts(&self, problems: &mut Problems) -> Result<ChannelFacts, Stop> {
-        self.channel_facts_beside(&BTreeSet::new(), problems)
+        let digests = |index| Digests::new(&self.desired.channels[index], self);
+        self.channel_facts_with(digests, &BTreeSet::new(), problems)
     }
 
-    /// Like [`Self::channel_facts`], but faster: the channels that are known to be `running` get no
-    /// [`GenesisFacts::comparison`], which a plan needs only to start a channel.
-    pub fn channel_facts_beside(
+    /// Like [`Self::channel_facts`], with the `digests` of the channel at each index. The channels
+    /// that are known to be `running` get no [`GenesisFacts::comparison`], which a plan needs only
+    /// to start a channel.
+    pub(crate) fn channel_facts_with(
         &self,
+        digests: impl Fn(usize) -> Digests,
         running: &BTreeSet<&str>,
         problems: &mut Problems,
     ) -> Result<ChannelFacts, Stop> {
         let mut facts = ChannelFacts::default();
-        for channel in &self.desired.channels {
+        for (index, channel) in self.desired.channels.iter().enumerate() {
             let name = &channel.name;
             // An agent's bundle has only the channels of its namespace.
             let Some(desired_config) = self.payload.configs.get(name) else {
                 continue;
             };
-            facts
-                .digests
-                .insert(name.clone(), Digests::new(channel, self));
+            facts.digests.insert(name.clone(), digests(index));
             if desired_config.is_followed() {
                 facts.followed.insert(name.clone());
             }
