@@ -8,7 +8,7 @@ use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::{
     Addressing, Channel, Consensus, CreatedBy, ExposedBy, Exposure, HostPort, Kafka, Namespace,
-    Network, Node, Org, OrgKind, Role, Tls,
+    Network, Node, Org, Role, Tls,
 };
 use fabkube_pipeline::BuildOptions;
 use fabkube_project::Project;
@@ -136,14 +136,21 @@ fn network_overview(network: &Network) -> String {
 
 fn write_org(text: &mut String, org: &Org, network: &Network) {
     let _ = writeln!(text, "{}", org_line(org));
-    for node in &org.nodes {
+    for node in org.all_nodes() {
         let _ = writeln!(text, "  {}", node_line(node, network));
     }
-    if let Some(service) = &org.service {
-        let exposure = exposure_text(org.exposure.as_ref(), network);
+    for service in org.services() {
+        let exposure = match service.role {
+            Role::Peer => exposure_text(org.exposure.as_ref(), network),
+            Role::Orderer => String::new(),
+        };
+        let nodes = match org.second_service {
+            Some(_) => format!("its {}s", service.role.as_str()),
+            None => "all of them".to_owned(),
+        };
         let _ = writeln!(
             text,
-            "  {}  the Service for all of them{exposure}",
+            "  {}  the Service for {nodes}{exposure}",
             service.name
         );
     }
@@ -262,9 +269,10 @@ fn kafka_line(kafka: &Kafka) -> String {
 }
 
 fn org_line(org: &Org) -> String {
-    let kind = match org.kind {
-        OrgKind::Orderer => "ordering org",
-        OrgKind::Peer => "peer org",
+    let kind = match (org.is_ordering_org(), org.is_peer_org()) {
+        (true, true) => "peer and ordering org",
+        (true, false) => "ordering org",
+        (false, _) => "peer org",
     };
     format!("{kind} {} ({}, {})", org.name, org.msp_id, org.domain)
 }

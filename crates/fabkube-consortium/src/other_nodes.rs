@@ -59,7 +59,7 @@ fn collect_known_nodes<'a>(
 ) -> Vec<KnownNode<'a>> {
     let mut known_nodes = Vec::new();
     for org in &network.orgs {
-        for node in &org.nodes {
+        for node in org.all_nodes() {
             let default_address = HostPort::new(node.common_name.clone(), port::grpc(node.role));
             let exposed_address = node
                 .exposure

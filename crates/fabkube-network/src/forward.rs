@@ -1,7 +1,7 @@
 //! The ports on the user's machine that `fabkube connect` forwards. They depend only on the files,
 //! so a connection profile can name them, and they are those of Fabric's test-network.
 
-use crate::{Listener, Network, Node, OrgId, OrgKind, Port, Role, Workload};
+use crate::{Listener, Network, Node, OrgId, Port, Role, Workload};
 
 /// The host of all forwarded ports. Every generated TLS certificate contains it.
 pub const LOCALHOST: &str = "localhost";
@@ -55,12 +55,12 @@ impl Network {
     /// orderers (7050, 8050, …) and the CAs (7054, 8054, …).
     pub fn forwarded_ports(&self) -> Vec<PortForward> {
         let (peer_orgs, orderer_orgs): (Vec<_>, Vec<_>) =
-            self.orgs.iter().partition(|org| org.kind == OrgKind::Peer);
+            self.orgs.iter().partition(|org| org.is_peer_org());
         let orgs = [peer_orgs, orderer_orgs].concat();
 
         let mut forwards = Vec::new();
         for (index, org) in orgs.iter().filter(|org| org.has_peers()).enumerate() {
-            let gateway_name = match &org.service {
+            let gateway_name = match org.gateway() {
                 Some(service) => &service.name,
                 None => &org.name,
             };
@@ -69,7 +69,7 @@ impl Network {
                 org: org.id,
                 role: Some(Role::Peer),
                 port: GATEWAY_PORTS.nth(index),
-                upstreams: org.nodes.iter().filter_map(node_upstream).collect(),
+                upstreams: org.peers().filter_map(node_upstream).collect(),
             });
         }
 

@@ -79,7 +79,7 @@ pub use exposure::{ExposedBy, Exposure};
 pub use external_node::{ExternalNode, is_cluster_internal};
 pub(crate) use external_node::{ExternalService, Redirect};
 pub use external_secrets::ExternalSecrets;
-pub use fabkube_project::choices::{Addressing, JoinBy, Language};
+pub use fabkube_project::choices::{Addressing, JoinBy, Language, Role};
 pub(crate) use fabric::features::Features;
 pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, format_n_out_of};
@@ -100,7 +100,7 @@ pub use kubernetes::{addresses, names};
 pub(crate) use monitoring::{Monitoring, OrgMonitoring};
 pub use namespace::{GenesisSecret, LimitRange, Namespace};
 pub(crate) use network_policy::{AllowedClients, Ingress, NetworkPolicy, PodSource};
-pub use node::{Node, Paths, Role};
+pub use node::{Node, Paths};
 pub(crate) use node::{NodeSecrets, Probe, Probes};
 pub use node_changes::{PreviousNode, previous_nodes};
 pub use operations::OperationsTls;
@@ -373,7 +373,7 @@ impl Network {
 
     /// Every node of every org.
     pub fn nodes(&self) -> impl Iterator<Item = &Node> {
-        self.orgs.iter().flat_map(|org| &org.nodes)
+        self.orgs.iter().flat_map(Org::all_nodes)
     }
 
     /// The exposures of all nodes, gateways and Fabric CAs.
@@ -516,7 +516,7 @@ impl Network {
                 if let Some(org_id) = channel_org.local_org_id()
                     && orgs_with_joined_peers.contains(&org_id)
                     && !members_without_sender.contains(&org_id)
-                    && let Some(first_peer) = self.org(org_id).nodes.first()
+                    && let Some(first_peer) = self.org(org_id).peers().next()
                     && let Some(anchor_peer) = AnchorPeer::for_peer(first_peer)
                 {
                     channel_org.anchor_peers.push(anchor_peer);
@@ -532,7 +532,8 @@ impl Network {
         // Unset the schedule so that no backup encryption key is required.
         self.agents.backups.schedule = None;
         for org in &mut self.orgs {
-            if org.kind == OrgKind::Peer {
+            // IDs are indexes, so an org with orderers keeps its peers too.
+            if !org.has_orderers() {
                 org.nodes.clear();
             }
             if !org.node_ous.uses_admincerts() {

@@ -1,6 +1,6 @@
 //! Monitoring of a network: objects of the Prometheus operator, and a Grafana dashboard.
 
-use crate::Labels;
+use crate::{Labels, Org, Role};
 use serde::Serialize;
 
 /// Monitoring of the whole network.
@@ -64,14 +64,23 @@ pub struct Dashboard {
 /// Monitoring of one org's nodes.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct OrgMonitoring {
+    /// The ServiceMonitor for the nodes behind [`Org::service`].
     pub service_monitor: Option<ServiceMonitor>,
+    /// The ServiceMonitor for the nodes behind [`Org::second_service`].
+    pub second_service_monitor: Option<ServiceMonitor>,
     pub rule: Option<OrgPrometheusRule>,
 }
 
-impl OrgMonitoring {
-    /// How Prometheus connects to the org's nodes; `None` without a ServiceMonitor, or without TLS.
-    pub fn scrape_tls(&self) -> Option<&ScrapeTls> {
-        self.service_monitor.as_ref()?.tls.as_ref()
+impl Org {
+    /// How Prometheus connects to the org's nodes of a role; `None` without a ServiceMonitor, or
+    /// without TLS.
+    pub fn scrape_tls(&self, role: Role) -> Option<&ScrapeTls> {
+        let monitor = if self.service.as_ref()?.role == role {
+            &self.monitoring.service_monitor
+        } else {
+            &self.monitoring.second_service_monitor
+        };
+        monitor.as_ref()?.tls.as_ref()
     }
 }
 

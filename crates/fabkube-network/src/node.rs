@@ -7,29 +7,10 @@ use crate::{
     ServicePort, StateDatabase, VolumeClaim, Workload,
 };
 use fabkube_diagnostics::Place;
-use fabkube_project::choices::{JoinBy, Rollout};
+use fabkube_project::choices::{JoinBy, Role, Rollout};
 use fabkube_yaml::Value;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::collections::BTreeMap;
-
-/// The role of a node. The word is also the OU of its certificate and its folder in cryptogen's
-/// tree (`peers`, `orderers`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Role {
-    Orderer,
-    Peer,
-}
-
-impl Role {
-    /// `peer` or `orderer`.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Role::Orderer => "orderer",
-            Role::Peer => "peer",
-        }
-    }
-}
 
 /// A peer or an orderer.
 #[derive(Clone, Debug, Serialize)]
@@ -42,6 +23,10 @@ pub struct Node {
     pub hostname: String,
     /// The common name of its certificates and its folder in cryptogen's tree.
     pub common_name: String,
+    /// The folder of its org that contains the node's folder: `peers` or `orderers`. cryptogen
+    /// writes `peers` for all nodes under `PeerOrgs`.
+    #[serde(skip)]
+    pub parent_folder: &'static str,
     pub key_algorithm: KeyAlgorithm,
     pub msp_id: String,
     /// The host name by which other nodes and clients in the cluster reach the node.
@@ -60,7 +45,7 @@ pub struct Node {
     /// The names among `sans` that crypto-config.yaml lists under `SANS`.
     #[serde(skip)]
     pub configured_sans: Vec<String>,
-    /// The host names of the org's shared Service (the gateway), which only clients dial.
+    /// The host names of the org's Service for the nodes of this role, which only clients dial.
     pub shared_service_hosts: Vec<String>,
     pub secrets: NodeSecrets,
     /// Whether the private key of its identity is in an HSM, and not in a file.

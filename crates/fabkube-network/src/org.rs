@@ -2,7 +2,7 @@
 
 use crate::{
     Chaincode, ChaincodeRuntime, ChaincodeServer, CliPod, DockerServer, Exposure, FabricCa,
-    K8sBuilder, KeyAlgorithm, Labels, Node, NodeId, NodeOus, OrgId, OrgMonitoring, OrgRoot,
+    K8sBuilder, KeyAlgorithm, Labels, Node, NodeId, NodeOus, OrgId, OrgMonitoring, OrgRoot, Role,
     ServicePort, SessionAffinity, Workload,
 };
 use fabkube_diagnostics::Place;
@@ -11,7 +11,8 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Whether an org has orderers or peers: the section of crypto-config.yaml that lists it.
+/// The section of crypto-config.yaml that lists an org. It decides what cryptogen generates, and in
+/// which folder. An org under `PeerOrgs` can have orderers too, so ask a node for its own role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OrgKind {
@@ -20,6 +21,14 @@ pub enum OrgKind {
 }
 
 impl OrgKind {
+    /// The role that cryptogen gives all nodes of such an org.
+    pub fn default_role(self) -> Role {
+        match self {
+            OrgKind::Orderer => Role::Orderer,
+            OrgKind::Peer => Role::Peer,
+        }
+    }
+
     /// The folder of an org of this kind in cryptogen's tree: `peerOrganizations/<domain>`.
     pub fn dir(self, domain: &str) -> PathBuf {
         let section = match self {
@@ -46,20 +55,22 @@ pub struct Org {
     /// The org's users: `User1@<domain>` …, the named users, and always `Admin@<domain>` as the
     /// last, as in cryptogen.
     pub users: Vec<User>,
-    /// The org's peers or orderers. They are not serialized, because templates get each node
+    /// The org's peers and orderers. They are not serialized, because templates get each node
     /// separately.
     #[serde(skip)]
     pub nodes: Vec<Node>,
-    /// The node from which gossip starts.
+    /// The peer from which gossip starts, or an orderer if the org has no peers.
     #[serde(skip)]
     pub(crate) bootstrap_node: Option<NodeId>,
     pub namespace: String,
     pub secrets: OrgSecrets,
     pub admin_secrets: AdminSecrets,
     pub labels: Labels,
-    /// The Service for all nodes of the org: the gateway of its peers, or its orderers.
+    /// The gateway Service of the org's peers, or the Service of its orderers if it has no peers.
     pub service: Option<SharedService>,
-    /// How the org's shared `service` is reached from outside the cluster, if it is exposed.
+    /// The Service of the org's orderers, if it also has peers.
+    pub second_service: Option<SharedService>,
+    /// How the org's gateway is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
     /// The servers of chaincodes that it runs for its peers.
     pub chaincode_servers: Vec<ChaincodeServer>,
@@ -81,6 +92,29 @@ pub struct Org {
 }
 
 impl Org {
+    /// The org's nodes of both roles, in the order of their IDs.
+    pub fn all_nodes(&self) -> &[Node] {
+        &self.nodes
+    }
+
+    pub fn peers(&self) -> impl Iterator<Item = &Node> + Clone {
+        self.nodes.iter().filter(|node| node.role == Role::Peer)
+    }
+
+    pub fn orderers(&self) -> impl Iterator<Item = &Node> + Clone {
+        self.nodes.iter().filter(|node| node.role == Role::Orderer)
+    }
+
+    /// The Services for all peers of the org, and for all its orderers.
+    pub fn services(&self) -> impl Iterator<Item = &SharedService> {
+        self.service.iter().chain(&self.second_service)
+    }
+
+    /// The Service for all peers of the org; `None` if it has none.
+    pub fn gateway(&self) -> Option<&SharedService> {
+        self.services().find(|service| service.role == Role::Peer)
+    }
+
     /// Whether the org's peers call chaincode servers, or would for a chaincode that it installs.
     pub fn may_have_servers(&self) -> bool {
         let is_ccaas =
@@ -114,7 +148,28 @@ impl Org {
 
     /// Whether this project runs at least one peer for the org.
     pub fn has_peers(&self) -> bool {
-        self.kind == OrgKind::Peer && !self.nodes.is_empty()
+        self.peers().next().is_some()
+    }
+
+    /// Whether this project runs at least one orderer for the org.
+    pub fn has_orderers(&self) -> bool {
+        self.orderers().next().is_some()
+    }
+
+    /// Whether the org has orderers, or is listed under `OrdererOrgs` without any.
+    pub fn is_ordering_org(&self) -> bool {
+        self.kind == OrgKind::Orderer || self.has_orderers()
+    }
+
+    /// Whether the org has peers, or is listed under `PeerOrgs` without any node.
+    pub fn is_peer_org(&self) -> bool {
+        self.has_peers() || !self.is_ordering_org()
+    }
+
+    /// Whether the org is listed under `PeerOrgs` and has orderers, so that only configtx.yaml,
+    /// values.yaml and the lock file tell the roles of its nodes.
+    pub fn has_orderers_among_peers(&self) -> bool {
+        self.kind == OrgKind::Peer && self.has_orderers()
     }
 
     /// Whether a name means this org: its name in crypto-config.yaml, its Domain or its MSP ID, in
@@ -136,7 +191,8 @@ impl Org {
         self.kind.dir(&self.domain)
     }
 
-    /// The bootstrap node, from which gossip starts. It stays the same when nodes are added.
+    /// The peer from which gossip starts, or an orderer if the org has no peers. It stays the same
+    /// when nodes are added.
     pub fn bootstrap_node(&self) -> Option<&Node> {
         self.bootstrap_node
             .and_then(|id| self.nodes.get(id.index()))
@@ -330,9 +386,10 @@ impl DisruptionBudget {
     }
 }
 
-/// A Service for several pods.
+/// A Service for the nodes of an org that have the same role.
 #[derive(Clone, Debug, Serialize)]
 pub struct SharedService {
+    pub role: Role,
     pub name: String,
     pub labels: Labels,
     pub selector: Labels,

@@ -35,7 +35,7 @@ impl Network {
         channel
             .members
             .iter()
-            .flat_map(|id| &self.org(*id).nodes)
+            .flat_map(|id| self.org(*id).peers())
             .filter_map(|node| Some((node, node.database_engine()?)))
             .collect()
     }

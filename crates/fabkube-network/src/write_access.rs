@@ -112,11 +112,11 @@ impl Network {
             .collect()
     }
 
-    /// The org through whose nodes the users of `org` reach a channel. For an org without nodes,
+    /// The org through whose nodes the users of `org` reach a channel. For a member without peers,
     /// that is the first member that has peers and may write; `None` if there is none, or if that
     /// org is not a member.
     pub fn gateway_org<'a>(&'a self, org: &'a Org, channel: &Channel) -> Option<&'a Org> {
-        if !org.nodes.is_empty() {
+        if org.has_peers() || (org.has_orderers() && !channel.members.contains(&org.id)) {
             return Some(org);
         }
         let members = channel.config.application_orgs();

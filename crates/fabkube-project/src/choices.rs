@@ -11,7 +11,7 @@ macro_rules! choices {
         $($(#[$variant_doc:meta])* $variant:ident = $text:literal,)+
     })*) => {$(
         $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
         pub enum $name {
             $($(#[$variant_doc])* #[serde(rename = $text)] $variant,)+
         }
@@ -39,6 +39,12 @@ choices! {
         Service = "service",
         /// Nodes use the hosts in the user's files, which pods find in their hosts files.
         Domain = "domain",
+    }
+
+    /// The role of a node. The word is also the OU of its certificate.
+    enum Role {
+        Orderer = "orderer",
+        Peer = "peer",
     }
 
     /// The role of a named user.

@@ -61,8 +61,7 @@ impl ConnectionProfile {
         let view = ClientView::new(network, org, material, ClientLocation::OutsideCluster);
         let (exposed_nodes, unexposed_nodes): (Vec<_>, Vec<_>) = view
             .org
-            .nodes
-            .iter()
+            .peers()
             .chain(view.orderers())
             .partition(|node| node.exposure.is_some());
         report_unreachable(&unexposed_nodes, "not exposed", problems);
@@ -92,13 +91,8 @@ impl ConnectionProfile {
             peer_names.push(name.clone());
             peers.insert(name, entry);
         }
-        peer_names.extend(peer_org.nodes.iter().map(|node| node.common_name.clone()));
-        peers.extend(
-            peer_org
-                .nodes
-                .iter()
-                .filter_map(|node| view.node_entry(node)),
-        );
+        peer_names.extend(peer_org.peers().map(|node| node.common_name.clone()));
+        peers.extend(peer_org.peers().filter_map(|node| view.node_entry(node)));
 
         let channels = channel_entries(view, &orderers);
         let orderer_entries = orderers.iter().filter_map(|node| view.node_entry(node));
@@ -185,7 +179,8 @@ pub(crate) fn gateway_org<'a>(network: &'a Network, org: &'a Org) -> &'a Org {
     network
         .channels
         .iter()
-        .find_map(|channel| network.gateway_org(org, channel))
+        .filter_map(|channel| network.gateway_org(org, channel))
+        .find(|host| host.has_peers())
         .unwrap_or(org)
 }
 
@@ -198,7 +193,7 @@ pub(crate) fn gateway_address(
     let view = ClientView::new(network, org, material, ClientLocation::InCluster);
     view.gateway_address()
         .map(|address| address.to_string())
-        .or_else(|| view.address(org.nodes.first()?))
+        .or_else(|| view.address(org.peers().next()?))
 }
 
 /// A profile's entry for one endpoint: its URL, and with TLS its root certificates. The node's
@@ -273,7 +268,7 @@ fn discovery_ports_warning(view: &ClientView<'_>, forwards: &[PortForward]) -> O
             .iter()
             .any(|channel| channel.members.contains(&org.id));
         // An exposed peer announces its external address, whatever this setting says.
-        let announces_other_port = org.nodes.iter().any(|peer| {
+        let announces_other_port = org.peers().any(|peer| {
             peer.exposure.is_none() && !peer.discovery_address.ends_with(&format!(":{port}"))
         });
         if is_member && announces_other_port {
@@ -401,14 +396,13 @@ impl<'a> ClientView<'a> {
         if !self.network.fabric_version.features().has_gateway {
             return None;
         }
-        let service = self.org.service.as_ref()?;
+        let service = self.org.gateway()?;
         let address = match self.client_location {
             ClientLocation::InCluster => {
                 // Clients reach all of the org's peers by the same names, so any one will do.
                 let shared_host = self
                     .org
-                    .nodes
-                    .iter()
+                    .peers()
                     .find_map(|node| node.shared_service_hosts.first())?;
                 let port = service
                     .ports
@@ -427,17 +421,16 @@ impl<'a> ClientView<'a> {
             let certificate = &self.material.node(node.id).tls.certificate;
             certificate.is_valid_for_host(&address.host)
         };
-        let is_usable =
-            self.network.tls == Tls::Off || self.org.nodes.iter().all(is_certified_for_host);
+        let is_usable = self.network.tls == Tls::Off || self.org.peers().all(is_certified_for_host);
         is_usable.then_some(address)
     }
 
     fn gateway_entry(&self) -> Option<(String, Value)> {
         let address = self.gateway_address()?;
-        let service = self.org.service.as_ref()?;
+        let service = self.org.gateway()?;
         // Any of the org's peers can answer at this address, so all their TLS CAs are needed.
         let mut tls_cas: Vec<&[u8]> = Vec::new();
-        for node in &self.org.nodes {
+        for node in self.org.peers() {
             let tls_ca = self.material.node(node.id).tls.ca.as_slice();
             if !tls_cas.contains(&tls_ca) {
                 tls_cas.push(tls_ca);
@@ -507,8 +500,7 @@ impl<'a> ClientView<'a> {
             "discover": true,
         });
         self.org
-            .nodes
-            .iter()
+            .peers()
             .map(|node| (node.common_name.clone(), all_roles.clone()))
             .collect()
     }

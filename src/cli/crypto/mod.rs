@@ -106,7 +106,7 @@ impl GenerateArgs {
 
         let member_count: usize = orgs
             .iter()
-            .map(|org| org.nodes.len() + org.users.len())
+            .map(|org| org.all_nodes().len() + org.users.len())
             .sum();
         // Each organization has a signing CA and a TLS CA.
         let ca_count = 2 * orgs.len();

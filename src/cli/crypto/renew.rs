@@ -163,7 +163,7 @@ fn reject_members_with_ca(project_args: &ProjectArgs) -> anyhow::Result<()> {
 fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advice {
     let changes_msp = |renewal: &Renewed| {
         let is_in_admincerts = renewal.admincerts_count > 0;
-        let is_ca = matches!(renewal.holder, CertificateHolder::Ca(_));
+        let is_ca = matches!(renewal.holder, CertificateHolder::Ca);
         is_in_admincerts || is_ca
     };
     // Only `apply` updates the MSPs and orderer addresses in channels; the Job does not.
@@ -179,7 +179,7 @@ fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advi
     let restarts_nodes = renewals.iter().any(|renewal| {
         matches!(
             renewal.holder,
-            CertificateHolder::Node(_) | CertificateHolder::Ca(_)
+            CertificateHolder::Node(_) | CertificateHolder::Ca
         )
     });
     if restarts_nodes {

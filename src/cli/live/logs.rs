@@ -109,7 +109,7 @@ fn workload_selectors<'a>(network: &'a Network, name: &str) -> BTreeSet<PodSelec
     for org in &network.orgs {
         for workload in org.workloads() {
             let has_matching_common_name = org
-                .nodes
+                .all_nodes()
                 .iter()
                 .any(|node| node.common_name == name && node.name == workload.name);
             let serves_matching_chaincode = org
@@ -153,11 +153,7 @@ fn peer_launched_chaincode_selectors<'a>(
             // Chaincodes that peers build have no pods, but the peers log why they cannot build or
             // start them.
             PackageContent::Source { .. } => {
-                selectors.extend(
-                    org.nodes
-                        .iter()
-                        .map(|peer| workload_selector(&peer.workload)),
-                );
+                selectors.extend(org.peers().map(|peer| workload_selector(&peer.workload)));
             }
         }
     }

@@ -7,8 +7,8 @@ use fabkube_diagnostics::{
     Code, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
 };
 use fabkube_network::{
-    Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
-    PrincipalRole, Rule, enables_v2_lifecycle,
+    Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, Policy, PrincipalRole, Rule,
+    enables_v2_lifecycle,
 };
 use fabkube_project::store::Store;
 use fabric_proto::msp::MspConfig;
@@ -177,8 +177,8 @@ pub(super) fn check_policies(
         };
         let has_usable_roles =
             channel_supports_roles && MspRoleSupport::read(org, key_store)?.has_node_ous;
-        let has_peers = org.kind == OrgKind::Peer && !org.nodes.is_empty();
-        let is_locked_out = has_peers && !has_usable_roles && policies_need_roles(channel, member);
+        let is_locked_out =
+            org.has_peers() && !has_usable_roles && policies_need_roles(channel, member);
         let is_duplicate = locked_out_orgs
             .iter()
             .any(|listed_org| listed_org.msp_id == member.msp_id);

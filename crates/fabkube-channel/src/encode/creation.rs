@@ -233,12 +233,14 @@ fn check_can_set_anchor_peers(member: &MemberOrg, network: &Network, problems: &
         );
     } else if member.anchor_peers.is_empty() {
         let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
-        let own_peers = member.local_org_id().map(|id| &network.org(id).nodes[..]);
+        let first_own_peer = member
+            .local_org_id()
+            .map(|id| network.org(id).peers().next());
         let add_peer =
             |host| format!("add one of its peers: `AnchorPeers: [{{Host: {host}, Port: 7051}}]`");
-        let help = match own_peers {
-            Some([]) => "skip this org: a member without peers needs no anchor peers".to_owned(),
-            Some([peer, ..]) => add_peer(peer.common_name.as_str()),
+        let help = match first_own_peer {
+            Some(None) => "skip this org: a member without peers needs no anchor peers".to_owned(),
+            Some(Some(peer)) => add_peer(peer.common_name.as_str()),
             None => add_peer("HOST"),
         };
         problems.push(

@@ -4,7 +4,7 @@ use super::input::EncodingInput;
 use crate::config::policy::encode_endorsement;
 use crate::config::validation::{Identity, IdentityKind, ValidationInputs};
 use fabkube_crypto::Certificate;
-use fabkube_network::{ChaincodeInChannel, Channel, Lifecycle, Org, OrgKind, Role};
+use fabkube_network::{ChaincodeInChannel, Channel, Lifecycle, Org, Role};
 use std::collections::BTreeMap;
 
 /// The most clients of one organization with which a configuration is tried. Policies seldom tell
@@ -24,7 +24,7 @@ pub(crate) fn validation_inputs(
             .orgs()
             .any(|(_, member)| member.local_org_id() == Some(org.id));
         // A channel can inherit orderers from the system channel, so unlisted orderer orgs count.
-        if is_member || org.kind == OrgKind::Orderer {
+        if is_member || org.is_ordering_org() {
             identities.extend(org_identities(org, encoding));
         }
     }
@@ -46,7 +46,7 @@ fn org_identities(org: &Org, encoding: EncodingInput<'_>) -> Vec<Identity> {
 
     let mut identities = Vec::new();
     // The material lists the nodes in the same order as the org.
-    for (node, material) in org.nodes.iter().zip(&org_material.nodes) {
+    for (node, material) in org.all_nodes().iter().zip(&org_material.nodes) {
         let kind = match node.role {
             Role::Peer => IdentityKind::Peer,
             Role::Orderer => IdentityKind::Orderer,

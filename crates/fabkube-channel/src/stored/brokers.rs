@@ -8,7 +8,7 @@
 use super::genesis::StoredGenesis;
 use crate::config::consensus::{OrdererType, orderer_type};
 use fabkube_diagnostics::{Code, Place, Problems, ValuesFile, advice, help_with_new_network_hint};
-use fabkube_network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
+use fabkube_network::{Channel, Consensus, Kafka, Network, addresses};
 use fabric_proto::orderer::KafkaBrokers;
 use std::collections::BTreeSet;
 
@@ -72,7 +72,7 @@ fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
     let has_orderers_in_other_namespaces = network
         .orgs
         .iter()
-        .any(|org| org.kind == OrgKind::Orderer && org.namespace != pods.namespace);
+        .any(|org| org.is_ordering_org() && org.namespace != pods.namespace);
     let service_addresses = |service: &str| {
         let [short_name, qualified_names @ ..] =
             addresses::service_names(service, &pods.namespace, &network.cluster_domain);

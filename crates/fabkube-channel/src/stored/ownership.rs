@@ -5,7 +5,7 @@ use super::genesis::BlockContent;
 use crate::config::orgs::{OrgRoots, all_orgs, msp_id_of, msp_of, orgs_in};
 use fabkube_crypto::{MspFolder, PublicMaterial};
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_network::{Channel, Network, Org, OrgKind};
+use fabkube_network::{Channel, Network, Org};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::MspConfig;
 use prost::Message as _;
@@ -19,7 +19,7 @@ impl BlockContent {
     /// Whether one of our orgs is among those that order for the channel. `msp` is its folder, and
     /// `retired_cas` has the fingerprints of the CAs that it has replaced.
     pub fn is_ordered_by(&self, org: &Org, msp: &MspFolder, retired_cas: &[String]) -> bool {
-        org.kind == OrgKind::Orderer
+        org.is_ordering_org()
             && orgs_in(&self.group, "Orderer")
                 .filter_map(msp_of)
                 .any(|block_msp| {
@@ -37,7 +37,7 @@ impl BlockContent {
             .orgs
             .iter()
             .filter(|org| org.msp_id == msp_id)
-            .all(|org| org.kind == OrgKind::Orderer);
+            .all(|org| !org.is_peer_org());
         let is_member_in_files = network
             .channels
             .iter()

@@ -128,7 +128,7 @@ impl Replacement {
             cert_path: stored_ca.certificate_path.clone(),
             copy_paths: copy_paths.into_iter().collect(),
             admincerts_dirs: Vec::new(),
-            holder: CertificateHolder::Ca(org.kind),
+            holder: CertificateHolder::Ca,
             new_cert: new_cert.clone(),
             old_cert,
         })

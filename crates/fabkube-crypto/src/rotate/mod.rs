@@ -27,7 +27,7 @@ use crate::x509::lifetime::DateSelection;
 use crate::x509::profile::{CertProfile, Member, Usage};
 use crate::x509::reissue::SanRetention;
 use fabkube_diagnostics::{Problem, Problems, Progress, Stop, advice, command};
-use fabkube_network::{Org, OrgKind, Role, Rule};
+use fabkube_network::{Org, Role, Rule};
 use fabkube_project::store::Store;
 pub use new_authority::{CaReplacementSelection, ReplacedCa};
 pub use new_keys::{KeyReplacementSelection, ReplacedKeys};
@@ -111,7 +111,7 @@ fn sans_not_in(certificate: &Certificate, other_certificate: &Certificate) -> Ve
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CertificateHolder {
     /// A CA of an org of this kind.
-    Ca(OrgKind),
+    Ca,
     Node(Role),
     User,
     FabricCa,

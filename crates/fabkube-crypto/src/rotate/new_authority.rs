@@ -26,7 +26,7 @@ use crate::x509::reissue::{self, SanRetention};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop, advice, command};
 use fabkube_fs::key_detection;
-use fabkube_network::{Network, Org, OrgKind};
+use fabkube_network::{Network, Org};
 use fabkube_project::lock::{self, CaRotation, Lock, RotationStage};
 use fabkube_project::store::Store;
 use std::path::{Path, PathBuf};
@@ -179,7 +179,7 @@ impl<'a> CaReplacement<'a> {
             });
             let is_root_ca = ca_pair.certificate().is_some_and(|ca| ca.is_issued_by(ca));
             // The old TLS CA of orderers must certify the new one (`RetiredCa::successor_cert`).
-            let must_cross_certify = usage == Usage::Tls && org.kind == OrgKind::Orderer;
+            let must_cross_certify = usage == Usage::Tls && org.is_ordering_org();
             // If keys are sealed, a missing CA key is withheld from this user rather than lost.
             // Requiring the key keeps such a user from taking over the CA by replacing it.
             let has_sealed_keys = || sealed::has_sealed_keys(self.store);

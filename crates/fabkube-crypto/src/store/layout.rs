@@ -2,13 +2,10 @@
 
 use crate::x509::profile::{Member, Usage};
 use fabkube_fs::FileMode;
-use fabkube_network::{Node, Org, OrgKind, Role, User};
+use fabkube_network::{Node, Org, OrgKind, User};
 use fabkube_project::store::Store;
 use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
-
-/// The folder of the ordering orgs.
-pub(crate) const ORDERER_ORGS: &str = "ordererOrganizations";
 
 /// The folders of an org that contain its members' folders.
 pub(crate) const MEMBER_FOLDERS: [&str; 5] = [
@@ -27,7 +24,9 @@ pub(crate) const MEMBER_DIR_DEPTH: usize = ORG_DIR_DEPTH + 2;
 pub(crate) const ORG_SUBDIR_DEPTH: usize = ORG_DIR_DEPTH + 1;
 
 /// The folder of an org's orderers.
-pub(crate) const ORDERERS_DIR: &str = "orderers";
+const ORDERERS_DIR: &str = "orderers";
+/// The folders of an org that contain those of its nodes.
+pub(crate) const NODE_FOLDERS: [&str; 2] = [ORDERERS_DIR, "peers"];
 
 /// The folder of an org's users.
 pub(crate) const USERS_DIR: &str = "users";
@@ -269,10 +268,7 @@ pub(crate) fn org_msp_dir(org: &Org) -> PathBuf {
 /// The path of a member's folder in the store.
 pub(crate) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
     let section = match member {
-        Member::Node(node) => match node.role {
-            Role::Orderer => ORDERERS_DIR,
-            Role::Peer => "peers",
-        },
+        Member::Node(node) => node.parent_folder,
         Member::User(_) => USERS_DIR,
         Member::FabricCa(_) => FABRIC_CA_DIR,
         Member::Chaincode(_) => CHAINCODES_DIR,

@@ -46,7 +46,7 @@ fn find_original_certificate(
         if !store.exists(&org.dir())? {
             continue;
         }
-        for node in &org.nodes {
+        for node in org.all_nodes() {
             let path = original_certificate_path(org, node, store)?;
             if let Some(bytes) = store.read(&path)?
                 && Certificate::parse(&bytes).is_ok_and(|certificate| matches(node, &certificate))

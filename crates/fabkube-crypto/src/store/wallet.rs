@@ -16,7 +16,7 @@ use crate::x509::key::signer::MessageSigner;
 use crate::x509::profile::{Member, Usage};
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_fs::{Dir, KeyDir, UserPath};
-use fabkube_network::{Org, OrgKind};
+use fabkube_network::Org;
 use fabkube_project::lock::{self, Lock};
 use fabric_proto::Error;
 use fabric_proto::msp::SerializedIdentity;
@@ -107,12 +107,15 @@ fn revoked_user_serials(org: &Org, stored_org: &StoredOrg, lock: &Lock) -> BTree
             .extend(node_and_admin_serials);
     }
 
-    // In a peer org, an unknown serial counts as a user's, because the project lacks the
-    // certificates of Fabric CA users. In an orderer org it does not: it may belong to a running
-    // orderer, whose blocks peers would then never accept.
-    let revokes_only_users = |serials: &BTreeSet<String>| match org.kind {
-        OrgKind::Peer => serials.is_disjoint(&known_serials.nodes_and_admins),
-        OrgKind::Orderer => serials.is_subset(&known_serials.users),
+    // Without orderers, an unknown serial counts as a user's, because the project lacks the
+    // certificates of Fabric CA users. With orderers it does not: it may belong to a running one,
+    // whose blocks peers would then never accept.
+    let revokes_only_users = |serials: &BTreeSet<String>| {
+        if org.is_ordering_org() {
+            serials.is_subset(&known_serials.users)
+        } else {
+            serials.is_disjoint(&known_serials.nodes_and_admins)
+        }
     };
     stored_org
         .msp

@@ -70,7 +70,7 @@ impl<'a> Member<'a> {
             .iter()
             .filter_map(|server| server.tls.as_ref())
             .map(Member::Chaincode);
-        org.nodes
+        org.all_nodes()
             .iter()
             .map(Member::Node)
             .chain(users)

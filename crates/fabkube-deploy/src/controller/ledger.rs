@@ -173,6 +173,8 @@ impl Caller {
             .nodes
             .iter()
             .filter(|node| node.org == self.org)
+            // Only peers can answer queries, so they come before the orderers of their org.
+            .filter(|node| node.role == Role::Peer || !self.has_peers())
             .map(|node| async move {
                 self.connect_to_source(node, needed_block)
                     .await

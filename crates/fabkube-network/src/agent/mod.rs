@@ -7,7 +7,7 @@ pub use rights::{Grant, RoleRule};
 
 use crate::backup::{BackupConfig, BackupLocation, overdue_after};
 use crate::monitoring::ServiceMonitor;
-use crate::{ExposedBy, Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
+use crate::{ExposedBy, Image, Labels, Network, Org, OrgId, PodTemplate, Workload, names};
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -168,11 +168,8 @@ pub fn admin_folder(org: &Org) -> String {
 
 /// Whether scheduled backups need an org's administrator to see which orderer has all blocks.
 pub fn needs_admin_for_backups(org: &Org) -> bool {
-    let has_readable_metrics = org
-        .nodes
-        .iter()
-        .all(|node| node.operations.has_readable_metrics());
-    org.kind == OrgKind::Orderer && !has_readable_metrics
+    org.orderers()
+        .any(|orderer| !orderer.operations.has_readable_metrics())
 }
 
 impl Network {
@@ -194,7 +191,7 @@ impl Network {
             names.push(format!("{template}-{}-{ordinal}", workload.name));
         };
         for org in self.orgs_in(namespace) {
-            for node in &org.nodes {
+            for node in org.all_nodes() {
                 for claim in &node.claims {
                     add(&node.workload, claim.name, 0);
                 }
@@ -251,9 +248,9 @@ impl Network {
             return Vec::new();
         }
 
-        let first_peer_org = self.orgs.iter().find(|org| org.has_peers());
+        let first_peer = self.orgs.iter().flat_map(Org::peers).next();
         let scripts_kind = AgentKind::Scripts {
-            peer_image: first_peer_org.map(|org| org.nodes[0].image.clone()),
+            peer_image: first_peer.map(|peer| peer.image.clone()),
         };
         let account = names::job_account(&self.name);
 
@@ -340,7 +337,7 @@ impl Network {
     fn closed_services(&self, namespace: &str) -> Vec<String> {
         let mut services = Vec::new();
         for org in self.orgs_in(namespace) {
-            services.extend(org.nodes.iter().map(|node| node.name.clone()));
+            services.extend(org.all_nodes().iter().map(|node| node.name.clone()));
             if org.has_peers() {
                 services.push(names::peer_gateway(&org.name));
             }

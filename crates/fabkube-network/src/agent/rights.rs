@@ -194,7 +194,7 @@ fn grant_for_other_namespaces(network: &Network, agent: &Agent) -> Option<Grant>
 }
 
 fn common_agent_rules(network: &Network, namespace: &str) -> [RoleRule; 2] {
-    let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
+    let nodes = || network.orgs_in(namespace).flat_map(Org::all_nodes);
     let pod_names = nodes().map(|node| format!("{}-0", node.name));
     [
         RoleRule::core("pods", "delete").restricted_to_node_objects(pod_names),
@@ -275,7 +275,7 @@ fn script_rules(network: &Network) -> Vec<RoleRule> {
 /// The rights that the loop needs in its own namespace. They do not cover the Secrets of Fabric
 /// CAs.
 fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
-    let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
+    let nodes = || network.orgs_in(namespace).flat_map(Org::all_nodes);
     let node_secrets =
         nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
     let secret_names = org_secrets(network.orgs_in(namespace)).chain(node_secrets);

@@ -90,7 +90,7 @@ impl From<&Org> for ConfigTxOrg {
             dir: fabkube_fs::to_slash_path(&org.dir()),
             has_node_ou_roles: org.node_ous.has_roles(org.kind),
             node_hosts: org
-                .nodes
+                .all_nodes()
                 .iter()
                 .map(|node| node.common_name.clone())
                 .collect(),

@@ -14,7 +14,7 @@ use fabkube_crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
 use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
 use fabkube_fs::key_detection;
 use fabkube_network::agent::{Agent, AgentKind};
-use fabkube_network::{CreatedBy, Network, OrgId};
+use fabkube_network::{CreatedBy, Network, OrgId, Role};
 use fabkube_render::{BundleText, Object};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
@@ -417,7 +417,11 @@ fn add_package_facts(
     } in packages
     {
         let org_name = &desired.orgs[org_id.index()].name;
-        for node in desired.nodes.iter().filter(|node| node.org == *org_name) {
+        for node in desired
+            .nodes
+            .iter()
+            .filter(|node| node.org == *org_name && node.role == Role::Peer)
+        {
             let package_ids = facts.installs.entry(node.key.clone()).or_default();
             package_ids.push(package.id.clone());
         }

@@ -148,20 +148,23 @@ impl CallerOptions<'_> {
             .orgs
             .iter()
             .filter(|org| {
-                network
-                    .gateway_org(org, channel)
-                    .is_some_and(|host| org_joins_channel(network, host.id, channel))
+                network.gateway_org(org, channel).is_some_and(|host| {
+                    if needs_peers {
+                        org.kind == OrgKind::Peer && channel.members.contains(&host.id)
+                    } else {
+                        org_joins_channel(network, host.id, channel)
+                    }
+                })
             })
-            .filter(|org| !needs_peers || org.kind == OrgKind::Peer)
             .collect();
         let chaincode_orgs = self.orgs_running_chaincode(network, channel);
         let read_only_members = channel.read_only_members();
         members.sort_by_key(|org| {
             let may_write = !read_only_members.contains(&org.msp_id);
             let runs_chaincode = chaincode_orgs.contains(&org.id);
-            let is_peer_org = org.kind == OrgKind::Peer;
+            let is_peer_org = org.has_peers() && channel.members.contains(&org.id);
             std::cmp::Reverse((
-                !org.nodes.is_empty(),
+                !org.all_nodes().is_empty(),
                 runs_chaincode,
                 is_peer_org,
                 may_write,

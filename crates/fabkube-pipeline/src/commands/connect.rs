@@ -53,11 +53,11 @@ impl UserOptions<'_> {
         };
 
         // Certificates from cryptogen may not be valid for `localhost`.
-        let certs_allow_localhost = org_certs
-            .nodes
-            .iter()
-            .all(|node| node.tls.certificate.is_valid_for_host(LOCALHOST));
-        let peer_tls_host = match org.nodes.first() {
+        let certs_allow_localhost = org.peers().all(|peer| {
+            let certificate = &org_certs.nodes[peer.id.index()].tls.certificate;
+            certificate.is_valid_for_host(LOCALHOST)
+        });
+        let peer_tls_host = match org.peers().next() {
             Some(first_peer) if !certs_allow_localhost => first_peer.host.clone(),
             _ => LOCALHOST.to_owned(),
         };

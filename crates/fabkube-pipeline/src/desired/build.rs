@@ -8,7 +8,7 @@ use super::{
 use fabkube_crypto::{Usage, Wallet};
 use fabkube_network::{
     ChaincodeInChannel, Channel, Consensus, CreatedBy, Listener, Network, Node, Org, OrgId,
-    OrgKind, PackageContent, Port, ServicePort, StateDatabase, Tls, Workload, names,
+    PackageContent, Port, Role, ServicePort, StateDatabase, Tls, Workload, names,
 };
 use std::collections::BTreeSet;
 
@@ -246,11 +246,25 @@ fn user_descriptions(org: &Org) -> impl Iterator<Item = String> {
     )
 }
 
-/// Whether the nodes of an org join a channel, and so have its ledger.
+/// Whether the peers or the orderers of an org join a channel, and so have its ledger.
 pub fn org_joins_channel(network: &Network, org: OrgId, channel: &Channel) -> bool {
-    // A peer org can be listed under `Orderer` too, but that gives its peers no ledger.
-    if network.org(org).kind == OrgKind::Peer {
+    role_joins_channel(network, org, Role::Peer, channel)
+        || role_joins_channel(network, org, Role::Orderer, channel)
+}
+
+/// Whether an org's nodes of one role join a channel, and so have its ledger.
+pub(crate) fn role_joins_channel(
+    network: &Network,
+    org: OrgId,
+    role: Role,
+    channel: &Channel,
+) -> bool {
+    // An org can be listed under `Orderer` too, but that gives its peers no ledger.
+    if role == Role::Peer {
         return channel.members.contains(&org);
+    }
+    if !network.org(org).is_ordering_org() {
+        return false;
     }
 
     let orders_system_channel = network
@@ -308,7 +322,7 @@ fn desired_node(
     let channels = network
         .channels
         .iter()
-        .filter(|channel| org_joins_channel(network, node.id.org(), channel));
+        .filter(|channel| role_joins_channel(network, node.id.org(), node.role, channel));
     DesiredNode {
         key: NamespacedName::from(&node.workload),
         role: node.role,

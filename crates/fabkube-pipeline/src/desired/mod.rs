@@ -30,6 +30,7 @@ pub use facts::{OrgPackages, PlanFacts};
 pub use project::{CertificateValidity, DesiredVolume, ProjectFacts};
 
 pub use build::org_joins_channel;
+pub(crate) use build::role_joins_channel;
 pub use mark::VolumeMark;
 pub use namespaced_name::{NamespacedName, ObjectKey};
 pub use protection::{VolumeProtection, protection_patch};

@@ -78,7 +78,7 @@ fn services_by_exposed_host(network: &Network) -> BTreeMap<String, Vec<ServiceNa
         .nodes()
         .map(|node| (node.exposure.as_ref(), &node.name, &node.namespace));
     let org_services = network.orgs.iter().filter_map(|org| {
-        let service = org.service.as_ref()?;
+        let service = org.gateway()?;
         Some((org.exposure.as_ref(), &service.name, &org.namespace))
     });
     let fabric_cas = network

@@ -4,7 +4,7 @@
 use super::ScopeBuilder;
 use super::secrets::Identity;
 use fabkube_crypto::{Material, PrometheusIdentity};
-use fabkube_network::{Node, OperationsTls, Org, OrgKind, Role};
+use fabkube_network::{Node, OperationsTls, Org, Role};
 use fabric_proto::pem;
 use serde_json::{Value, json};
 
@@ -47,7 +47,7 @@ impl ScopeBuilder<'_> {
                 .network
                 .orgs
                 .iter()
-                .filter(|other| other.kind == OrgKind::Orderer && other.namespace != org.namespace)
+                .filter(|other| other.is_ordering_org() && other.namespace != org.namespace)
                 .map(admins_of)
                 .collect();
             let own_ca = public.node(node.id).tls.ca.as_slice();

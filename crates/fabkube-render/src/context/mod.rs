@@ -304,7 +304,7 @@ impl<'a> ScopeBuilder<'a> {
     fn org_scope(&self, org: &Org, artifacts: &Artifacts) -> Scope {
         let org_certs = self.material.public().org(org.id);
         let nodes: Vec<Value> = org
-            .nodes
+            .all_nodes()
             .iter()
             .map(|node| json!({ "name": node.name, "role": node.role }))
             .collect();
@@ -471,7 +471,7 @@ impl<'a> ScopeBuilder<'a> {
         if peer.has_own_config || !self.peers_share_config {
             return json!({"name": peer.name, "labels": peer.labels, "is_first_use": true});
         }
-        let first_peer = org.nodes.iter().find(|node| !node.has_own_config);
+        let first_peer = org.peers().find(|node| !node.has_own_config);
         json!({
             "name": names::peer_config(&org.name),
             "labels": names::node_labels(&self.network.name, Role::Peer, Some(&org.name)),

@@ -100,7 +100,7 @@ impl Graph {
 
 fn org_box(org: &Org) -> OrgBox {
     let domain_suffix = format!(".{}", org.domain);
-    let nodes = org.nodes.iter().map(|node| {
+    let nodes = org.all_nodes().iter().map(|node| {
         let name = &node.common_name;
         NodeBox {
             name: name.strip_suffix(&domain_suffix).unwrap_or(name).to_owned(),

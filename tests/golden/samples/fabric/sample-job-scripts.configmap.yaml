@@ -1626,7 +1626,7 @@ data:
     def compared_peers($namespace):
       map(select(.namespace == $namespace))
       | (first(.[] | select(.state == "outdated")) | select(.role == "peer")) as $next
-      | map(select(.org == $next.org and .state == "current")) | select(. != []) | $next, .[];
+      | map(select([.role, .org, .state] == ["peer", $next.org, "current"])) | select(. != []) | $next, .[];
 
     # A channel, with the answer of each orderer to a request for the newest block. Further lines name a peer
     # that refuses it, or have `PEER HEIGHT`. $earlier is the result of the previous look, or null.

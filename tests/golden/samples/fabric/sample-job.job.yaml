@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-b7b6a2a504
+  name: sample-job-f96fd5846f
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -70,7 +70,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "ef844b857b89fb7d32aa4cf3ae02a80c1bd2476bbb5e3f72632303635d5f6700"
+            - "a6245996e3f5255fd509d05607a8c19ba167de500f4ed46320607186b487d551"
           env:
             - name: NAMESPACE
               value: fabric

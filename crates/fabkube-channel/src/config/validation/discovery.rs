@@ -97,7 +97,7 @@ fn needed_policies<'a>(
         .members
         .iter()
         .map(|id| network.org(*id))
-        .flat_map(|org| std::iter::repeat_n(org.msp_id.as_str(), org.nodes.len()))
+        .flat_map(|org| std::iter::repeat_n(org.msp_id.as_str(), org.peers().count()))
         .collect();
     if !definitions.is_empty()
         && !channel.external_msp_ids().is_empty()

@@ -13,7 +13,6 @@ use fabkube_network::{Org, OrgId, OrgKind, Role};
 use fabkube_project::lock::{self, OrgLock};
 use fabkube_project::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 /// Whether further checks can rely on the CAs of an org.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,7 +40,7 @@ pub(crate) fn check_recorded_keys(
     // An unusable orderer org is already reported, so do not also report its consenters' keys.
     let has_unusable_orderer_org = unusable_orgs
         .iter()
-        .any(|&id| request.network.org(id).kind == OrgKind::Orderer);
+        .any(|&id| request.network.org(id).is_ordering_org());
     if !has_unusable_orderer_org {
         check_consenters_in_blocks(request, stored_orgs, problems)?;
     }
@@ -250,7 +249,7 @@ fn changed_consenter_problems(
 ) -> Vec<Problem> {
     let mut problems = Vec::new();
     // The stored members begin with the nodes, in the same order.
-    for (node, stored_member) in org.nodes.iter().zip(&stored_org.members) {
+    for (node, stored_member) in org.all_nodes().iter().zip(&stored_org.members) {
         let name = &node.common_name;
         let Some(recorded_tls_key) = org_lock.consenter_tls_keys.get(name) else {
             continue;
@@ -344,7 +343,7 @@ fn check_consenters_in_blocks(
     let mut orderer_keys = BTreeSet::new();
     for (org, stored_org) in request.network.orgs.iter().zip(stored_orgs) {
         // The stored members begin with the nodes, in the same order.
-        for (node, stored_member) in org.nodes.iter().zip(&stored_org.members) {
+        for (node, stored_member) in org.all_nodes().iter().zip(&stored_org.members) {
             if node.role != Role::Orderer {
                 continue;
             }
@@ -393,17 +392,21 @@ fn check_consenters_in_blocks(
     Ok(())
 }
 
-/// The key fingerprints of all orderers in the store, even of those that are not nodes of the
-/// network.
+/// The key fingerprints of all nodes in the store that may be orderers, even of those that the
+/// network lacks.
 fn orderer_key_fingerprints_on_disk(store: &Store) -> Result<BTreeSet<String>, Stop> {
+    let mut parent_dirs = Vec::new();
+    for kind in [OrgKind::Orderer, OrgKind::Peer] {
+        for domain in store.list(&layout::orgs_dir(kind))? {
+            parent_dirs.extend(layout::NODE_FOLDERS.map(|folder| kind.dir(&domain).join(folder)));
+        }
+    }
+
     let mut fingerprints = BTreeSet::new();
-    for org in store.list(Path::new(layout::ORDERER_ORGS))? {
-        let orderers_dir = Path::new(layout::ORDERER_ORGS)
-            .join(org)
-            .join(layout::ORDERERS_DIR);
-        for orderer in store.list(&orderers_dir)? {
+    for parent_dir in parent_dirs {
+        for node in store.list(&parent_dir)? {
             let [tls_cert_path, signcerts_dir] =
-                layout::orderer_tls_cert_and_signcerts(&orderers_dir.join(orderer));
+                layout::orderer_tls_cert_and_signcerts(&parent_dir.join(node));
             let signing_cert_paths = store
                 .list(&signcerts_dir)?
                 .into_iter()

@@ -16,7 +16,7 @@ impl OrgCheck<'_> {
     /// The problem of a node whose TLS certificate lacks the name by which Prometheus connects.
     pub(super) fn prometheus_san_problem(&self, node: &Node, pair: &StoredPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
-        let server_name = self.org.monitoring.scrape_tls()?.server_name.as_str();
+        let server_name = self.org.scrape_tls(node.role)?.server_name.as_str();
         if certificate.is_valid_for_host(server_name) {
             return None;
         }

@@ -64,7 +64,7 @@ fn org_material(
 
     let (mut node_certs, mut node_keys): (Vec<_>, Vec<_>) = stored_members
         .by_ref()
-        .take(org.nodes.len())
+        .take(org.all_nodes().len())
         .map(node_material)
         .collect::<Result<_, Stop>>()?;
     let mut user_certs = Vec::new();
@@ -85,7 +85,7 @@ fn org_material(
         .map(server_material)
         .collect::<Result<_, Stop>>()?;
 
-    for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
+    for (node, keys) in org.all_nodes().iter().zip(&mut node_keys) {
         if node.uses_hsm {
             keys.identity = None;
         }
@@ -171,7 +171,7 @@ fn revoked_node_names(
             .any(|certificate| revocations.is_serial_revoked(&certificate.serial))
     };
     let has_revoked_cert_on_disk = |name: &str| !revoked_certs_on_disk.for_holder(name).is_empty();
-    org.nodes
+    org.all_nodes()
         .iter()
         .map(|node| &node.common_name)
         .filter(|name| has_revoked_cert_on_disk(name) || has_revoked_cert_in_lock(name))

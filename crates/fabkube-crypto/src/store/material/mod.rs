@@ -224,7 +224,7 @@ impl OrgCerts {
             });
         };
 
-        for (node, certs) in org.nodes.iter().zip(&self.nodes) {
+        for (node, certs) in org.all_nodes().iter().zip(&self.nodes) {
             add_certificate(&node.common_name, Usage::Identity, &certs.signing_cert);
             add_certificate(&node.common_name, Usage::Tls, &certs.tls.certificate);
         }
@@ -399,10 +399,14 @@ impl OrgCerts {
     /// Records the present certificates of all nodes and users. Anybody can have put them there, so
     /// an earlier key counts as replaced only when its certificate is revoked.
     fn record_holders(&self, org: &Org, org_lock: &mut OrgLock) {
-        let nodes = org.nodes.iter().zip(&self.nodes).map(|(node, certs)| {
-            let tls_cert = Some(&certs.tls.certificate);
-            (&node.common_name, &certs.signing_cert, tls_cert)
-        });
+        let nodes = org
+            .all_nodes()
+            .iter()
+            .zip(&self.nodes)
+            .map(|(node, certs)| {
+                let tls_cert = Some(&certs.tls.certificate);
+                (&node.common_name, &certs.signing_cert, tls_cert)
+            });
         let users = self.users_with_certificates(org).map(|(user, certs)| {
             (
                 &user.common_name,
@@ -437,11 +441,11 @@ impl OrgCerts {
     fn record_consenter_keys(&self, network: &Network, org: &Org, org_lock: &mut OrgLock) {
         let tls_keys = &mut org_lock.consenter_tls_keys;
         let signing_keys = &mut org_lock.consenter_signing_keys;
-        let is_node = |name: &str| org.nodes.iter().any(|node| node.common_name == name);
+        let is_node = |name: &str| org.all_nodes().iter().any(|node| node.common_name == name);
         tls_keys.retain(|name, _| is_node(name));
         signing_keys.retain(|name, _| is_node(name));
 
-        for (node, certs) in org.nodes.iter().zip(&self.nodes) {
+        for (node, certs) in org.all_nodes().iter().zip(&self.nodes) {
             let name = &node.common_name;
             // A former consenter stays pinned for as long as it is a node.
             if network.is_consenter(node.id) || tls_keys.contains_key(name) {

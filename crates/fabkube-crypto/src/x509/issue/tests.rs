@@ -22,7 +22,7 @@ fn org() -> (Org, Certificate, Issuer, PrivateKey) {
 }
 
 fn leaf(org: &Org, issuer: &Issuer, usage: Usage) -> Certificate {
-    let profile = CertProfile::for_member(org, Member::Node(&org.nodes[0]), usage);
+    let profile = CertProfile::for_member(org, Member::Node(&org.all_nodes()[0]), usage);
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
     issuer
         .issue(&profile, key.public_key().unwrap(), now())

@@ -23,14 +23,15 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     let mut org = org();
     let (ca, ca_key) = authority(&org, Usage::Tls);
     let key = new_key(KeyAlgorithm::Ecdsa).unwrap();
-    let profile = CertProfile::for_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
+    let mut node = org.all_nodes()[0].clone();
+    let profile = CertProfile::for_member(&org, Member::Node(&node), Usage::Tls);
     let issuer = Issuer::new(&ca, &ca_key).unwrap();
     let old = issuer
         .issue(&profile, key.public_key().unwrap(), issue::now())
         .unwrap();
-    org.nodes[0].sans = vec!["peer.example.net".into(), "10.0.0.1".into()];
+    node.sans = vec!["peer.example.net".into(), "10.0.0.1".into()];
     org.ca.subject.country = "NL".into();
-    let profile = CertProfile::for_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
+    let profile = CertProfile::for_member(&org, Member::Node(&node), Usage::Tls);
     let made = issuer
         .reissue(
             &old,

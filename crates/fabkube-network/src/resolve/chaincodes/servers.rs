@@ -9,7 +9,7 @@ use crate::resolve::pod::{self, settings};
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{
     AffinityNamespaces, Chaincode, ChaincodeServer, ChaincodeTls, EnvVar, Image, ImageBuild, OrgId,
-    PackageContent, Stage, names,
+    PackageContent, Role, Stage, names,
 };
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice};
 use fabkube_fs::key_detection;
@@ -388,7 +388,9 @@ impl ServerBuilder<'_> {
 /// every peer has its own server.
 fn server_name_prefixes<'a>(org: &'a OrgDraft, settings: &ChaincodeSettings) -> Vec<&'a str> {
     if settings.servers.is(Sharing::Peer) {
-        org.nodes.iter().map(|node| node.name.as_str()).collect()
+        org.nodes_with(Role::Peer)
+            .map(|peer| peer.name.as_str())
+            .collect()
     } else {
         vec![org.name.as_str()]
     }

@@ -140,7 +140,7 @@ impl ProfileReader<'_> {
     pub(super) fn report_if_org_has_both_roles(&self, host: &str, role: Role) -> bool {
         self.orgs
             .iter()
-            .filter(|org| org.role() != role)
+            .filter(|org| org.kind.default_role() != role)
             .filter(|org| {
                 let mut node_hosts = org.nodes.iter().flat_map(|node| &node.cryptogen_sans);
                 addresses::is_in_domain(host, &org.domain) || node_hosts.any(|san| san == host)
@@ -158,7 +158,7 @@ impl ProfileReader<'_> {
         let mut nodes = Vec::new();
         for entry in org_entries {
             let local_org = self.parse_crypto_store_path(&entry.msp_dir)?.org;
-            nodes.extend(local_org.nodes.iter().filter(|node| node.role == role));
+            nodes.extend(local_org.nodes_with(role));
         }
         Some(nodes)
     }

@@ -67,8 +67,7 @@ impl ProfileReader<'_> {
             };
             let orderers: Vec<(NodeId, String)> = msp_path
                 .org
-                .nodes
-                .iter()
+                .nodes_with(Role::Orderer)
                 .map(|node| (node.id, node.common_name.clone()))
                 .collect();
 

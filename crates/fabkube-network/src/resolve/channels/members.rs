@@ -329,7 +329,7 @@ impl ProfileReader<'_> {
         anchors: &[AnchorPeer],
     ) -> Option<&NodeDraft> {
         let bootstrap_peer = self.bootstrap_peer(org)?;
-        let peers = &self.orgs[bootstrap_peer.id.org().index()].nodes;
+        let peers = self.orgs[bootstrap_peer.id.org().index()].nodes_with(Role::Peer);
         std::iter::once(bootstrap_peer).chain(peers).find(|peer| {
             anchors
                 .iter()
@@ -339,10 +339,7 @@ impl ProfileReader<'_> {
 
     fn bootstrap_peer(&self, org: &OrganizationEntry) -> Option<&NodeDraft> {
         let store_path = self.parse_crypto_store_path(&org.msp_dir)?;
-        store_path
-            .org
-            .bootstrap_node()
-            .filter(|node| node.role == Role::Peer)
+        store_path.org.main_node(Role::Peer)
     }
 }
 

@@ -50,7 +50,8 @@ impl ProfileReader<'_> {
         let domain_owner = self
             .orgs
             .iter()
-            .find(|org| org.role() == role && addresses::is_in_domain(host, &org.domain));
+            .filter(|org| org.kind.default_role() == role || org.has(role))
+            .find(|org| addresses::is_in_domain(host, &org.domain));
         if let Some(org) = domain_owner
             && !self.has_dropped_orgs_or_nodes()
         {

@@ -8,8 +8,7 @@ use crate::resolve::workloads::counterparts::{
     STATE_TRANSFER, TIMER_PAIRS, Timer, TimerPair,
 };
 use crate::{
-    Chaincode, ChaincodeChannel, Network, Node, Org, OrgKind, Overrides, PackageContent, Role,
-    StateDatabase,
+    Chaincode, ChaincodeChannel, Network, Node, Org, Overrides, PackageContent, Role, StateDatabase,
 };
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::count;
@@ -24,7 +23,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
     for pair in TIMER_PAIRS {
         check_timer_pair(cx, network, pair);
     }
-    for org in network.orgs.iter().filter(|org| org.kind == OrgKind::Peer) {
+    for org in &network.orgs {
         check_gossip_leaders(cx, org);
     }
 
@@ -44,7 +43,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
 
     for chaincode in &network.chaincodes {
         for install in &chaincode.installs {
-            for peer in &network.org(install.org).nodes {
+            for peer in network.org(install.org).peers() {
                 check_chaincode(cx, chaincode, &install.content, peer);
             }
         }
@@ -260,17 +259,16 @@ impl GossipSettings {
 /// from a leader of its org (fabric `gossip/service/gossip_service.go`, InitializeChannel).
 fn check_gossip_leaders(cx: &Context<'_>, org: &Org) {
     let gossip_settings_of = |node: &Node| GossipSettings::new(cx, &node.overrides);
-    let has_gossiping_leader = org.nodes.iter().map(gossip_settings_of).any(|gossip| {
+    let has_gossiping_leader = org.peers().map(gossip_settings_of).any(|gossip| {
         let can_lead = gossip.is_static_leader || gossip.uses_election;
         can_lead && gossip.gossips_blocks && gossip.transfers_state
     });
     let election_candidate_count = org
-        .nodes
-        .iter()
+        .peers()
         .filter(|node| gossip_settings_of(node).uses_election)
         .count();
 
-    for node in &org.nodes {
+    for node in org.peers() {
         let gossip = gossip_settings_of(node);
         let is_only_candidate = gossip.uses_election && election_candidate_count == 1;
         let always_leads = gossip.is_static_leader || is_only_candidate;
@@ -296,7 +294,7 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides)
         return;
     };
 
-    let other_peer_count = org.nodes.len().saturating_sub(1);
+    let other_peer_count = org.peers().count().saturating_sub(1);
     if let Some(max_count) = overrides.number(MAX_PEER_COUNT_KEY)
         && max_count < required_count
     {

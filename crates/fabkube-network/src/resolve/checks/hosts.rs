@@ -13,7 +13,7 @@ pub(super) fn check_one_node_per_host(cx: &Context<'_>, orgs: &[Org]) {
     }
 
     let mut nodes_by_host: BTreeMap<&str, &Node> = BTreeMap::new();
-    for node in orgs.iter().flat_map(|org| &org.nodes) {
+    for node in orgs.iter().flat_map(Org::all_nodes) {
         // Nodes may share an external host, because DNS servers outside the cluster resolve it.
         let internal_hosts = node
             .dialled_hosts
@@ -42,7 +42,7 @@ pub(super) fn check_one_node_per_host(cx: &Context<'_>, orgs: &[Org]) {
 /// Reports `hostAliases` for nodes of this network: an alias bypasses the node's Service, and its
 /// IP address is wrong in another cluster.
 pub(super) fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
-    let nodes = || orgs.iter().flat_map(|org| &org.nodes);
+    let nodes = || orgs.iter().flat_map(Org::all_nodes);
     let mut nodes_by_host: BTreeMap<&str, &Node> = BTreeMap::new();
     for node in nodes() {
         for host in node.dialled_hosts.iter().chain(&node.shared_service_hosts) {

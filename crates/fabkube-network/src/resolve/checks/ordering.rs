@@ -2,17 +2,14 @@
 
 use crate::fabric::versions;
 use crate::resolve::context::Context;
-use crate::{Channel, Consensus, CreatedBy, Node, Org, Role};
+use crate::{Channel, Consensus, CreatedBy, Node, Org};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, advice};
 
 /// Reports orderers that would not start, or would not serve their channels. The channels must have
 /// no other errors.
 pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
-    let orderer_orgs: Vec<&Org> = orgs
-        .iter()
-        .filter(|org| org.nodes.iter().any(|node| node.role == Role::Orderer))
-        .collect();
+    let orderer_orgs: Vec<&Org> = orgs.iter().filter(|org| org.has_orderers()).collect();
     let Some(first_org) = orderer_orgs.first() else {
         return;
     };
@@ -185,7 +182,7 @@ fn check_system_channel(cx: &Context<'_>, orderer_org: &Org, channels: &[Channel
 }
 
 fn check_solo(cx: &Context<'_>, orderer_orgs: &[&Org], channel: &Channel) {
-    let orderers: Vec<&Node> = orderer_orgs.iter().flat_map(|org| &org.nodes).collect();
+    let orderers: Vec<&Node> = orderer_orgs.iter().flat_map(|org| org.orderers()).collect();
     let [_, second_orderer, ..] = orderers.as_slice() else {
         return;
     };

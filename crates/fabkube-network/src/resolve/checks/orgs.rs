@@ -2,7 +2,7 @@
 
 use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
-use crate::{Channel, MspSource, Org, OrgKind};
+use crate::{Channel, MspSource, Org, Role};
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, SeenMspIds};
 use fabkube_project::values::OrgSettings;
@@ -63,7 +63,7 @@ pub(super) fn warn_of_removed_members(cx: &Context<'_>, channels: &[Channel]) {
 fn check_node_names(cx: &Context<'_>, domain: &str, domain_orgs: &[&Org], settings: &OrgSettings) {
     let hostnames: Vec<&str> = domain_orgs
         .iter()
-        .flat_map(|org| &org.nodes)
+        .flat_map(|org| org.all_nodes())
         .map(|node| node.hostname.as_str())
         .collect();
     for (hostname, _) in settings.nodes.iter() {
@@ -88,15 +88,10 @@ fn report_inapplicable_settings(
     domain_orgs: &[&Org],
     settings: &OrgSettings,
 ) {
-    let has_nodes = |kind: OrgKind| {
-        domain_orgs
-            .iter()
-            .any(|org| org.kind == kind && !org.nodes.is_empty())
-    };
-    let report_inapplicable = |key: &str, place: &Place, required_kind: OrgKind| {
-        let (missing_nodes, suitable_org) = match required_kind {
-            OrgKind::Peer => ("peers", "a peer org"),
-            OrgKind::Orderer => ("orderers", "an ordering org"),
+    let report_inapplicable = |key: &str, place: &Place, required_role: Role| {
+        let (missing_nodes, suitable_org) = match required_role {
+            Role::Peer => ("peers", "a peer org"),
+            Role::Orderer => ("orderers", "an ordering org"),
         };
         let message = format!("`{key}` has no effect for `{domain}`, which has no {missing_nodes}");
         let help = format!("remove it, or move it to {suitable_org}");
@@ -104,20 +99,20 @@ fn report_inapplicable_settings(
     };
 
     let values = &cx.inputs.values;
-    if !has_nodes(OrgKind::Peer) {
+    if !domain_orgs.iter().any(|org| org.has_peers()) {
         if let Some(gateway) = &settings.gateway {
-            report_inapplicable("gateway", &gateway.place, OrgKind::Peer);
+            report_inapplicable("gateway", &gateway.place, Role::Peer);
         }
         for key in ["peer", "couchdb", "chaincode"] {
             if let Some(place) = values.org_setting_place(domain, key) {
-                report_inapplicable(key, place, OrgKind::Peer);
+                report_inapplicable(key, place, Role::Peer);
             }
         }
     }
-    if !has_nodes(OrgKind::Orderer)
+    if !domain_orgs.iter().any(|org| org.has_orderers())
         && let Some(place) = values.org_setting_place(domain, "orderer")
     {
-        report_inapplicable("orderer", place, OrgKind::Orderer);
+        report_inapplicable("orderer", place, Role::Orderer);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::fabric::units;
 use crate::resolve::context::Context;
-use crate::{Channel, Network, Node, Org, OrgKind, Role, StateDatabase};
+use crate::{Channel, Network, Node, Org, Role, StateDatabase};
 use fabkube_diagnostics::{Code, Place, Problem};
 use fabkube_yaml::{FreeForm, FreeMap};
 
@@ -24,13 +24,14 @@ struct SizeChecker<'a> {
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     // A channel without an `Orderer` section inherits the system channel's limit.
     let system_channel_max_bytes = network.system_channel().and_then(absolute_max_bytes);
-    for org in &network.orgs {
+    for node in network.nodes() {
+        let org = network.org(node.id.org());
         let max_transaction_bytes = network
             .channels
             .iter()
-            .filter(|channel| match org.kind {
-                OrgKind::Peer => channel.members.contains(&org.id),
-                OrgKind::Orderer => channel.config.is_ordered_by(org.id),
+            .filter(|channel| match node.role {
+                Role::Peer => channel.members.contains(&org.id),
+                Role::Orderer => channel.config.is_ordered_by(org.id),
             })
             .filter_map(|channel| absolute_max_bytes(channel).or(system_channel_max_bytes))
             .max();
@@ -39,10 +40,8 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
                 cx,
                 max_transaction_bytes,
             };
-            for node in &org.nodes {
-                checker.check_message_sizes(node);
-                checker.check_state_database(org, node);
-            }
+            checker.check_message_sizes(node);
+            checker.check_state_database(org, node);
         }
     }
 

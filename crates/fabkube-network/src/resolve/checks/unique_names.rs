@@ -72,7 +72,7 @@ fn object_names_by_owner(org: &Org) -> Vec<(Owner<'_>, Vec<(NameScope, String)>)
         place: &org.place,
     };
     let mut names_by_owner = vec![(org_owner, org_object_names(org))];
-    for node in &org.nodes {
+    for node in org.all_nodes() {
         let node_owner = Owner {
             description: format!("the node `{}`", node.common_name),
             place: &node.place,
@@ -146,7 +146,7 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
     if let Some(secret) = org.prometheus_secret() {
         object_names.push(in_secret_scope(&secret));
     }
-    if let Some(service) = &org.service {
+    for service in org.services() {
         object_names.push(in_workload_scope(&service.name));
     }
     if let Some(profile_name) = &org.connection_profile {

@@ -9,7 +9,7 @@ use crate::resolve::pod::settings;
 use crate::resolve::topology::placement::{NamespacePlacement, is_system_namespace};
 use crate::{
     Addressing, Channel, DisruptionBudget, GenesisSecret, Kafka, LimitRange, Namespace, Org,
-    OrgKind, PodSecurity, PodTemplate, Role, names,
+    PodSecurity, PodTemplate, Role, names,
 };
 use fabkube_diagnostics::{Code, Place, Problem, advice, command};
 use fabkube_project::values::is_default;
@@ -321,10 +321,7 @@ fn empty_namespace(cx: &Context<'_>, name: &str, pod_security: PodSecurity) -> N
 }
 
 fn count_orderers(orgs: &[&Org]) -> usize {
-    orgs.iter()
-        .filter(|org| org.kind == OrgKind::Orderer)
-        .map(|org| org.nodes.len())
-        .sum()
+    orgs.iter().flat_map(|org| org.orderers()).count()
 }
 
 /// The Secret with the genesis block, for every namespace in which an orderer mounts it.

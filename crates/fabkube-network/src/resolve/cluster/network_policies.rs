@@ -164,11 +164,7 @@ impl<'a> PolicyBuilder<'a> {
     /// The policy for all orderers of a namespace, whichever org they belong to; `None` if it has
     /// none.
     fn orderer_policy(&self, orgs: &[&Org]) -> Option<NetworkPolicy> {
-        let orderers: Vec<&Node> = orgs
-            .iter()
-            .flat_map(|org| &org.nodes)
-            .filter(|node| node.role == Role::Orderer)
-            .collect();
+        let orderers: Vec<&Node> = orgs.iter().flat_map(|org| org.orderers()).collect();
         if orderers.is_empty() {
             return None;
         }
@@ -220,7 +216,7 @@ impl<'a> PolicyBuilder<'a> {
             name: names::node_group(&org.name, Role::Peer),
             labels: names::node_labels(self.network_name, Role::Peer, Some(&org.name)),
             selector,
-            ingress: ingress_rules(org.nodes.iter().flat_map(|node| &node.ports), rules),
+            ingress: ingress_rules(org.peers().flat_map(|node| &node.ports), rules),
         }
     }
 

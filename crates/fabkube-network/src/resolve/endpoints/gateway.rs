@@ -1,9 +1,9 @@
 //! Settings of the gateway Service of a peer org.
 
+use crate::SessionAffinity;
 use crate::resolve::context::Context;
 use crate::resolve::pod::settings::parse_choice;
 use crate::resolve::topology::drafts::OrgDraft;
-use crate::{OrgKind, SessionAffinity};
 use fabkube_diagnostics::Code;
 use fabkube_project::choices::SessionAffinityKind;
 
@@ -12,12 +12,8 @@ use fabkube_project::choices::SessionAffinityKind;
 const MAX_TIMEOUT_SECONDS: u32 = 86400;
 
 /// The session affinity of a peer org's gateway; `None` if it is off, or invalid, which is
-/// reported. Ordering orgs have none, because nodes dial each orderer directly.
+/// reported.
 pub(crate) fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffinity> {
-    if org.kind == OrgKind::Orderer {
-        return None;
-    }
-
     let settings = cx.inputs.values.gateway_settings(&org.domain);
     let kind = parse_choice(cx, &settings.session_affinity, "session affinity");
     let timeout = &settings.session_affinity_timeout_seconds;

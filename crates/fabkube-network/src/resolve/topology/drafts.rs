@@ -24,29 +24,37 @@ pub(crate) struct OrgDraft {
     pub ca: CertificateAuthority,
     pub users: Vec<User>,
     pub nodes: Vec<NodeDraft>,
-    /// The org's bootstrap node, from which gossip starts; `None` if the org has no nodes.
+    /// The peer from which gossip starts, or else an orderer; `None` if the org has no nodes.
     pub bootstrap_node: Option<NodeId>,
     /// Where crypto-config.yaml has the org's Name, or else its Domain.
     pub place: Place,
 }
 
 impl OrgDraft {
-    /// The role of the org's nodes: orderer or peer.
-    pub(crate) fn role(&self) -> Role {
-        match self.kind {
-            OrgKind::Orderer => Role::Orderer,
-            OrgKind::Peer => Role::Peer,
-        }
+    pub(crate) fn nodes_with(&self, role: Role) -> impl Iterator<Item = &NodeDraft> + Clone {
+        self.nodes.iter().filter(move |node| node.role == role)
+    }
+
+    /// Whether this project runs nodes of this role for the org.
+    pub(crate) fn has(&self, role: Role) -> bool {
+        self.nodes_with(role).next().is_some()
     }
 
     /// Whether this project runs peers for the org.
     pub(crate) fn has_peers(&self) -> bool {
-        self.kind == OrgKind::Peer && !self.nodes.is_empty()
+        self.has(Role::Peer)
     }
 
     /// Whether this project runs orderers for the org.
     pub(crate) fn has_orderers(&self) -> bool {
-        self.kind == OrgKind::Orderer && !self.nodes.is_empty()
+        self.has(Role::Orderer)
+    }
+
+    /// The roles that the org's nodes have, peers first.
+    pub(crate) fn roles(&self) -> impl Iterator<Item = Role> {
+        [Role::Peer, Role::Orderer]
+            .into_iter()
+            .filter(|role| self.has(*role))
     }
 
     /// The org's orderer with this common name, if it has one.
@@ -63,37 +71,36 @@ impl OrgDraft {
         lock::folder_key(&self.kind.dir(&self.domain))
     }
 
-    /// The name of the Service for all nodes of the org.
-    pub(crate) fn service_name(&self) -> String {
-        match self.kind {
-            OrgKind::Orderer => names::orderer_service(&self.name),
-            OrgKind::Peer => names::peer_gateway(&self.name),
+    /// The name of the Service for the org's nodes of a role.
+    pub(crate) fn service_name(&self, role: Role) -> String {
+        match role {
+            Role::Orderer => names::orderer_service(&self.name),
+            Role::Peer => names::peer_gateway(&self.name),
         }
     }
 
-    /// Chooses the bootstrap node. It stays the same as long as the node exists, because a change
-    /// restarts all pods. A new org takes the first node of the Template, or else its first
-    /// node.
+    /// Chooses the bootstrap node among the peers, or else among the orderers. It stays the same as
+    /// long as the node exists, because a change restarts all pods. A new org takes the first node
+    /// of the Template, or else its first node.
     pub(crate) fn choose_bootstrap_node(&self, deployed_orgs: &DeployedOrgs) -> Option<NodeId> {
+        let role = self.roles().next()?;
         let locked_node = deployed_orgs.get(&self.key_in_lock()).and_then(|org_lock| {
-            self.nodes
-                .iter()
+            self.nodes_with(role)
                 .find(|node| node.common_name == org_lock.bootstrap_peer)
         });
         let first_template_node = self
-            .nodes
-            .iter()
+            .nodes_with(role)
             .find(|node| node.source == NodeSource::Template);
         locked_node
             .or(first_template_node)
-            .or(self.nodes.first())
+            .or(self.nodes_with(role).next())
             .map(|node| node.id)
     }
 
-    /// The org's bootstrap node, from which gossip starts; `None` if the org has no nodes.
-    pub(crate) fn bootstrap_node(&self) -> Option<&NodeDraft> {
-        self.bootstrap_node
-            .and_then(|id| self.nodes.get(id.index()))
+    /// The org's bootstrap node if it has this role, or else its first node that has.
+    pub(crate) fn main_node(&self, role: Role) -> Option<&NodeDraft> {
+        self.nodes_with(role)
+            .min_by_key(|node| Some(node.id) != self.bootstrap_node)
     }
 
     /// Whether a name in the user's files means this org: its name in crypto-config.yaml, its
@@ -163,6 +170,8 @@ pub(crate) struct NodeDraft {
     /// The node's `Hostname` from crypto-config.yaml; empty if only a `CommonName` is set.
     pub hostname: String,
     pub common_name: String,
+    /// See [`crate::Node::parent_folder`].
+    pub parent_folder: &'static str,
     pub key_algorithm: KeyAlgorithm,
     /// The subject alternative names that cryptogen would write into the node's TLS certificate:
     /// the common name, the hostname, then the user's `SANS`.

@@ -3,7 +3,7 @@
 use super::drafts::{NodeDraft, NodeSource, OrgDraft};
 use super::go_template;
 use super::orgs::{OrgExpander, check_file_name, report_ignored, report_invalid_template};
-use crate::{KeyAlgorithm, NodeId, names};
+use crate::{KeyAlgorithm, NodeId, OrgKind, names};
 use fabkube_diagnostics::{Code, Place, Problem, Severity, ValuesFile, advice};
 use fabkube_project::crypto_config::NodeSpec;
 use fabkube_project::{non_empty_or, place_or_fallback};
@@ -28,7 +28,7 @@ impl OrgExpander<'_> {
 
     fn add_template_nodes(&self, org: &mut OrgDraft) {
         let template = &self.spec.template.value;
-        let prefix = org.role().as_str();
+        let prefix = org.kind.default_role().as_str();
         // Nodes from `Template` have no entry in the file, so their problems point to `Count`.
         let place = &template.count.place;
         for offset in 0..template.count.value {
@@ -65,7 +65,7 @@ impl OrgExpander<'_> {
             );
             let help = format!(
                 "write `- Hostname: {}{}`",
-                org.role().as_str(),
+                org.kind.default_role().as_str(),
                 org.nodes.len()
             );
             self.cx.report_at(Code::UnnamedNode, place, message, help);
@@ -81,10 +81,14 @@ impl OrgExpander<'_> {
 
         let mut node = NodeDraft {
             id: NodeId::new(org.id, org.nodes.len()),
-            role: org.role(),
+            role: org.kind.default_role(),
             name: names::node(&org.name, &hostname, &common_name),
             namespace: org.namespace.clone(),
             cryptogen_sans: self.cryptogen_sans(spec, &common_name),
+            parent_folder: match org.kind {
+                OrgKind::Orderer => "orderers",
+                OrgKind::Peer => "peers",
+            },
             hostname,
             common_name,
             key_algorithm: KeyAlgorithm::default(),

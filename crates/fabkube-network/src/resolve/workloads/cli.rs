@@ -5,7 +5,7 @@ use crate::resolve::endpoints::ports::ClusterEndpoint;
 use crate::resolve::plan::NetworkLayout;
 use crate::resolve::pod::{self, settings};
 use crate::resolve::topology::drafts::OrgDraft;
-use crate::{CliPaths, CliPod, EnvVar, Image, Listener, Org, OrgKind, OrgRoot, ServicePort, names};
+use crate::{CliPaths, CliPod, EnvVar, Image, Listener, Org, OrgRoot, Role, ServicePort, names};
 use fabkube_diagnostics::Code;
 use fabkube_project::values::CliSettings;
 use std::collections::BTreeMap;
@@ -120,10 +120,8 @@ fn cli_env(
     .into();
     env.extend(CLI_PATHS.admin_identity_env(&org.msp_id, cx.tls));
 
-    if org.kind == OrgKind::Peer
-        && let Some(bootstrap_peer) = org.bootstrap_node
-    {
-        let address = &layout.endpoints.for_node(bootstrap_peer).address;
+    if let Some(bootstrap_peer) = org.main_node(Role::Peer) {
+        let address = &layout.endpoints.for_node(bootstrap_peer.id).address;
         env.push(EnvVar::plain("CORE_PEER_ADDRESS", address));
     }
     env.extend(orderer_env(layout, org));
@@ -132,9 +130,9 @@ fn cli_env(
 
 /// The variables with which an org's CLI pod reaches an orderer.
 fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
-    let bootstrap_endpoint = |org: &OrgDraft| {
-        org.bootstrap_node
-            .map(|node| layout.endpoints.for_node(node))
+    let orderer_endpoint = |org: &OrgDraft| {
+        org.main_node(Role::Orderer)
+            .map(|node| layout.endpoints.for_node(node.id))
     };
     let mut env = Vec::new();
 
@@ -148,7 +146,7 @@ fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
             .find(|other| other.has_orderers())
     };
     if let Some(orderer_org) = orderer_org {
-        if let Some(orderer) = bootstrap_endpoint(orderer_org) {
+        if let Some(orderer) = orderer_endpoint(orderer_org) {
             env.push(EnvVar::plain("ORDERER_ADDRESS", &orderer.address));
         }
         env.push(EnvVar::plain(
@@ -158,7 +156,7 @@ fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
     }
 
     // Orderers only accept administrators of their own org, so use `org`, not `orderer_org`.
-    if let Some(address) = bootstrap_endpoint(org).and_then(admin_address) {
+    if let Some(address) = orderer_endpoint(org).and_then(admin_address) {
         let tls_dir = CLI_PATHS.tls;
         env.extend([
             EnvVar::plain("ORDERER_ADMIN_ADDRESS", address),

@@ -10,7 +10,7 @@ use crate::resolve::context::Context;
 use crate::resolve::pod;
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{
-    Channel, FabricCa, Kafka, Labels, MetricsConfig, Node, Org, PodSet, Role, SharedService,
+    Channel, FabricCa, Kafka, Labels, MetricsConfig, Node, Org, PodSet, SharedService,
     StateDatabase, names,
 };
 use fabkube_diagnostics::Code;
@@ -214,8 +214,7 @@ fn monitored_quorum(orgs: &[Org], channel: &Channel) -> Option<MonitoredQuorum> 
     let orderer_names: Vec<&str> = orgs
         .iter()
         .filter(|org| channel.config.is_ordered_by(org.id))
-        .flat_map(|org| &org.nodes)
-        .filter(|node| node.role == Role::Orderer)
+        .flat_map(Org::orderers)
         .filter(|node| uses_all_orderers || consensus.has_consenter(node.id))
         .map(|node| node.name.as_str())
         .collect();
@@ -243,31 +242,34 @@ fn monitored_claims(pods: &PodSet) -> MonitoredClaims {
     }
 }
 
-/// The ServiceMonitor for an org's nodes, and the alert rules for its pods and certificates, as far
+/// The ServiceMonitors for an org's nodes, and the alert rules for its pods and certificates, as far
 /// as they are enabled.
 pub(crate) fn for_org(
     cx: &Context<'_>,
     org: &OrgDraft,
     nodes: &[Node],
-    service: Option<&SharedService>,
+    services: &[SharedService],
     fabric_ca: Option<&FabricCa>,
 ) -> OrgMonitoring {
-    let base_labels = names::node_labels(&cx.network_name, org.role(), Some(&org.name));
-    let name = names::node_group(&org.name, org.role());
+    // The name of the rule must stay if the org gets nodes of another role.
+    let rule_role = org.kind.default_role();
+    let rule_labels = names::node_labels(&cx.network_name, rule_role, Some(&org.name));
     let rule_settings = &cx.inputs.values.settings.monitoring.prometheus_rule;
     let prometheus_rule = rule_settings.enabled.value.then(|| OrgPrometheusRule {
-        name: name.clone(),
-        labels: with_user_labels(cx, base_labels.clone(), &rule_settings.labels),
+        name: names::node_group(&org.name, rule_role),
+        labels: with_user_labels(cx, rule_labels, &rule_settings.labels),
         claims: claims_pattern(nodes, fabric_ca),
     });
 
-    let service_monitor = nodes.first().and_then(|first_node| {
-        let tls = service.and_then(|service| scrape_tls(cx, org, first_node, service));
-        build_service_monitor(cx, name, tls, base_labels)
-    });
-
+    let monitor_of = |service: &SharedService| {
+        let first_node = nodes.iter().find(|node| node.role == service.role)?;
+        let name = names::node_group(&org.name, service.role);
+        let tls = scrape_tls(cx, org, first_node, service);
+        build_service_monitor(cx, name, tls, service.labels.clone())
+    };
     OrgMonitoring {
-        service_monitor,
+        service_monitor: services.first().and_then(monitor_of),
+        second_service_monitor: services.get(1).and_then(monitor_of),
         rule: prometheus_rule,
     }
 }

@@ -27,8 +27,8 @@ pub(super) struct NodeBuilder<'a> {
     pub cx: &'a Context<'a>,
     pub layout: &'a NetworkLayout<'a>,
     pub org: &'a OrgDraft,
-    /// The Service for all nodes of the org; `None` if it has no nodes.
-    pub shared_service: Option<&'a SharedService>,
+    /// The org's Service for each role that its nodes have.
+    pub shared_services: &'a [SharedService],
 }
 
 /// The fields of a [`Node`] that configure Fabric: fabkube's settings merged with the user's.
@@ -77,14 +77,15 @@ impl NodeBuilder<'_> {
         let merged_settings = self.merge_configuration(draft.role, &node_settings, env);
 
         let endpoint = self.layout.endpoints.for_node(draft.id);
-        let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
-        let shared_service_hosts = self.shared_service_hosts();
+        let chaincode_runtime = self.chaincode_runtime(draft.role);
+        let shared_service_hosts = self.shared_service_hosts(draft.role);
         Node {
             id: draft.id,
             role: draft.role,
             workload: self.build_workload(draft, &node_settings, &operations),
             hostname: draft.hostname.clone(),
             common_name: draft.common_name.clone(),
+            parent_folder: draft.parent_folder,
             key_algorithm: draft.key_algorithm,
             msp_id: self.org.msp_id.clone(),
             secrets,
@@ -181,7 +182,7 @@ impl NodeBuilder<'_> {
             operations,
         };
         // A node without a state database and a chaincode runtime is an orderer.
-        let runtime = self.layout.runtimes.for_org(self.org.id);
+        let runtime = self.chaincode_runtime(draft.role);
         let (Some(database), Some(runtime)) = (database, runtime) else {
             return environment::for_orderer(&node_inputs, &self.layout.ordering);
         };
@@ -245,7 +246,7 @@ impl NodeBuilder<'_> {
             &mut config,
         );
 
-        let build_images = match self.layout.runtimes.for_org(self.org.id) {
+        let build_images = match self.chaincode_runtime(role) {
             Some(ChaincodeRuntime::Docker(_)) => {
                 chaincode_build_images(self.cx, &overrides, &user_env, &mut config)
             }
@@ -273,7 +274,7 @@ impl NodeBuilder<'_> {
         let image = settings::resolve_image(self.cx, &node_settings.image, &default_tag);
         let labels = names::node_labels(&self.cx.network_name, draft.role, Some(&self.org.name));
         let genesis_secret = self.genesis_secret(draft.role);
-        let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
+        let chaincode_runtime = self.chaincode_runtime(draft.role);
         let managed_parts = pod::ManagedParts {
             siblings: Some(self.siblings(draft.role)),
             mount_paths: volumes::mount_paths(
@@ -334,16 +335,29 @@ impl NodeBuilder<'_> {
             .map_or("", |node| &self.layout.endpoints.for_node(node).host)
     }
 
-    /// The hosts of the Service over all nodes of the org, inside and outside the cluster.
-    fn shared_service_hosts(&self) -> Vec<String> {
+    fn chaincode_runtime(&self, role: Role) -> Option<&ChaincodeRuntime> {
+        match role {
+            Role::Peer => self.layout.runtimes.for_org(self.org.id),
+            Role::Orderer => None,
+        }
+    }
+
+    fn shared_service(&self, role: Role) -> Option<&SharedService> {
+        self.shared_services
+            .iter()
+            .find(|service| service.role == role)
+    }
+
+    /// The hosts of the Service over the org's nodes of a role, inside and outside the cluster.
+    fn shared_service_hosts(&self, role: Role) -> Vec<String> {
         let cluster_host = self
-            .shared_service
+            .shared_service(role)
             .map(|service| self.cx.service_fqdn(&service.name, &self.org.namespace));
-        let external_host = self
-            .layout
-            .exposures
-            .gateway(self.org.id)
-            .and_then(|exposure| exposure.host.clone());
+        let exposure = match role {
+            Role::Peer => self.layout.exposures.gateway(self.org.id),
+            Role::Orderer => None,
+        };
+        let external_host = exposure.and_then(|exposure| exposure.host.clone());
         cluster_host.into_iter().chain(external_host).collect()
     }
 
@@ -406,7 +420,7 @@ impl NodeBuilder<'_> {
         let namespace = &self.org.namespace;
         let mut extra_names = Vec::new();
         extra_names.extend(self.cx.service_names(&draft.name, namespace));
-        if let Some(service) = self.shared_service {
+        if let Some(service) = self.shared_service(draft.role) {
             extra_names.extend(self.cx.service_names(&service.name, namespace));
         }
         extra_names.extend_from_slice(dialled_hosts);

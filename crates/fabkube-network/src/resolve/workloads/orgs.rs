@@ -10,8 +10,8 @@ use crate::resolve::endpoints::ports::{self, ListenerAddress};
 use crate::resolve::plan::NetworkLayout;
 use crate::resolve::topology::drafts::OrgDraft;
 use crate::{
-    AdminSecrets, DisruptionBudget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService,
-    User, agent, names,
+    AdminSecrets, DisruptionBudget, Exposure, Listener, Node, Org, Role, SharedService, User,
+    agent, names,
 };
 use fabkube_project::is_non_empty;
 
@@ -35,12 +35,15 @@ fn build_org(
     used_couchdbs: &mut state_database::UsedCouchDbs,
 ) -> Org {
     let gateway_exposure = layout.exposures.gateway(draft.id);
-    let service = shared_service(cx, draft, gateway_exposure);
+    let services: Vec<SharedService> = draft
+        .roles()
+        .map(|role| shared_service(cx, draft, role, gateway_exposure))
+        .collect();
     let builder = NodeBuilder {
         cx,
         layout,
         org: draft,
-        shared_service: service.as_ref(),
+        shared_services: &services,
     };
     let nodes: Vec<Node> = draft
         .nodes
@@ -70,14 +73,15 @@ fn build_org(
         admin_secrets: AdminSecrets::OnlyForJobs,
         connection_profile: has_connection_profile.then(|| names::connection_profile(&draft.name)),
         budget: peer_disruption_budget(cx, draft),
-        monitoring: monitoring::for_org(cx, draft, &nodes, service.as_ref(), fabric_ca.as_ref()),
+        monitoring: monitoring::for_org(cx, draft, &nodes, &services, fabric_ca.as_ref()),
         chaincode_servers: layout.chaincodes.servers_of(draft.id).to_vec(),
         docker: docker::shared_docker_server(cx, draft, layout.runtimes.for_org(draft.id)),
         cli: cli::build_pod(cx, layout, draft),
         exposure: gateway_exposure.cloned(),
         fabric_ca,
         nodes,
-        service,
+        service: services.first().cloned(),
+        second_service: services.get(1).cloned(),
     };
     org.admin_secrets = admin_secrets(cx, layout, &org);
     org
@@ -117,43 +121,48 @@ fn admin_secrets(cx: &Context<'_>, layout: &NetworkLayout<'_>, org: &Org) -> Adm
     }
 }
 
-/// The Service over all nodes of an org.
+/// The Service over an org's nodes of one role. Only that of peers is exposed, and has a session
+/// affinity, because nodes dial each orderer directly.
 fn shared_service(
     cx: &Context<'_>,
     org: &OrgDraft,
-    exposure: Option<&Exposure>,
-) -> Option<SharedService> {
-    if org.nodes.is_empty() {
-        return None;
-    }
-    let name = org.service_name();
+    role: Role,
+    gateway_exposure: Option<&Exposure>,
+) -> SharedService {
+    let name = org.service_name(role);
     org.check_object_name(cx, "Service", &name, names::MAX_LABEL_LENGTH);
 
+    let (exposure, session_affinity) = match role {
+        Role::Peer => (gateway_exposure, gateway::session_affinity(cx, org)),
+        Role::Orderer => (None, None),
+    };
     let external_address = exposure.and_then(|exposure| exposure.address(Listener::Grpc));
     let addresses: Vec<ListenerAddress> = external_address
         .iter()
         .map(|address| ListenerAddress::new(address, Listener::Grpc))
         .collect();
-    let listeners = vec![(Listener::Grpc, port::grpc(org.role()))];
+    let listeners = vec![(Listener::Grpc, port::grpc(role))];
     let (_container_ports, ports) = ports::container_and_service_ports(listeners, &addresses);
 
-    Some(SharedService {
-        labels: names::node_labels(&cx.network_name, org.role(), Some(&org.name)),
-        selector: names::org_selector(&org.name, org.role().as_str()),
+    SharedService {
+        role,
+        labels: names::node_labels(&cx.network_name, role, Some(&org.name)),
+        selector: names::org_selector(&org.name, role.as_str()),
         ports,
-        session_affinity: gateway::session_affinity(cx, org),
+        session_affinity,
         name,
-    })
+    }
 }
 
-/// The disruption budget that lets an org's peers be evicted one at a time. `None` for ordering
-/// orgs, and for a single peer, so that its machine can be drained.
+/// The disruption budget that lets an org's peers be evicted one at a time. `None` without peers,
+/// and for a single peer, so that its machine can be drained.
 fn peer_disruption_budget(cx: &Context<'_>, org: &OrgDraft) -> Option<DisruptionBudget> {
-    (org.kind == OrgKind::Peer && org.nodes.len() > 1).then(|| DisruptionBudget {
+    let peer_count = org.nodes_with(Role::Peer).count();
+    (peer_count > 1).then(|| DisruptionBudget {
         name: names::node_group(&org.name, Role::Peer),
         labels: names::node_labels(&cx.network_name, Role::Peer, Some(&org.name)),
         selector: names::org_selector(&org.name, Role::Peer.as_str()),
-        min_available: org.nodes.len() - 1,
+        min_available: peer_count - 1,
         max_unavailable: 1,
     })
 }

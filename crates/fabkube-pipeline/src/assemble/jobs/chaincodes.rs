@@ -1,7 +1,7 @@
 //! The chaincodes of network.json: their definitions, and who approves and commits them.
 
 use super::config_maps::Files;
-use super::endorsers::{JobEndpoint, endorser_groups, orgs_with_nodes};
+use super::endorsers::{JobEndpoint, endorser_groups, orgs_with_peers};
 use crate::assemble::bundle::OrgPackage;
 use crate::desired::{self, version_subject};
 use fabkube_channel::definition_json;
@@ -111,12 +111,12 @@ fn job_chaincode<'a>(
     let package_ids_by_msp = wanted.facts.package_ids_of(&channel.name, &chaincode.name);
     let application = channel.config.application.as_ref()?;
 
-    let mut running_orgs: Vec<_> = orgs_with_nodes(network, &channel_settings.orgs).collect();
+    let mut running_orgs: Vec<_> = orgs_with_peers(network, &channel_settings.orgs).collect();
     // The first org sends the transactions. With Fabric 1.4, an auditor can run a chaincode too.
     running_orgs.sort_by_key(|org| !desired_channel.may_write(&org.msp_id));
     let (approving_orgs, min_sequence) = match chaincode.lifecycle {
         Lifecycle::Definition => (
-            orgs_with_nodes(network, &channel.members)
+            orgs_with_peers(network, &channel.members)
                 .filter(|org| desired_channel.must_approve(&org.msp_id, desired_chaincode))
                 .collect::<Vec<_>>(),
             channel_settings.sequence.unwrap_or(0),

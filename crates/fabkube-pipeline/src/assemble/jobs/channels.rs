@@ -2,18 +2,18 @@
 
 use super::chaincodes::{self, JobChaincode};
 use super::config_maps::Files;
-use super::edits::{JobEdits, has_ledger, own_members};
-use super::endorsers::{JobEndpoint, external_root_file, orgs_with_nodes};
+use super::edits::{JobEdits, has_ledger, own_members, role_has_ledger};
+use super::endorsers::{JobEndpoint, external_root_file, orgs_with_peers};
 use crate::Generated;
 use crate::assemble::bundle::BundleContent;
-use crate::desired::{self, Digests, sanitize_subject};
+use crate::desired::{self, Digests, role_joins_channel, sanitize_subject};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_channel::{
     ChannelStart, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart,
 };
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::{
-    Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgKind, OrgRoot, names,
+    Channel, Consensus, CreatedBy, MspSource, Network, Org, OrgRoot, Role, names,
 };
 use rayon::prelude::*;
 use serde::Serialize;
@@ -254,16 +254,16 @@ impl<'a> PreparedChannel<'a> {
         if orgs_with_ledger.is_empty() {
             return None;
         }
-        let org_names_of_kind = |kind: OrgKind| -> Vec<&str> {
+        let orgs_with_role = |role: Role| -> Vec<&str> {
             orgs_with_ledger
                 .iter()
-                .filter(|org| org.kind == kind)
+                .filter(|org| role_has_ledger(network, org, role, channel))
                 .map(|org| org.name.as_str())
                 .collect()
         };
 
         let needs_creator = channel.created_by == CreatedBy::Transaction;
-        let first_member = orgs_with_nodes(network, &channel.members).next();
+        let first_member = orgs_with_peers(network, &channel.members).next();
         let creator = first_member.filter(|org| needs_creator && org.namespace == namespace);
         let orderers = self.orderers(namespace);
         // Without known consenters, one orderer is enough.
@@ -290,11 +290,11 @@ impl<'a> PreparedChannel<'a> {
                 .collect(),
             // Orderers have to be joined only to a channel that starts with a block.
             ordering_orgs: if channel.created_by == CreatedBy::Block {
-                org_names_of_kind(OrgKind::Orderer)
+                orgs_with_role(Role::Orderer)
             } else {
                 Vec::new()
             },
-            peer_orgs: org_names_of_kind(OrgKind::Peer),
+            peer_orgs: orgs_with_role(Role::Peer),
             signers: orgs_in_namespace().map(|org| org.name.as_str()).collect(),
             creator: creator.map(|org| org.name.as_str()),
             orgs_with_anchor_tx: orgs_in_namespace()
@@ -377,10 +377,10 @@ impl<'a> PreparedChannel<'a> {
 
         let mut orderers = Vec::new();
         for org in &self.own_orgs {
-            if org.kind != OrgKind::Orderer {
+            if !role_joins_channel(self.network, org.id, Role::Orderer, self.channel) {
                 continue;
             }
-            for node in &org.nodes {
+            for node in org.orderers() {
                 let is_consenter = self
                     .desired
                     .consenters

@@ -116,14 +116,14 @@ struct OrgEntry<'a> {
     #[serde(rename = "root")]
     tls_root_file: String,
     /// The variables, as `NAME=value`, with which `peer` acts as the administrator at the org's
-    /// first node.
+    /// first peer.
     environment: Vec<String>,
     /// The options that `peer` needs in addition for orderers.
     tls_options: Vec<String>,
     /// The `host:port` of each of the org's peers.
     peers: Vec<&'a str>,
     packages: Vec<PackageEntry<'a>>,
-    /// The names of the channels that the files give the org's nodes.
+    /// The names of the channels that the files give the org's peers, or else its orderers.
     channels: BTreeSet<&'a str>,
     /// The names of the org's chaincode servers.
     servers: Vec<&'a str>,
@@ -298,10 +298,10 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
     // Nodes without mutual TLS ignore a client certificate, so it is always safe to send one.
     let has_client_tls = has_tls && admin.is_some_and(|admin| admin.tls_cert.is_some());
     let default_address = org
-        .nodes
-        .first()
+        .peers()
+        .chain(org.orderers())
+        .next()
         .map_or(PLACEHOLDER_ADDRESS, |node| &node.address);
-    let peers = org.nodes.iter().filter(|node| node.role == Role::Peer);
     let packages = content
         .packages
         .iter()
@@ -327,7 +327,7 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
             format!("--certfile={folder}/tls/tls.crt"),
             format!("--keyfile={folder}/tls/tls.key"),
         ],
-        peers: peers.map(|node| node.address.as_str()).collect(),
+        peers: org.peers().map(|node| node.address.as_str()).collect(),
         packages: packages
             .map(|org_package| PackageEntry {
                 id: &org_package.package.id,
@@ -338,6 +338,7 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
             .nodes
             .iter()
             .filter(|node| node.msp_id == org.msp_id)
+            .filter(|node| node.role == Role::Peer || !org.has_peers())
             .flat_map(|node| node.channels.iter().map(String::as_str))
             .collect(),
         servers: org

@@ -1,10 +1,10 @@
 //! Which differences between a channel and the files the scripts of a Job can deploy.
 
 use super::chaincodes::SHARED_CHANNEL_REASON;
-use crate::desired::{Digests, org_joins_channel, sanitize_subject};
+use crate::desired::{Digests, org_joins_channel, role_joins_channel, sanitize_subject};
 use fabkube_channel::{ChannelStart, DesiredConfig, EditablePart, Faults, RunningConfig};
 use fabkube_diagnostics::Problems;
-use fabkube_network::{Channel, Consensus, CreatedBy, Network, Org, OrgKind, Rule};
+use fabkube_network::{Channel, Consensus, Network, Org, Role, Rule};
 use std::collections::BTreeMap;
 
 pub(super) const NO_SIGNERS_REASON: &str = "no namespace has all the keys that must sign";
@@ -262,9 +262,16 @@ fn identity_of(subject: &str) -> String {
     format!("identity of {subject}")
 }
 
+/// Whether a node of the org has the channel.
 pub(super) fn has_ledger(network: &Network, org: &Org, channel: &Channel) -> bool {
-    let is_joined = org.kind == OrgKind::Orderer || channel.created_by != CreatedBy::SystemBlock;
-    is_joined && !org.nodes.is_empty() && org_joins_channel(network, org.id, channel)
+    role_has_ledger(network, org, Role::Peer, channel)
+        || role_has_ledger(network, org, Role::Orderer, channel)
+}
+
+/// Whether the org has nodes of this role, and they have the channel.
+pub(super) fn role_has_ledger(network: &Network, org: &Org, role: Role, channel: &Channel) -> bool {
+    org.all_nodes().iter().any(|node| node.role == role)
+        && role_joins_channel(network, org.id, role, channel)
 }
 
 /// The first namespace whose administrators can sign and send a change of each of `parts`; `None`

@@ -37,14 +37,14 @@ pub(super) fn external_root_file(member: &MemberOrg) -> String {
     format!("{}.elsewhere.pem", names::slug(&member.msp_id))
 }
 
-/// The orgs among these that have nodes. The first one takes the steps that must run only once.
-pub(super) fn orgs_with_nodes<'n>(
+/// The orgs among these that have peers. The first one takes the steps that must run only once.
+pub(super) fn orgs_with_peers<'n>(
     network: &'n Network,
     orgs: &'n [OrgId],
 ) -> impl Iterator<Item = &'n Org> {
     orgs.iter()
         .map(|id| network.org(*id))
-        .filter(|org| !org.nodes.is_empty())
+        .filter(|org| org.has_peers())
 }
 
 /// Groups of peers that each satisfy an endorsement rule; empty if no known peers do. A Job needs
@@ -57,10 +57,7 @@ pub(super) fn endorser_groups(
 ) -> Vec<Vec<JobEndpoint>> {
     let mut peers_by_org = BTreeMap::<&str, Vec<JobEndpoint>>::new();
     for org in own_orgs {
-        let endpoints = org
-            .nodes
-            .iter()
-            .map(|node| JobEndpoint::for_node(org, node));
+        let endpoints = org.peers().map(|node| JobEndpoint::for_node(org, node));
         peers_by_org
             .entry(&org.msp_id)
             .or_default()

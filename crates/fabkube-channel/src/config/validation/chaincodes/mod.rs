@@ -129,7 +129,7 @@ pub(super) fn defined_chaincodes<'a>(
     if channel
         .members
         .iter()
-        .all(|org| network.org(*org).nodes.is_empty())
+        .all(|org| !network.org(*org).has_peers())
     {
         return Vec::new();
     }

@@ -161,7 +161,7 @@ fn affected_nodes<'a>(
     setting: &ChangedSetting<'_>,
 ) -> impl Iterator<Item = (&'a Org, &'a Node)> {
     affected_orgs(network, setting)
-        .flat_map(|org| org.nodes.iter().map(move |node| (org, node)))
+        .flat_map(|org| org.all_nodes().iter().map(move |node| (org, node)))
         .filter(move |(_, node)| {
             setting
                 .hostname

@@ -61,8 +61,8 @@ fn collect_name_claims<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> ClaimsByNa
             }
         }
 
-        let org_service = org.service_name();
-        if !org.nodes.is_empty() {
+        for role in org.roles() {
+            let org_service = org.service_name(role);
             for name in cx.service_names(&org_service, &org.namespace) {
                 let claim = NameClaim {
                     owner: Owner::Gateway(org.id),

@@ -90,7 +90,7 @@ impl ExposureTarget {
     pub(super) fn for_gateway(cx: &Context<'_>, org: &OrgDraft) -> Self {
         Self {
             crypto_dir: org.crypto_dir(),
-            service: org.service_name(),
+            service: org.service_name(Role::Peer),
             namespace: org.namespace.clone(),
             common_name: None,
             labels: names::node_labels(&cx.network_name, Role::Peer, Some(&org.name)),
