@@ -4,6 +4,8 @@
 //! a cluster, these tests only show that fabkube accepts its arguments and the project. External
 //! programs do nothing. `tests/e2e` follows the README and the three guides on a cluster, and
 //! `tests/e2e/pages` most other pages with live commands.
+//!
+//! An `output` block shows what the `sh` block before it prints. Only these tests read it.
 
 use super::page::{self, Action, Terminal};
 use crate::support::{Project, copy_tree, program, read, root};
@@ -56,12 +58,12 @@ pages! {
         teardown "docs/guides/teardown.md"
         templates "docs/guides/templates.md"
         troubleshoot "docs/guides/troubleshoot.md"
+        upgrade "docs/guides/upgrade.md"
     }
     live_commands_have_valid_arguments {
         apply "docs/guides/apply.md"
         damage "docs/guides/damage.md"
         ledger "docs/guides/ledger.md"
-        upgrade "docs/guides/upgrade.md"
     }
 }
 
@@ -238,7 +240,13 @@ fn offline_terminal(project: &Project) -> Terminal {
 }
 
 fn follow(terminal: &mut Terminal, file: &str) {
+    let text = read(&root().join(file));
     for mut step in page::steps(&root().join(file)) {
+        if let Action::Run { shown, .. } = &mut step.action
+            && shown.is_none()
+        {
+            *shown = output_after(&text, &step.place);
+        }
         if let Action::Run { script, shown } = &mut step.action
             && LIVE.iter().any(|command| script.contains(*command))
         {
@@ -259,6 +267,27 @@ fn follow(terminal: &mut Terminal, file: &str) {
             );
         }
     }
+}
+
+/// The content of the block after the one at `place`, if it is an `output` block.
+fn output_after(page: &str, place: &str) -> Option<String> {
+    let line = place.rsplit(':').next().unwrap().parse().unwrap();
+    let rest: Vec<&str> = page.lines().skip(line).collect();
+    let rest = rest.join("\n");
+
+    // The parts are the commands, the prose after them, and the next block.
+    let next_block = rest.split("```").nth(2)?;
+    Some(without_indentation(next_block.strip_prefix("output\n")?))
+}
+
+/// Removes the indentation of a block in a list, which its last line has before the fence.
+fn without_indentation(block: &str) -> String {
+    let indent = block.rsplit('\n').next().unwrap_or_default();
+    let lines: Vec<&str> = block
+        .lines()
+        .map(|line| line.strip_prefix(indent).unwrap_or(line))
+        .collect();
+    lines.join("\n")
 }
 
 /// Replaces each live command with a check of its arguments.

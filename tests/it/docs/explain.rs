@@ -1,6 +1,6 @@
 //! `fabkube explain` prints and searches the docs.
 
-use crate::support::Project;
+use crate::support::{Project, read, root};
 use fabkube_diagnostics::Code;
 
 #[test]
@@ -24,6 +24,25 @@ fn every_code_is_explained() {
         let (heading, text) = one.split_once("\n\n").unwrap();
         assert!(heading.starts_with(&code.to_string()), "{one}");
         assert!(text.ends_with(".\n") && !text.contains("## FK"), "{one}");
+    }
+}
+
+#[test]
+fn each_term_of_the_glossary_is_found() {
+    let project = Project::empty();
+    let glossary = read(&root().join("docs/reference/glossary.md"));
+    let terms: Vec<&str> = glossary
+        .lines()
+        .filter_map(|line| line.strip_prefix("## "))
+        .collect();
+    assert!(terms.contains(&"The pipe"));
+    for term in terms {
+        let said = project.stdout(&format!("explain {term}"));
+        let address = format!("glossary#{}\n", term.to_lowercase().replace(' ', "-"));
+        assert!(
+            said.starts_with(&format!("## {term}\n")) || said.contains(&address),
+            "{term}: {said}"
+        );
     }
 }
 
