@@ -289,7 +289,7 @@ impl<'a> Check<'_, 'a> {
             "peers no longer fetch data that expires within two blocks"
         } else if newest.block < snapshot_height {
             if has_all_blocks {
-                remedy = "give each remaining holder a peer with `joinBy: genesis`";
+                remedy = "give each remaining holder a new peer with `joinBy: genesis`";
             }
             "a remaining holder has only peers from later snapshots"
         } else {
