@@ -66,8 +66,14 @@ impl Args {
                 export.omitted_orgs.join("`, `")
             ));
         }
-        report::line("the other companies must see the same fingerprints when they import this:");
-        export.fingerprint_lines.iter().for_each(report::line);
+        report::line(format!(
+            "the other companies must see this fingerprint when they import the file: {}",
+            export.fingerprint
+        ));
+        export
+            .fingerprint_lines
+            .iter()
+            .for_each(report::verbose_line);
         Ok(terminal::raw_stdout().write_all(export.yaml.as_bytes())?)
     }
 

@@ -17,8 +17,8 @@ pub(super) struct Args {
     /// The domain of the organization in a JSON file, such as `acme.example.com`
     #[arg(long)]
     domain: Option<String>,
-    /// Accept new CAs, administrators, NodeOUs or addresses of a known organization or channel, or
-    /// a genesis block that differs from your files; repeatable
+    /// Accept the changes of trust in the file with this fingerprint, such as new CAs,
+    /// administrators or addresses; repeatable
     #[arg(long, value_name = "FINGERPRINT")]
     trust: Vec<String>,
 }
@@ -42,6 +42,10 @@ impl Args {
             )
         })?;
         import.messages.iter().for_each(report::line);
+        import
+            .fingerprint_lines
+            .iter()
+            .for_each(report::verbose_line);
         report::list_generated(&written_paths);
 
         let mut next_steps = Vec::new();

@@ -103,6 +103,13 @@ pub(super) fn line(text: impl Into<Text>) {
     }
 }
 
+/// Like [`line()`], for a detail that only `--verbose` shows.
+pub(super) fn verbose_line(text: impl Into<Text>) {
+    if tracing::enabled!(tracing::Level::DEBUG) {
+        line(text);
+    }
+}
+
 /// Prints an error or a warning to stderr, even with `--quiet`. If it may suggest a command, use a
 /// [`Reporter`].
 pub(super) fn print_error_or_warning(text: impl Into<Text>) {

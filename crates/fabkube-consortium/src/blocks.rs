@@ -6,6 +6,7 @@ use crate::party_file::{PartyFile, SUPPORTED_FILES_HELP};
 use crate::{control, first_blocks, trust};
 use fabkube_channel::{BlockContent, OrdererHistory, ReceivedBlock};
 use fabkube_crypto::MspFolder;
+use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use fabkube_fs::FileMode;
 use fabkube_network::{Channel, CreatedBy};
@@ -19,6 +20,8 @@ pub(crate) struct BlockToImport {
     /// `sha256:` and the SHA-256 of the block as it was sent, which the sender can print too. It
     /// includes the bytes that a peer adds, which are not stored.
     pub fingerprint: String,
+    /// The fingerprint of the file that has the block. It differs only for a block in an export.
+    pub file_fingerprint: String,
     pub place: Place,
 }
 
@@ -48,41 +51,52 @@ impl BlockToImport {
                 "it describes a system channel, or names no valid orderer",
             ));
         }
+        let fingerprint = fabkube_channel::sha256(&party_file.bytes);
         Ok(Self {
             received: ReceivedBlock { bytes, content },
-            fingerprint: fabkube_channel::sha256(&party_file.bytes),
+            file_fingerprint: fingerprint.clone(),
+            fingerprint,
             place,
         })
     }
 
-    /// Lines with the block's fingerprint, its members and its orderers, to compare by phone.
+    /// Lines with the block's members and orderers.
     pub(crate) fn describe(&self) -> Vec<String> {
+        let content = &self.received.content;
         let BlockContent {
             channel, number, ..
-        } = &self.received.content;
+        } = content;
+        let members = content.lock_entry().members;
         let mut lines = vec![format!(
-            "block {number} of `{channel}` ({}):",
-            self.fingerprint
+            "  block {number} of `{channel}`, with the members {}",
+            list_all(members.iter().map(|id| id.escape_debug().to_string()))
         )];
-        lines.extend(self.trusted_lines());
+        let orderers = content.orderer_endpoints().into_keys();
+        lines.extend(orderers.map(|at| format!("    an orderer at {}", at.escape_debug())));
         lines
     }
 
-    fn trusted_lines(&self) -> impl Iterator<Item = String> {
-        describe_new_trust(&self.received.content, None)
-            .into_iter()
-            .map(|line| format!("  {line}"))
-    }
-
-    /// Lines that describe a block from an export, to compare by phone. They list its members and
-    /// orderers only if our files do not define its channel.
-    pub(crate) fn describe_in_export(&self, local: LocalState<'_>) -> Vec<String> {
+    /// Lines with the fingerprints of the block, and of its CAs and administrators, for `-v`.
+    pub(crate) fn fingerprint_lines(&self) -> Vec<String> {
         let content = &self.received.content;
-        let mut lines = vec![trust::describe_block(&content.channel, &self.fingerprint)];
-        if local.channel_with_own_profile(&content.channel).is_none() {
-            lines.extend(self.trusted_lines());
-        }
+        let mut lines = vec![trust::describe_block(
+            &content.channel,
+            content.number,
+            &self.fingerprint,
+        )];
+        let trusted_lines = describe_new_trust(content, None).into_iter();
+        lines.extend(trusted_lines.map(|line| format!("  {line}")));
         lines
+    }
+
+    /// The fingerprint by which the user accepts this block: that of its file, unless the user has
+    /// named the block's own.
+    pub(crate) fn consent_fingerprint(&self, local: LocalState<'_>) -> &str {
+        if local.trusts(&self.fingerprint) {
+            &self.fingerprint
+        } else {
+            &self.file_fingerprint
+        }
     }
 
     /// The problem of a block that conflicts with a channel that our files define; `None` if it may

@@ -28,6 +28,8 @@ pub struct Import {
     organizations: Vec<Spanned<Organization>>,
     /// Lines for the user: what each file makes this party trust, and what the import changes.
     pub messages: Vec<String>,
+    /// Lines with the fingerprint of each CA, administrator and block in the files.
+    pub fingerprint_lines: Vec<String>,
     folder_updates: Vec<OrgFolderUpdate>,
     /// The imported genesis blocks, by their files in the store.
     genesis_files: BTreeMap<PathBuf, Vec<u8>>,
@@ -152,23 +154,25 @@ pub fn read(
     let mut genesis_blocks = Vec::new();
     let mut later_blocks = Vec::new();
     for party_file in files {
-        let Some(content) = read_file(party_file, problems) else {
+        let Some((content, fingerprint)) = read_file(party_file, problems) else {
             continue;
         };
-        import
-            .messages
-            .push(format!("`{}` makes you trust:", party_file.path.display()));
+        let path = &party_file.path;
+        import.messages.extend([
+            format!("`{}` has the fingerprint {fingerprint}", path.display()),
+            "it makes you trust:".to_owned(),
+        ]);
         match content {
             Content::Export(export) => {
                 let exported_blocks =
-                    import.add_export(export, &party_file.path, local, problems)?;
+                    import.add_export(export, path, &fingerprint, local, problems)?;
                 genesis_blocks.extend(exported_blocks);
             }
             Content::ConfigtxgenOrg(organization) => {
-                import.add_organization(organization, local, problems)?;
+                import.add_organization(organization, &fingerprint, local, problems)?;
             }
             Content::Block(block) => {
-                import.messages.extend(block.describe());
+                import.describe_block(&block);
                 let is_genesis = block.received.content.number == 0;
                 if let Some(problem) = block.conflict_with_own_channel(local)? {
                     problems.push(problem);
@@ -195,9 +199,14 @@ pub fn read(
 }
 
 impl Import {
+    fn describe_block(&mut self, block: &BlockToImport) {
+        self.messages.extend(block.describe());
+        self.fingerprint_lines.extend(block.fingerprint_lines());
+    }
+
     /// Compares the CAs and administrators in a new block with those that this party knows.
     fn trust_problems(
-        &self,
+        &mut self,
         block: &BlockToImport,
         local: LocalState<'_>,
     ) -> Result<Vec<Problem>, Stop> {
@@ -223,35 +232,39 @@ impl Import {
             return Ok(problems);
         }
 
+        let fingerprint = block.consent_fingerprint(local);
         let previous_block = None;
         problems.extend(control::foreign_rights_problems(
             &block.received.content,
-            &block.fingerprint,
+            fingerprint,
             previous_block,
             local,
         )?);
 
-        if new_lock_entry.has_unchecked_rights
-            && let Some(problem) = trust::unknown_keys_problem(
+        let lines = trust::unknown_key_lines(disambiguated_content, local, imported_orgs)?;
+        if local.trusts(fingerprint) {
+            let channel = &disambiguated_content.channel;
+            let accepted = |line| format!("accepted: in the genesis block of `{channel}`, {line}");
+            self.messages.extend(lines.iter().map(accepted));
+        } else if !lines.is_empty() {
+            problems.push(trust::unknown_keys_problem(
                 disambiguated_content,
-                &block.fingerprint,
-                local,
-                imported_orgs,
-            )?
-        {
-            problems.push(problem);
+                fingerprint,
+                &lines,
+            ));
         }
         Ok(problems)
     }
 
     fn check_members_and_trust(
-        &self,
+        &mut self,
         genesis_blocks: &[BlockToImport],
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
         let mut known_msp_ids: SeenMspIds<'_> = local.network.msp_ids().collect();
-        for organization in &self.organizations {
+        let organizations = self.organizations.clone();
+        for organization in &organizations {
             if let Some(warning) = known_msp_ids.add(&organization.msp_id) {
                 problems.push(warning.at(&organization.place));
             }
@@ -280,12 +293,13 @@ impl Import {
         &mut self,
         export: ImportedFile,
         file: &Path,
+        file_fingerprint: &str,
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<Vec<BlockToImport>, Stop> {
         let org_count = self.organizations.len() + export.organizations.len();
         for organization in export.organizations {
-            self.add_organization(organization, local, problems)?;
+            self.add_organization(organization, file_fingerprint, local, problems)?;
         }
         // The blocks contain the organizations, so they would only repeat the fault of one.
         if self.organizations.len() < org_count {
@@ -311,10 +325,11 @@ impl Import {
             {
                 let block = BlockToImport {
                     fingerprint: fabkube_channel::sha256(&bytes),
+                    file_fingerprint: file_fingerprint.to_owned(),
                     received: fabkube_channel::ReceivedBlock { bytes, content },
                     place: sent_channel.place,
                 };
-                self.messages.extend(block.describe_in_export(local));
+                self.describe_block(&block);
                 self.add_genesis_block(&block, local, problems)?;
                 genesis_blocks.push(block);
             }
@@ -325,6 +340,7 @@ impl Import {
     fn add_organization(
         &mut self,
         organization: Spanned<Organization>,
+        file_fingerprint: &str,
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
@@ -335,13 +351,22 @@ impl Import {
 
         self.messages
             .extend(trust::describe_organization(&organization));
+        self.fingerprint_lines
+            .extend(trust::fingerprint_lines(&organization));
 
         let dir = organization.dir();
         if let Some(duplicate) = self.organizations.iter().find(|org| org.dir() == dir) {
             // An identical copy adds no trust, and any other is refused.
             check_duplicate_is_identical(&organization, duplicate, problems);
         } else {
-            trust::check_organization(&organization, local, &self.organizations, problems)?;
+            let accepted_changes = trust::check_organization(
+                &organization,
+                file_fingerprint,
+                local,
+                &self.organizations,
+                problems,
+            )?;
+            self.messages.extend(accepted_changes);
             let update = OrgFolderUpdate::plan(&organization, local, problems)?;
             self.messages
                 .extend(update.describe_changes(&organization.msp_id));
@@ -414,9 +439,9 @@ enum Content {
     Block(BlockToImport),
 }
 
-/// Parses a file. A private key in it is reported before anything else, because the sender must
-/// know.
-fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content> {
+/// Parses a file, and returns its content with its fingerprint. A private key in it is reported
+/// before anything else, because the sender must know.
+fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<(Content, String)> {
     let PartyFile { path, bytes, .. } = party_file;
     if bytes.len() > MAX_FILE_SIZE {
         problems.push(file_too_large_problem(path));
@@ -447,9 +472,13 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
         Ok(json) if json.trim_start().starts_with('{') && !json.contains("apiVersion") => {
             read_configtxgen_org(party_file, &json).map(Content::ConfigtxgenOrg)
         }
-        Ok(yaml) => return read_export(path, &yaml, problems).map(Content::Export),
+        Ok(yaml) => {
+            let export = read_export(path, &yaml, problems)?;
+            return Some((Content::Export(export), trust::export_fingerprint(&yaml)));
+        }
     };
-    result.map_err(|problem| problems.push(*problem)).ok()
+    let content = result.map_err(|problem| problems.push(*problem)).ok()?;
+    Some((content, fabkube_channel::sha256(bytes)))
 }
 
 fn check_duplicate_is_identical(
@@ -482,7 +511,8 @@ fn genesis_lock_entry(
     local: LocalState<'_>,
 ) -> ChannelLock {
     let block_hash = fabkube_channel::sha256(&block.received.bytes);
-    // The fingerprint is that of the file as it was sent, which may include a peer's metadata.
+    // The fingerprint is that of the block as it was sent, which may include a peer's metadata.
+    // That of a whole export does not count, because no import lists these differences.
     let is_trusted = local.trusts(&block_hash) || local.trusts(&block.fingerprint);
     let were_rights_checked = old_entry
         .is_some_and(|entry| entry.block_hash == block_hash && !entry.has_unchecked_rights);
@@ -503,11 +533,10 @@ fn read_configtxgen_org(
     let domain = party_file.domain.as_deref();
     // The domain names a folder, and some file systems ignore case.
     let lowercase_domain = domain.unwrap_or_default().to_ascii_lowercase();
-    let organization =
-        printed_org::read(json, &party_file.bytes, &lowercase_domain).map_err(|reason| {
-            import_problem(format!("this file is not an organization: {reason}"))
-                .help(SUPPORTED_FILES_HELP)
-        })?;
+    let organization = printed_org::read(json, &lowercase_domain).map_err(|reason| {
+        import_problem(format!("this file is not an organization: {reason}"))
+            .help(SUPPORTED_FILES_HELP)
+    })?;
 
     // The missing domain is reported only now, because the message needs the MSP ID.
     if domain.is_none() {

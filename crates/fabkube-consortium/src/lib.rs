@@ -96,7 +96,9 @@ pub struct ExportOptions<'a> {
 #[derive(Debug)]
 pub struct Export {
     pub yaml: String,
-    /// Lines with the fingerprints that `import` shows too.
+    /// The fingerprint of the whole file, which `import` shows too.
+    pub fingerprint: String,
+    /// Lines with the fingerprint of each CA, administrator and block in the file.
     pub fingerprint_lines: Vec<String>,
     /// The names of the project's orgs that the file lacks.
     pub omitted_orgs: Vec<String>,
@@ -129,7 +131,7 @@ pub fn export(
 
     let mut fingerprint_lines: Vec<_> = exported_orgs
         .iter()
-        .flat_map(trust::describe_organization)
+        .flat_map(trust::fingerprint_lines)
         .collect();
     let mut channels = Vec::new();
     for block in &blocks {
@@ -141,7 +143,7 @@ pub fn export(
         {
             check_addresses(network, block, external_access, problems)?;
         }
-        fingerprint_lines.push(trust::describe_block(&block.channel, &block.sha256));
+        fingerprint_lines.push(trust::describe_block(&block.channel, 0, &block.sha256));
         channels.push(PartyChannel {
             name: block.channel.clone(),
             block: BASE64_STANDARD.encode(&block.bytes),
@@ -160,6 +162,7 @@ pub fn export(
         &fabkube_yaml::to_text(&fabkube_yaml::to_value(&exported_file).map_err(Stop::Internal)?);
     check_no_private_key(&yaml, &blocks)?;
     Ok(Export {
+        fingerprint: trust::export_fingerprint(&yaml),
         yaml,
         fingerprint_lines,
         omitted_orgs,

@@ -37,8 +37,6 @@ pub(crate) struct Organization {
 /// What only the JSON of `configtxgen -printOrg` says about an organization.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ConfigtxgenOrg {
-    /// The fingerprint of the JSON file: `sha256:` and its hex SHA-256.
-    pub file_fingerprint: String,
     /// The organization's policies, by name.
     pub policies: BTreeMap<String, Policy>,
 }

@@ -35,8 +35,7 @@ const MAX_ENTRIES: usize = 1000;
 const IDENTITY_LENGTH_LIMIT: usize = 256;
 
 /// Reads an organization from the JSON of `configtxgen -printOrg`, or returns why it is not one.
-/// Its fingerprint is that of the file's `bytes`.
-pub(crate) fn read(json: &str, bytes: &[u8], domain: &str) -> Result<Organization, String> {
+pub(crate) fn read(json: &str, domain: &str) -> Result<Organization, String> {
     let group: Value =
         serde_json::from_str(json).map_err(|error| format!("invalid JSON: {error}"))?;
     let values = &group["values"];
@@ -74,7 +73,6 @@ pub(crate) fn read(json: &str, bytes: &[u8], domain: &str) -> Result<Organizatio
         former_cas: Vec::new(),
         databases: BTreeSet::new(),
         configtxgen_org: Some(ConfigtxgenOrg {
-            file_fingerprint: fabkube_channel::sha256(bytes),
             policies: read_policies(&group["policies"])?,
         }),
     })

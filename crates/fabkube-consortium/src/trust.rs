@@ -41,13 +41,14 @@ pub(crate) fn known_msp_folders(
 }
 
 /// Reports new CAs, administrators, NodeOUs and addresses of an organization that this party knows,
-/// or that an earlier file describes.
+/// or that an earlier file describes. Returns a line for each such change that the user accepts.
 pub(crate) fn check_organization(
     organization: &Spanned<Organization>,
+    file_fingerprint: &str,
     local: LocalState<'_>,
     earlier_imports: &[Spanned<Organization>],
     problems: &mut Problems,
-) -> Result<(), Stop> {
+) -> Result<Vec<String>, Stop> {
     let org_dir = organization.dir();
     let new_msp = organization.msp();
     let mut known_msps = known_msp_folders(&organization.msp_id, local, earlier_imports)?;
@@ -59,8 +60,12 @@ pub(crate) fn check_organization(
     known_msps.dedup();
 
     let msp_id = &organization.msp_id;
+    let mut accepted_changes = Vec::new();
     let mut require_consent = |item: &TrustedItem, message: String| {
-        if let Some(help) = help_unless_trusted(item, organization, local) {
+        if local.trusts(file_fingerprint) || local.trusts(&item.fingerprint) {
+            accepted_changes.push(format!("accepted: {message}"));
+        } else {
+            let help = confirm_checksum_help(file_fingerprint);
             problems.report_at(Code::NewTrust, &organization.place, message, help);
         }
     };
@@ -75,8 +80,7 @@ pub(crate) fn check_organization(
         }
 
         if !new_msp.has_same_ous(known_msp) {
-            // The user can only confirm a fingerprint that the sender's `export` prints, so without
-            // an OU config, ask for that of a key.
+            // Without an OU config, the fingerprint of a key stands for it.
             let item_to_confirm = new_msp
                 .trusted_ou_config()
                 .or_else(|| new_msp.trusted_keys().into_iter().next());
@@ -99,43 +103,16 @@ pub(crate) fn check_organization(
             require_consent(&addresses_item, message);
         }
     }
-    Ok(())
+    Ok(accepted_changes)
 }
 
-/// How to confirm `item` with `--trust`; `None` if the user has done so.
-fn help_unless_trusted(
-    item: &TrustedItem,
-    organization: &Organization,
-    local: LocalState<'_>,
-) -> Option<String> {
-    // configtxgen prints no fingerprints, so its JSON is confirmed as a whole file.
-    if let Some(configtxgen_org) = &organization.configtxgen_org {
-        let fingerprint = &configtxgen_org.file_fingerprint;
-        if local.trusts(fingerprint) {
-            return None;
-        }
-        return Some(confirm_checksum_help(fingerprint));
-    }
-
-    let fingerprint = &item.fingerprint;
-    if local.trusts(fingerprint) {
-        return None;
-    }
-    let msp_id = &organization.msp_id;
-    Some(format!(
-        "ask the company that runs `{msp_id}` whether its own `fabkube export --no-channels --org \
-         {msp_id}` prints this fingerprint; if so, add `--trust {fingerprint}`"
-    ))
-}
-
-/// The problem of a genesis block that lets others act for a partner that this party knows;
-/// `None` if it does not. The help offers `block_fingerprint` for `--trust`.
-pub(crate) fn unknown_keys_problem(
+/// A line for each key with which a genesis block lets others act for a partner that this party
+/// knows.
+pub(crate) fn unknown_key_lines(
     block: &BlockContent,
-    block_fingerprint: &str,
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
-) -> Result<Option<Problem>, Stop> {
+) -> Result<Vec<String>, Stop> {
     let mut unknown_key_lines = Vec::new();
     for (msp_id, msp) in block.msps() {
         let is_own_org = local.network.orgs.iter().any(|org| org.msp_id == msp_id);
@@ -150,35 +127,50 @@ pub(crate) fn unknown_keys_problem(
             }
         }
     }
-    if unknown_key_lines.is_empty() {
-        return Ok(None);
-    }
+    Ok(unknown_key_lines)
+}
 
+/// The problem of a block with [`unknown_key_lines`]. The help offers `fingerprint` for `--trust`.
+pub(crate) fn unknown_keys_problem(
+    block: &BlockContent,
+    fingerprint: &str,
+    unknown_key_lines: &[String],
+) -> Problem {
     let message = format!(
         "the genesis block of `{}` lets others act for an organization",
         block.channel
     );
     let help = format!(
         "ask the company that created the channel; only if all of this is intended, add `--trust \
-         {block_fingerprint}`:\n{}",
+         {fingerprint}`:\n{}",
         unknown_key_lines.join("\n")
     );
-    Ok(Some(Problem::new(Code::NewTrust, message).help(help)))
+    Problem::new(Code::NewTrust, message).help(help)
 }
 
-/// Lines with the fingerprints of an organization, to compare by phone.
+/// The fingerprint of an export. It is the `sha256sum` of the file that `export` has written, and
+/// stays the same if Windows has changed the file's encoding or line ends on the way.
+pub(crate) fn export_fingerprint(text: &str) -> String {
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    fabkube_channel::sha256(text.as_bytes())
+}
+
+/// Lines with the MSP ID of an organization, and the addresses of its nodes.
 pub(crate) fn describe_organization(organization: &Organization) -> Vec<String> {
+    let mut lines = vec![format!("  the organization `{}`", organization.msp_id)];
+    lines.extend(address_lines(organization));
+    lines
+}
+
+/// Lines with the fingerprint of each CA and administrator of an organization, for `-v`.
+pub(crate) fn fingerprint_lines(organization: &Organization) -> Vec<String> {
     let msp = organization.msp();
     let mut trusted_items = msp.trusted_keys();
     trusted_items.extend(msp.trusted_ou_config());
     trusted_items.extend(trusted_addresses(organization));
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
-    if let Some(configtxgen_org) = &organization.configtxgen_org {
-        lines.push(format!("  the file ({})", configtxgen_org.file_fingerprint));
-    }
     lines.extend(trusted_items.iter().map(|item| format!("  {item}")));
-    lines.extend(address_lines(organization));
     lines
 }
 
@@ -201,16 +193,17 @@ fn address_lines(organization: &Organization) -> Vec<String> {
         .collect()
 }
 
-/// The line with the fingerprint of a genesis block.
-pub(crate) fn describe_block(channel: &str, hash: &str) -> String {
-    format!("the genesis block of `{channel}` ({hash})")
+/// The line with the fingerprint of a block.
+pub(crate) fn describe_block(channel: &str, number: u64, hash: &str) -> String {
+    format!("block {number} of `{channel}` ({hash})")
 }
 
-/// The help that asks the user to confirm the fingerprint of a file from Fabric's tools by phone,
-/// and to pass it to `--trust`.
+/// The help that asks the user to confirm the fingerprint of a file by phone, and to pass it to
+/// `--trust`.
 pub(crate) fn confirm_checksum_help(fingerprint: &str) -> String {
     format!(
-        "ask the sender by phone whether this is their newest file, and compare its `sha256sum`; \
-         if both are right, add `--trust {fingerprint}`"
+        "ask the sender by phone whether this is their newest file, and whether `sha256sum` prints \
+         this fingerprint for it; if so, or if you have fetched the file from your own peer, add \
+         `--trust {fingerprint}`"
     )
 }

@@ -65,10 +65,21 @@ fn trust(refusal: &Ran) -> [&str; 2] {
 }
 
 #[test]
-fn export_and_import_show_the_same_fingerprints() {
+fn export_and_import_show_one_fingerprint_and_the_others_on_request() {
     let Founders { mill, quay, .. } = Founders::new();
     let exported = quay.stderr("export");
     let imported = send(&quay, &mill, &[]).ok().stderr;
+    let file = mill.read("export.yaml");
+    let fingerprint = fabkube_channel::sha256(file.as_bytes());
+    for printed in [exported, imported] {
+        assert_contains!(printed, &fingerprint);
+        assert_eq!(printed.matches("sha256:").count(), 1, "{printed}");
+    }
+
+    mill.write("export.yaml", &file.replace('\n', "\r\n"));
+    let imported = mill.stderr("import export.yaml -v");
+    assert_contains!(imported, &fingerprint);
+    let exported = quay.stderr("export -v");
     let lines: Vec<_> = exported
         .lines()
         .filter(|line| line.contains("CA `"))
@@ -82,7 +93,7 @@ fn export_and_import_show_the_same_fingerprints() {
 #[test]
 fn reviewers_see_the_fingerprint_that_export_prints() {
     let project = Project::sample_with_stores();
-    let exported = project.stderr(&format!("{} --same-cluster", project.export_command()));
+    let exported = project.stderr(&format!("{} --same-cluster -v", project.export_command()));
     let (_, fingerprint) = exported.split_once("`ca.org1.example.com` (").unwrap();
     let manifests = project.stdout("render --secrets redact");
     assert_contains!(manifests, &format!("fingerprint: {}", &fingerprint[..71]));
