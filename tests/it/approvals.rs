@@ -4,7 +4,7 @@ use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, pair, peer};
 use crate::support::{Project, indented};
 use fabkube_diagnostics::{NoProgress, Problems};
-use fabkube_explorer::ledger::{ApprovalReport, LedgerBrowser, LedgerIndex};
+use fabkube_explorer::ledger::{ApprovalReport, LedgerBrowser, LedgerIndex, Suggestion};
 use fabkube_pipeline::desired::Desired;
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::Definition;
@@ -36,7 +36,8 @@ impl Case {
 
     /// The files, if `chaincodes` has these items.
     fn files_with_items(&self, items: &str) -> Desired {
-        let channels = "network:\n  channels: [{name: mychannel, profile: TwoOrgs}]";
+        let channels = "network:\n  channels: [{name: mychannel, profile: TwoOrgs}, \
+                        {name: ports, profile: TwoOrgs}]";
         let text = format!("{channels}\n  chaincodes:\n{}\n", indented(2, items));
         self.project.write("network.yaml", &text);
         let files = fabkube_project::Project::in_dir(self.project.path());
@@ -48,8 +49,7 @@ impl Case {
 
     /// The files, if `store` has these keys.
     fn files(&self, keys: &str) -> Desired {
-        let keys = indented(2, keys);
-        self.files_with_items(&format!("- name: store\n  image: store:1\n{keys}"))
+        self.files_with_items(&store_with(keys))
     }
 
     fn definition(&self, keys: &str) -> Definition {
@@ -92,6 +92,30 @@ impl Case {
         let [report] = self.reports(&self.files(keys)).await.try_into().unwrap();
         report
     }
+
+    /// The suggested entry for these `items`, if each of `channels` has the ledger's approvals.
+    async fn suggestion(&self, items: &str, channels: &[&str]) -> Option<String> {
+        let files = self.files_with_items(items);
+        let mut reports = Vec::new();
+        for channel in channels {
+            let approvals = (self.ledger)
+                .with_index(&NoProgress, LedgerIndex::uncommitted_approvals)
+                .await;
+            let report = |approval| ApprovalReport::new(channel, approval, &files);
+            reports.extend(approvals.unwrap().into_iter().map(report));
+        }
+        let project = fabkube_project::Project::in_dir(self.project.path());
+        let written = fabkube_project::chaincodes_as_written(&project).unwrap();
+        let mut suggestions = Suggestion::for_approvals(&reports, &files, &written);
+        assert!(suggestions.len() <= 1, "{suggestions:?}");
+        Some(suggestions.pop()?.yaml)
+    }
+}
+
+/// The entry of `store` in `mychannel`, with these keys.
+fn store_with(keys: &str) -> String {
+    let keys = indented(2, keys);
+    format!("- name: store\n  image: store:1\n  channels: [mychannel]\n{keys}")
 }
 
 #[tokio::test]
@@ -145,7 +169,9 @@ async fn only_the_last_valid_approval_of_an_uncommitted_sequence_counts() {
     let outdated = case.only_report("version: old\nsequence: 1").await;
     assert_eq!(outdated.differences[1], "~ sequence 1 → 2");
     let withdrawal = case.only_report("version: last\nsequence: 1").await;
-    assert!(withdrawal.matches_files);
+    assert!(withdrawal.is_withdrawal && !withdrawal.matches_files);
+    let ahead = case.only_report("version: last\nsequence: 3").await;
+    assert!(!ahead.is_withdrawal && !ahead.matches_files);
 }
 
 #[tokio::test]
@@ -169,9 +195,13 @@ async fn the_suggested_lines_match_and_a_mere_order_is_named() {
         assert_eq!(report.differs_only_in_order, is_only_order, "{theirs}");
 
         // Each of our keys must be overwritten, also by a default.
-        let yaml = report.suggestion.unwrap().yaml;
+        let yaml = case
+            .suggestion(&store_with(&keys(&ours)), &["mychannel"])
+            .await
+            .unwrap();
         assert_contains!(yaml, ours.split(':').next().unwrap());
-        assert!(case.only_report(&yaml).await.matches_files, "{yaml}");
+        let files = case.files_with_items(&yaml);
+        assert!(case.reports(&files).await[0].matches_files, "{yaml}");
     }
 }
 
@@ -185,14 +215,37 @@ async fn an_unknown_chaincode_gets_a_whole_entry() {
     definition.collections = None;
     case.send(2, 2, &definition, 0);
 
-    let yaml = case
-        .only_report("version: '1'")
-        .await
-        .suggestion
-        .unwrap()
-        .yaml;
-    let files = case.files_with_items(&format!("{yaml}\n  image: news:1"));
-    assert!(case.reports(&files).await[0].matches_files, "{yaml}");
+    let both = ["mychannel", "ports"];
+    let yaml = case.suggestion(&store_with(""), &both).await.unwrap();
+    assert!(
+        yaml.ends_with("channels: [\"mychannel\", \"ports\"]"),
+        "{yaml}"
+    );
+    let entry = format!("{yaml}\n  image: news:1");
+    assert_eq!(case.suggestion(&entry, &both).await, None);
+}
+
+#[tokio::test]
+async fn the_whole_entry_keeps_our_keys_and_changes_no_other_channel() {
+    let mut case = Case::new();
+    case.approve(2, "version: '1.11'\nsequence: 2");
+    let ours = "- {name: store, version: 1.10, image: 'store:1.10', replicas: 2, channels: [mychannel, ports]}";
+    let behind = "- {name: store, version: 1.11, image: 'store:new', channels: [ports, \
+                  {name: mychannel, version: '1', image: 'old:1', orgs: [Org1]}]}";
+    let untagged = "- {name: store, version: 1.10, image: 'store:old', channels: [mychannel]}";
+    let mut shown = Vec::new();
+    for (entry, channels) in [
+        (ours, &["mychannel"][..]),
+        (ours, &["mychannel", "ports"]),
+        (behind, &["mychannel"]),
+    ] {
+        let yaml = case.suggestion(entry, channels).await.unwrap();
+        assert_eq!(case.suggestion(&yaml, channels).await, None, "{yaml}");
+        shown.push(yaml);
+    }
+    // The old image must not run as the new version.
+    shown.push(case.suggestion(untagged, &["mychannel"]).await.unwrap());
+    insta::assert_snapshot!(shown.join("\n\n"));
 }
 
 #[tokio::test]
@@ -205,11 +258,9 @@ async fn a_partners_text_stays_text_in_the_suggestion() {
     case.send(2, 2, &definition, 0);
 
     let yaml = case
-        .only_report("version: '1'")
+        .suggestion(&store_with(""), &["mychannel"])
         .await
-        .suggestion
-        .unwrap()
-        .yaml;
+        .unwrap();
     assert_eq!(
         serde_yaml::from_str::<serde_json::Value>(&yaml).unwrap(),
         serde_json::json!([
@@ -234,5 +285,8 @@ async fn a_policy_that_only_looks_equal_gets_no_suggestion() {
 
     let report = case.only_report(&keys).await;
     assert_eq!(report.differences, ["~ the encoding of a policy"]);
-    assert_eq!(report.suggestion, None);
+    assert_eq!(
+        case.suggestion(&store_with(&keys), &["mychannel"]).await,
+        None
+    );
 }

@@ -36,7 +36,8 @@ pub use encode::definition::{
 };
 pub use encode::definition_json::definition_json;
 pub use encode::definition_lines::{
-    OPTIONAL_DEFINITION_KEYS, definition_diff_lines, definition_yaml, definition_yaml_lines,
+    OPTIONAL_DEFINITION_KEYS, default_definition, definition_diff_lines, definition_yaml,
+    definition_yaml_lines,
 };
 pub use encode::deployment::encode_deployment_spec;
 pub use encode::genesis::genesis_block;

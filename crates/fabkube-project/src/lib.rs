@@ -33,7 +33,7 @@ pub mod test_sampling;
 mod project;
 
 pub use allow::allowed_codes;
-pub use load::{load, load_values};
+pub use load::{chaincodes_as_written, load, load_values};
 pub(crate) use project::ENVIRONMENTS;
 pub use project::{AddressForm, ChannelChoice, Project, SetOption};
 

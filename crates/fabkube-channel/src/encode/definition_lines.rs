@@ -38,15 +38,12 @@ pub const OPTIONAL_DEFINITION_KEYS: [&str; 5] = [
 ];
 
 /// The lines of network.yaml that give a definition: `version`, `sequence`, and each key that is
-/// not the default, or differs from the definition in the `files`.
-pub fn definition_yaml_lines(definition: &Definition, files: Option<&Definition>) -> Vec<String> {
+/// not the default.
+pub fn definition_yaml_lines(definition: &Definition) -> Vec<String> {
     let default = default_definition(&definition.version);
-    let needed_keys = OPTIONAL_DEFINITION_KEYS.into_iter().filter(|key| {
-        let yaml = definition_yaml(definition, key);
-        std::iter::once(&default)
-            .chain(files)
-            .any(|other| definition_yaml(other, key) != yaml)
-    });
+    let needed_keys = OPTIONAL_DEFINITION_KEYS
+        .into_iter()
+        .filter(|key| definition_yaml(definition, key) != definition_yaml(&default, key));
 
     let entries: Vec<_> = ["version", "sequence"]
         .into_iter()
@@ -85,7 +82,8 @@ pub fn definition_diff_lines(old: Option<&Definition>, new: &Definition) -> Vec<
     lines
 }
 
-fn default_definition(version: &str) -> Definition {
+/// The definition of a chaincode that has only a `version` in network.yaml.
+pub fn default_definition(version: &str) -> Definition {
     Definition {
         version: version.to_owned(),
         validation_parameter: encode_endorsement(None),

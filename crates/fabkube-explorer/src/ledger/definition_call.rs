@@ -37,7 +37,7 @@ impl DefinitionCall {
         let name = truncate_redacted(&definition.name, MAX_NAME_CHARS);
         Some(Self {
             title: format!("{kind} of `{name}` as sequence {}", definition.sequence),
-            lines: definition_yaml_lines(&definition, None),
+            lines: definition_yaml_lines(&definition),
             package_id: package_id(definition),
         })
     }

@@ -14,6 +14,7 @@ mod index;
 mod peers;
 mod policy;
 mod source;
+mod suggestion;
 mod summary;
 mod transaction;
 
@@ -25,6 +26,7 @@ pub use explanation::Explanation;
 pub use index::{Approval, KeyChange, LedgerIndex, StateEntry};
 pub use peers::Peers;
 pub use source::{BlockSource, Error};
+pub use suggestion::Suggestion;
 pub use summary::{BlockSummary, LedgerIdentity, Summary};
 pub use transaction::TransactionDetails;
 
