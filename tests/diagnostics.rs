@@ -135,6 +135,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::ChangeNotPermitted, "needs a running network"),
     (Code::UpgradeSkipsStage, "needs a running network"),
     (Code::WrongSequence, "needs a running network"),
+    (Code::CommittedVersionDown, "needs a running network"),
+    (Code::OutdatedImport, "needs a running network"),
     (Code::ChannelDrift, "needs a running network"),
     (Code::UnrecordedChannel, "needs a running network"),
     (Code::Damage, "needs a running network"),

@@ -121,8 +121,8 @@ enum Command {
     Diff(live::Diff),
     /// Show whether the running network works, and the cause of each problem
     ///
-    /// Exits with 0 if the network is healthy, with 1 if it is not, and with 2 if not everything
-    /// could be checked.
+    /// Exits with 0 if the network is healthy, with 1 if it is not, with 2 if not everything could
+    /// be checked, and with 3 if it works, but a change waits for other companies.
     #[command(after_help = "Examples:\n  fabkube status\n  fabkube status --wait --timeout 5m")]
     Status(live::Status),
     /// List the last runs of `apply`, the operator and restores, with their changes

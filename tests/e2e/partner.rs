@@ -48,7 +48,9 @@ pub fn joins_and_signs() {
     let rule = "/groups/Application/policies/Endorsement/policy/value/rule";
     host.files.endorsement = "ANY";
     host.write();
-    host.exits(3, "fabkube apply --yes");
+    for command in ["apply --yes", "status --wait", "plan --check"] {
+        host.exits(3, &format!("fabkube {command}"));
+    }
     assert_eq!(host.config().pointer(rule).unwrap(), "MAJORITY");
     guest.files.endorsement = "ANY";
     guest

@@ -150,6 +150,7 @@ impl NetworkMonitor for Invented {
                 nodes: ledgers.collect(),
             }],
             chaincodes: vec![ChaincodeStatus {
+                committed_servers: [].into(),
                 name: "store".into(),
                 channel: "mychannel".into(),
                 committed: Some(ObservedDefinition {

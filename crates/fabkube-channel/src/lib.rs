@@ -66,7 +66,7 @@ pub use stored::kept::{
     KeptBlock, kept_blocks, replace_genesis_block, warn_of_missing_kept_blocks,
 };
 pub use stored::migration::{check_migration, migration_count};
-pub use stored::overrides::OrdererHistory;
+pub use stored::overrides::{OrdererHistory, OrdererSet};
 pub use stored::ownership::SAME_MSP_ID_HELP;
 pub use update::changes::{ConfigChange, changes_between};
 pub use update::compute::{ChannelUpdate, UpdateFormat};

@@ -313,6 +313,7 @@ fn prepare_from_build(
         project: ProjectFacts {
             user_templates: build.user_templates(),
             ..ProjectFacts::new(network, &wallets)
+                .with_imported_orderers(build.generated.artifacts.imported_orderers())
         },
         checksums,
         backup_key: backup_recipient,

@@ -18,12 +18,15 @@ const MAX_LISTED_SIGNERS: usize = 10;
 /// A proposed channel update that was saved to a file, because it still lacks signatures.
 #[derive(Clone, Debug)]
 pub struct WaitingProposal {
+    pub channel: String,
     changes: Vec<ConfigChange>,
     /// The MSP IDs of the orgs whose signatures are missing. Empty if only the sender can tell.
     pub missing_signers: BTreeSet<String>,
     /// The MSP IDs in `missing_signers` for which this run signs too, so that a colleague has the
     /// missing key.
     pub missing_own_signers: BTreeSet<String>,
+    /// Whether the signature of any one org in `missing_signers` is enough.
+    pub needs_only_one_signature: bool,
     /// The path of the proposal's file, with the signatures so far.
     pub file: PathBuf,
 }
@@ -137,6 +140,8 @@ pub(crate) async fn sign_and_submit_or_save(
     Ok(Some(WaitingProposal {
         missing_own_signers: own_signers_among(&missing_signers, target, &proposal.channel),
         missing_signers,
+        needs_only_one_signature: review.needs_only_one_signature(),
+        channel: proposal.channel,
         changes: review.changes,
         file: proposal_file.to_path_buf(),
     }))
@@ -152,9 +157,11 @@ pub(crate) fn save_for_sender(
     fabkube_fs::named::write(&file, &proposal.to_envelope(), FileMode::Public)
         .map_err(Stop::from)?;
     Ok(WaitingProposal {
+        channel: proposal.channel.clone(),
         changes: Vec::new(),
         missing_signers: BTreeSet::new(),
         missing_own_signers: BTreeSet::new(),
+        needs_only_one_signature: false,
         file: file.to_path_buf(),
     })
 }
@@ -177,7 +184,7 @@ fn own_signers_among(
 }
 
 /// Writes a signed proposal for each channel whose next update waits for other companies, and adds
-/// it to `waiting_proposals`, unless that has one with the same changes.
+/// it to `waiting_proposals`, unless that has one with the same changes for that channel.
 pub(crate) async fn write_for_other_orgs(
     target: &DeployTarget,
     plan: &Plan,
@@ -208,9 +215,9 @@ pub(crate) async fn write_for_other_orgs(
             continue;
         };
 
-        let is_already_waiting = waiting_proposals
-            .iter()
-            .any(|earlier_proposal| earlier_proposal.changes == review.changes);
+        let is_already_waiting = waiting_proposals.iter().any(|earlier| {
+            earlier.channel == proposal.channel && earlier.changes == review.changes
+        });
         if is_already_waiting {
             continue;
         }

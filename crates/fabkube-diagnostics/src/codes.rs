@@ -497,6 +497,8 @@ codes! {
     FK1260 Error CaNeedsRenewal
     FK1261 Error RenewalWouldCountTwice
     FK1262 Error RenewalBreaksConsenter
+    FK1290 Error CommittedVersionDown
+    FK1291 Warning OutdatedImport
 }
 
 impl Code {

@@ -297,6 +297,19 @@ impl Cluster {
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
+    /// Sets the number of pods of a Deployment. This patches the object itself, because roles for
+    /// `apply` need not include `deployments/scale`.
+    pub async fn scale_deployment(
+        &self,
+        key: &NamespacedName,
+        replicas: usize,
+    ) -> Result<(), Error> {
+        let patch = Patch::Merge(json!({"spec": {"replicas": replicas}}));
+        let deployments = resource_api("apps/v1", "Deployment", &key.namespace);
+        let request = deployments.patch(&key.name, &PatchParams::default(), &patch);
+        self.send::<IgnoredAny>(request).await.map(drop)
+    }
+
     /// Waits until a pod no longer exists. Fails after `limit`.
     pub async fn wait_until_gone(
         &self,

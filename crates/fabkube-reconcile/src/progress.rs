@@ -414,7 +414,21 @@ impl RunState {
         if self.needs_new_consent {
             return Ending::Unconfirmed(self.plan.clone());
         }
-        Ending::TimedOut(self.plan.clone(), self.findings.clone())
+        // A proposal has to be written, even if the nodes of other companies are still missing.
+        let plan = &self.plan;
+        let awaits_others = plan
+            .steps
+            .iter()
+            .any(|step| step.wait == Some(Wait::OtherOrgs))
+            && plan.obstacles.is_empty()
+            && !plan.has_ready_steps()
+            && plan
+                .network_waits()
+                .all(|(step, _)| !step.awaited_orgs.is_empty());
+        if awaits_others {
+            return Ending::WaitsForOtherOrgs(plan.clone());
+        }
+        Ending::TimedOut(plan.clone(), self.findings.clone())
     }
 }
 

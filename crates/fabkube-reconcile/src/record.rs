@@ -3,7 +3,7 @@
 
 use fabkube_channel::{DesiredConfig, Edit, RunningConfig};
 use fabkube_pipeline::desired::{
-    DIGEST_FORMAT, Desired, DesiredNode, DesiredOrg, PlanFacts, digest,
+    DIGEST_FORMAT, Desired, DesiredNode, DesiredOrg, Digests, PlanFacts, digest,
 };
 use fabric_proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
@@ -11,6 +11,31 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The digest of a value that does not exist.
 pub(crate) const ABSENT_DIGEST: &str = "none";
+
+/// An update of a channel that waits for signatures. Only `status` reads it, because that command
+/// does not compare the configuration with the files.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct AwaitedUpdate {
+    /// The sequence of the configuration that the update changes.
+    pub sequence: u64,
+    /// The [`files_digest`] of the files that ask for the update.
+    pub files: String,
+    /// The MSP IDs of the orgs that can add the missing signatures.
+    pub signers: Vec<String>,
+    /// The first changes of the update, as lines of a plan.
+    pub changes: Vec<String>,
+}
+
+/// One digest for all that the files say about a channel.
+pub fn files_digest(digests: Option<&Digests>) -> String {
+    digest(
+        digests
+            .map(ToString::to_string)
+            .unwrap_or_default()
+            .as_bytes(),
+    )
+}
 
 /// What fabkube has last applied to one channel, as it is stored in a ConfigMap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,13 +110,19 @@ pub struct Record {
     /// The orderer addresses in the running configuration, each prefixed with the key of the
     /// setting that lists it.
     pub endpoints: BTreeSet<String>,
-    /// The UIDs of the peer pods that were running when the channel lost one of its `endpoints`.
-    /// Their gateways keep using the removed orderer until they restart.
+    /// The IDs of the TLS CAs with which peers verify the orderers, if other companies run any.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub orderer_cas: BTreeSet<String>,
+    /// The UIDs of the peer pods that were running when the channel changed its `endpoints` or
+    /// `orderer_cas`. Their gateways keep using the earlier orderers until they restart.
     pub stale_gateways: BTreeSet<String>,
     /// The names of the peers that have not caught up since then. A new pod of theirs starts with
     /// the old orderers, too.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub peers_with_old_endpoints: BTreeSet<String>,
+    /// The update that waits for the signatures of other companies. `None` if none does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub awaited_update: Option<AwaitedUpdate>,
     /// The progress of a change of the consensus type. `None` if no such change is under way.
     pub migration: Option<Migration>,
     /// The names of the peers that join from a snapshot, until they have fetched the private data.

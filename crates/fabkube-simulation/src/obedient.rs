@@ -39,7 +39,7 @@ impl World {
         let status = Status::new(input.scope(), &input.project, &observed, now);
         match status.health {
             Health::Healthy => Ok(()),
-            Health::Unhealthy | Health::Unknown => {
+            Health::Waiting | Health::Unhealthy | Health::Unknown => {
                 Err(status.problems[0].help.text_without_options())
             }
         }

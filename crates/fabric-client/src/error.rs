@@ -189,22 +189,6 @@ impl Error {
         }
     }
 
-    /// Whether a gateway has found no peer for an evaluation, or each one that it has tried lacks the
-    /// channel or cannot be dialled (fabric `internal/pkg/gateway/evaluate.go`). Other failures,
-    /// such as those of a busy peer, prove nothing.
-    pub(crate) fn shows_absent_peers(&self) -> bool {
-        let text = match self {
-            Self::NoEndorsers(_) => return true,
-            Self::NotFound(text) | Self::Unavailable(text) | Self::Refused(text) => text,
-            _ => return false,
-        };
-        let is_absent = |answer: &str| {
-            answer.ends_with("' not found") || answer.contains("Error while dialing")
-        };
-        text.strip_prefix("failed to evaluate transaction; ")
-            .is_some_and(|answers| answers.split("; ").all(is_absent))
-    }
-
     /// Reinterprets the error of a gateway without TLS, which regards all other peers as
     /// unavailable: [`Error::NoEndorsers`] for that reason becomes [`Error::Unsupported`].
     pub(crate) fn for_gateway_without_tls(self) -> Self {
@@ -345,23 +329,6 @@ impl From<fabric_proto::Error> for Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_peers_without_the_channel_or_a_connection_count_as_absent() {
-        let left = "a:7051: channel 'trade' not found";
-        let down = "b:7051: rpc error: code = Unavailable desc = Error while dialing: refused";
-        let busy = "c:7051: too many requests for /protos.Endorser";
-        let are_absent = |answers: &[&str]| {
-            Error::from_text(format!(
-                "failed to evaluate transaction; {}",
-                answers.join("; ")
-            ))
-            .shows_absent_peers()
-        };
-        assert!(are_absent(&[left]) && are_absent(&[left, down]));
-        assert!(!are_absent(&[left, busy]));
-        assert!(!Error::Denied(left.to_owned()).shows_absent_peers());
-    }
 
     #[test]
     fn a_gateway_without_tls_is_unsupported() {

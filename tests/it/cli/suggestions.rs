@@ -46,7 +46,7 @@ const LITERAL: &[(&str, &str)] = &[
     ("project/src/pivt.rs", ""),
     ("consortium/src/external_access.rs", "kubectl get services"),
     ("endpoints/external_nodes.rs", "fabkube import` prints"),
-    ("status/chaincodes.rs", "kubectl apply --prune`"),
+    ("status/serving.rs", "kubectl apply --prune`"),
     ("ui/server.rs", "fabkube ui`"),
 ];
 

@@ -190,7 +190,9 @@ fn no_stored_key_is_renamed_however_rare() {
     ] {
         add_fields(&mut today, name, &shape.unwrap());
     }
-    let stored = read(&frozen("fields.txt")) + &read(&frozen_by("60c87f4c0", "fields.txt"));
+    let stored = read(&frozen("fields.txt"))
+        + &read(&frozen_by("60c87f4c0", "fields.txt"))
+        + &read(&frozen_by("after-60c87f4c0", "record-fields.txt"));
     for line in stored.lines() {
         assert!(today.contains(line), "`{line}` is no longer read");
     }

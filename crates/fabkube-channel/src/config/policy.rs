@@ -259,11 +259,13 @@ pub(crate) fn resolve_policy<P>(
 /// The signatures that satisfy the endorsement policy of a chaincode or a collection. `None` if it
 /// cannot be read.
 pub fn endorsement_rule(config: &Config, policy: &ApplicationPolicy) -> Option<Rule> {
+    endorsement_rule_in(config.channel_group.as_ref()?, policy)
+}
+
+/// Like [`endorsement_rule`], for the root group of a configuration.
+pub(crate) fn endorsement_rule_in(root: &ConfigGroup, policy: &ApplicationPolicy) -> Option<Rule> {
     match &policy.channel_config_policy_reference {
-        Some(name) => {
-            let root = config.channel_group.as_ref()?;
-            Some(simplify_rule(required_signatures(root, &[], name)))
-        }
+        Some(name) => Some(simplify_rule(required_signatures(root, &[], name))),
         None => signature_rule(policy.signature_policy.as_ref()?),
     }
 }

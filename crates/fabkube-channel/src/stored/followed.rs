@@ -37,6 +37,8 @@ pub fn newest_block_file(channel: &str) -> PathBuf {
 #[derive(Clone, Debug)]
 pub struct ImportedOrderer {
     pub channel: String,
+    /// The number of the block that lists the orderer.
+    pub block_number: u64,
     /// The address at which peers and clients dial the orderer, as `HOST:PORT`.
     pub address: String,
     pub roots: TlsRoots,
@@ -48,6 +50,7 @@ impl BlockContent {
             .into_iter()
             .map(|(address, roots)| ImportedOrderer {
                 channel: self.channel.clone(),
+                block_number: self.number,
                 address,
                 roots,
             })

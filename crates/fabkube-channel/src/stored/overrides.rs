@@ -3,6 +3,7 @@
 
 use crate::config::addresses::addresses_in_value;
 use crate::config::orgs::{msp_of, orgs_in};
+use crate::update::current::RunningConfig;
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::{Channel, HostPort, JoinBy, Network, OrgId, addresses};
 use fabkube_project::lock::{Lock, OrdererStates, REMOVED_STATE};
@@ -54,6 +55,26 @@ impl TlsRoots {
 
 /// The orderers of one configuration: the TLS CAs of each, by its `host:port`.
 pub(crate) type Endpoints = BTreeMap<String, TlsRoots>;
+
+/// The orderers that peers dial in one configuration, for a comparison with those of another one.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OrdererSet {
+    /// The `host:port` of each orderer.
+    pub addresses: BTreeSet<String>,
+    /// The [`TlsRoots::id`] of each orderer's TLS CAs.
+    pub tls_cas: BTreeSet<String>,
+}
+
+impl RunningConfig {
+    /// The orderers that peers dial in this configuration.
+    pub fn orderers(&self) -> OrdererSet {
+        let (addresses, tls_cas) = orderer_endpoints(&self.root_group)
+            .into_iter()
+            .map(|(address, roots)| (address, roots.id))
+            .unzip();
+        OrdererSet { addresses, tls_cas }
+    }
+}
 
 /// The orderers that peers dial in a configuration: the endpoints of its orgs, or else the
 /// channel's `OrdererAddresses`. Skips invalid addresses (fabric `internal/pkg/peer/orderers`).

@@ -1,15 +1,20 @@
 //! The running configuration of a channel, and the one that it should get.
 
 use crate::config::block;
+use crate::config::policy::{commit_policy, endorsement_rule_in};
 use crate::config::validation::{
     ChannelPlaces, Objections, ValidationInputs, objections_to_change,
 };
 use crate::file::read_required_file;
 use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
 use fabkube_fs::UserPath;
+use fabkube_network::Rule;
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::orderer::ConsensusType;
+use fabric_proto::peer::ApplicationPolicy;
+use fabric_proto::rpc::lifecycle::Definition;
+use prost::Message;
 use serde::{Deserialize, Serialize};
 
 /// The running configuration of a channel, read from a block.
@@ -18,7 +23,7 @@ pub struct RunningConfig {
     pub channel: String,
     /// The number of the config block; 0 if the configuration comes from a node's answer.
     pub block_number: u64,
-    pub(super) root_group: ConfigGroup,
+    pub(crate) root_group: ConfigGroup,
     /// The source of the configuration, for messages.
     pub(super) place: Place,
 }
@@ -56,6 +61,17 @@ impl RunningConfig {
             root_group: config.channel_group.unwrap_or_default(),
             place: Place::cli_option(&format!("the running channel {channel}")),
         }
+    }
+
+    /// Who must endorse the commit of a chaincode definition.
+    pub fn commit_policy(&self) -> Rule {
+        commit_policy(&self.root_group)
+    }
+
+    /// Who must endorse the transactions of a chaincode. `None` if its policy is invalid.
+    pub fn endorsement_rule(&self, definition: &Definition) -> Option<Rule> {
+        let policy = ApplicationPolicy::decode(definition.validation_parameter.as_slice()).ok()?;
+        endorsement_rule_in(&self.root_group, &policy)
     }
 
     /// Reads a config block, as written by `fabkube channel fetch config`.

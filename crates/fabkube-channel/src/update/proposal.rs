@@ -54,12 +54,23 @@ pub struct Review {
 impl Review {
     /// The MSP IDs that can contribute a missing signature; `None` if none is missing.
     pub fn missing_signers(&self) -> Option<BTreeSet<&str>> {
-        let admins: Vec<_> = self
-            .signers
+        Rule::missing_admins(&self.required_signers, &self.admins())
+    }
+
+    /// Whether one signature of any of the [`Self::missing_signers`] completes the update.
+    pub fn needs_only_one_signature(&self) -> bool {
+        self.missing_signers().into_iter().flatten().all(|msp_id| {
+            let admins = [self.admins(), vec![msp_id]].concat();
+            Rule::missing_admins(&self.required_signers, &admins).is_none()
+        })
+    }
+
+    /// An MSP ID for each administrator who has signed.
+    fn admins(&self) -> Vec<&str> {
+        self.signers
             .iter()
             .flat_map(|(id, keys)| vec![&**id; keys.len()])
-            .collect();
-        Rule::missing_admins(&self.required_signers, &admins)
+            .collect()
     }
 
     /// Whether the update still needs a signature from this MSP, and this administrator has not

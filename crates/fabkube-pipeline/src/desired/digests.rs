@@ -345,8 +345,12 @@ impl Digests {
             }
         }
 
-        let subject = sanitize_subject(&format!("value of chaincode {name} awaited"));
-        self.add_unhashed(subject, definition.sequence.to_string());
+        self.add_unhashed(awaited_subject(name), definition.sequence.to_string());
+    }
+
+    /// The sequence that [`Self::note_awaited_commit`] has noted for a chaincode, if any.
+    pub fn awaited_sequence(&self, chaincode: &str) -> Option<i64> {
+        self.0.get(&awaited_subject(chaincode))?.parse().ok()
     }
 
     /// A copy of these digests with the mark of an unfinished change, so that the scripts of a Job
@@ -356,6 +360,10 @@ impl Digests {
         marked.add(UNFINISHED, PRESENT);
         marked
     }
+}
+
+fn awaited_subject(chaincode: &str) -> String {
+    sanitize_subject(&format!("value of chaincode {chaincode} awaited"))
 }
 
 impl fmt::Display for Digests {

@@ -1,7 +1,7 @@
 //! What only the user's machine knows about a network.
 
 use super::{Desired, NamespacedName, ObjectKey};
-use fabkube_channel::OwnOrg;
+use fabkube_channel::{ImportedOrderer, OrdererSet, OwnOrg};
 pub use fabkube_crypto::CertificateValidity;
 use fabkube_crypto::Wallet;
 use fabkube_network::{Channel, Listener, Network, Storage, Workload, backup, names};
@@ -43,6 +43,9 @@ pub struct ProjectFacts {
     pub kept_blocks: BTreeSet<String>,
     /// The Services in the manifests. Only `status` and `ui` set them.
     pub services: BTreeSet<NamespacedName>,
+    /// The number and the orderers of the newest imported block of each followed channel, by
+    /// channel name. Only [`Self::with_imported_orderers`] sets them.
+    pub imported_orderers: BTreeMap<String, (u64, OrdererSet)>,
     /// The name of the template of each object that the user has added. Only plans have them.
     pub user_templates: BTreeMap<ObjectKey, String>,
 }
@@ -104,8 +107,23 @@ impl ProjectFacts {
             jobs_run_fabkube: network.agents.jobs_run_fabkube(),
             kept_blocks: BTreeSet::new(),
             services: BTreeSet::new(),
+            imported_orderers: BTreeMap::new(),
             user_templates: BTreeMap::new(),
         }
+    }
+
+    /// Adds the orderers of the followed channels, as the project has imported them.
+    #[must_use]
+    pub fn with_imported_orderers(mut self, orderers: Vec<ImportedOrderer>) -> Self {
+        for orderer in orderers {
+            let (_, set) = self
+                .imported_orderers
+                .entry(orderer.channel)
+                .or_insert((orderer.block_number, OrdererSet::default()));
+            set.addresses.insert(orderer.address);
+            set.tls_cas.insert(orderer.roots.id);
+        }
+        self
     }
 
     /// Whether an object with the network's labels, in this namespace and with this component

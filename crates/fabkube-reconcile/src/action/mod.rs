@@ -22,7 +22,7 @@ pub enum Action {
     Delete(ObjectKey),
     /// Enlarges a volume claim to `size`, a Kubernetes quantity such as `10Gi`.
     GrowVolume { claim: NamespacedName, size: String },
-    /// Scales a stopped StatefulSet back to `pods` replicas.
+    /// Scales a stopped StatefulSet or chaincode server back to `pods` replicas.
     Start {
         workload: NamespacedName,
         pods: usize,
@@ -110,7 +110,7 @@ pub enum ActionKind {
     Object,
     /// Enlarging a volume claim.
     Volume,
-    /// Starting a stopped StatefulSet.
+    /// Starting a stopped workload.
     Start,
     Restart,
     /// Creating a channel through the system channel.

@@ -28,8 +28,8 @@ pub struct ClusterActivity {
     /// The certificates in the network's Secrets, by namespace and common name. They are read only
     /// if a record has revocations.
     pub certificates: BTreeMap<NamespacedName, Vec<Certificate>>,
-    /// The MSP IDs of the other companies without which a chaincode has too few endorsers, and whose
-    /// peers none of our gateways reaches, by channel and chaincode.
+    /// The committed chaincodes of shared channels that have too few endorsers, by channel and
+    /// chaincode. Each has the MSP IDs of the other companies of which our peers know no peer.
     pub absent_endorsers: BTreeMap<(String, String), BTreeSet<String>>,
 }
 

@@ -1,11 +1,13 @@
 //! The definitions of a chaincode that a channel has committed, or that orgs have approved.
 
-use super::QueryResult;
+use super::{Observed, QueryResult};
 use fabkube_channel::definition_yaml;
+use fabkube_diagnostics::advice::Advice;
+use fabkube_diagnostics::{advice, command};
 use fabkube_pipeline::desired;
 use fabric_client::peer::Approvals;
 use fabric_proto::rpc::lifecycle;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The definitions of one chaincode that an org has approved.
 #[derive(Clone, Debug, Default)]
@@ -38,7 +40,76 @@ pub struct ObservedChaincode {
     pub is_instantiated: bool,
 }
 
+impl Observed {
+    /// The definitions of a chaincode in a channel, if they were read.
+    pub fn chaincode(&self, channel: &str, name: &str) -> Option<&ObservedChaincode> {
+        self.channels
+            .get(channel)?
+            .chaincodes
+            .get(name)?
+            .as_ref()
+            .ok()
+    }
+
+    /// The committed definition of a chaincode in a channel, if it is known to have one.
+    pub fn committed(&self, channel: &str, name: &str) -> Option<&ObservedDefinition> {
+        self.chaincode(channel, name)?.committed.as_ref()
+    }
+
+    /// The MSP IDs that the endorsement policy of a definition names. Empty if that is unknown.
+    pub fn endorsing_orgs(
+        &self,
+        channel: &str,
+        definition: &ObservedDefinition,
+    ) -> BTreeSet<String> {
+        let rule = self
+            .running_config(channel)
+            .and_then(|config| config.endorsement_rule(&definition.content));
+        let msp_ids = rule.iter().flat_map(|rule| rule.msp_ids());
+        msp_ids.map(str::to_owned).collect()
+    }
+}
+
 impl ObservedChaincode {
+    /// The message and the help if the files of a shared channel have the committed definition with
+    /// a later sequence, although one of our orgs has yet to approve the committed one. `None` if
+    /// another company has approved that later sequence too.
+    pub(crate) fn skipped_sequence(
+        &self,
+        channel: &desired::DesiredChannel,
+        chaincode: &desired::DesiredChaincode,
+    ) -> Option<(String, Advice)> {
+        let committed = self.committed.as_ref()?;
+        let lacks_own_approval = chaincode
+            .orgs
+            .iter()
+            .any(|org| committed.approvals.get(org) == Some(&false));
+        let is_wanted_by_others = channel
+            .external_msp_ids
+            .iter()
+            .any(|org| self.is_next_approved_by(org));
+        let is_skipped = !channel.external_msp_ids.is_empty()
+            && committed.first_differing_field(chaincode) == Some("sequence")
+            && lacks_own_approval
+            && !is_wanted_by_others;
+        if !is_skipped {
+            return None;
+        }
+
+        let sequence = committed.content.sequence;
+        let message = format!(
+            "`{}` has committed your definition of `{}` as sequence {sequence}, but your files say \
+             {}, so your peers do not endorse it",
+            channel.name, chaincode.name, chaincode.definition.sequence
+        );
+        let help = advice!(
+            "write {}, and run {}",
+            chaincode.item.sequence_setting(sequence),
+            command::apply()
+        );
+        Some((message, help))
+    }
+
     /// Whether an org has approved the committed definition.
     pub fn is_committed_with_approval_of(&self, msp_id: &str) -> bool {
         self.committed

@@ -268,6 +268,11 @@ impl Observed {
         self.channels.get(channel)?.config.as_ref()?.as_ref().ok()
     }
 
+    /// The running configuration of a channel, if it was read.
+    pub fn running_config(&self, channel: &str) -> Option<&RunningConfig> {
+        self.channels.get(channel)?.running_config.as_ref()
+    }
+
     /// The network's peers and orderers that the files lack.
     pub fn removed_nodes(
         &self,
@@ -476,8 +481,8 @@ pub struct ObservedLedger {
     /// removes its org, so its ledger does not show that.
     pub is_refused_by_orderers: bool,
     /// Whether a peer is known to have joined the channel after its process started, so that its
-    /// gateway follows changes of the orderers. It is queried only if other companies can remove
-    /// orderers.
+    /// gateway follows changes of the orderers. It is queried only if other companies can change
+    /// the orderers.
     pub has_joined_since_start: bool,
     /// Whether this peer can serve each chaincode that the files give it, by chaincode name.
     pub chaincodes: BTreeMap<String, QueryResult<Runnable>>,
@@ -508,6 +513,10 @@ pub struct ObservedChannel {
     pub height: u64,
     /// The members and consenters in the running configuration. `None` if no node could be asked.
     pub config: Option<QueryResult<Membership>>,
+    /// The whole running configuration. `None` if it was not read.
+    pub running_config: Option<RunningConfig>,
+    /// The sequence of the running configuration. `None` if it was not read.
+    pub config_sequence: Option<u64>,
     /// The running configuration compared with the files, or the problems that prevent an update to
     /// the files. `None` if it was not read, or if the observation is not for a plan.
     pub comparison: Option<Result<ComparedConfig, Vec<Problem>>>,

@@ -90,11 +90,18 @@ impl<'a> Planner<'a> {
         let Rollout {
             view, chaincode, ..
         } = *rollout;
+        if let Some((message, help)) = rollout.observed.skipped_sequence(view.desired, chaincode) {
+            let problem = Problem::new(Code::WrongSequence, message).at(&chaincode.place);
+            draft.plan.obstacles.push(problem.help(help));
+            keep_recorded_definition(view, chaincode, draft);
+            return;
+        }
+
         let committed = rollout.observed.committed.as_ref();
         let Some(Replacement {
             hazards: replacement_hazards,
             is_rollback,
-        }) = check_definition(view, chaincode, committed, draft)
+        }) = check_definition(view, chaincode, committed, &self.desired.orgs, draft)
         else {
             return;
         };
@@ -411,7 +418,12 @@ impl<'a> Planner<'a> {
         let name = &chaincode.name;
         let channel = view.name();
         let chaincode_msp_ids: BTreeSet<_> = chaincode.orgs.iter().collect();
-        let unmanaged_orgs: Vec<_> = self.unmanaged_msp_ids(view).into_iter().collect();
+        // Members that the files have dropped count for the policy until the channel drops them.
+        let external_msp_ids = self.external_msp_ids(view);
+        let awaited_orgs = &self.unmanaged_msp_ids(view) | &external_msp_ids;
+        let awaits_removal = !view.is_defined_by_others
+            && !external_msp_ids.is_subset(&view.desired.external_msp_ids)
+            && draft.record.awaited_update.is_some();
 
         for peer in self.managed_among(&view.peers) {
             let should_run_chaincode = chaincode_msp_ids.contains(&peer.msp_id)
@@ -421,8 +433,10 @@ impl<'a> Planner<'a> {
             }
             let step = match self.runnability(rollout, peer) {
                 Some(Runnable::Yes) => continue,
+                // The member that is being removed may be gone, so only its removal can help.
+                Some(Runnable::NoEndorsers) if awaits_removal => continue,
                 Some(Runnable::NoEndorsers) => Step {
-                    awaited_orgs: unmanaged_orgs.clone(),
+                    awaited_orgs: awaited_orgs.iter().cloned().collect(),
                     ..Step::wait_only(
                         &peer.key,
                         format!("has not found enough endorsers of `{name}` in `{channel}`"),

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Default)]
 pub(super) struct ChannelsPlan<'a> {
     pub plan: Plan,
-    /// The peers whose gateways know removed orderers, each with whether it can restart now.
+    /// The peers whose gateways know earlier orderers, each with whether it can restart now.
     pub gateway_restarts: BTreeMap<&'a NamespacedName, bool>,
     /// The orderers that have to restart for a new consensus type.
     pub migrating_orderers: Vec<&'a DesiredNode>,
@@ -282,7 +282,7 @@ impl<'a> Planner<'a> {
 
     /// The orgs of other companies in a channel. Includes those that the files no longer have,
     /// because they may also be needed to admit a new member.
-    fn external_msp_ids(&self, view: &ChannelView<'a>) -> BTreeSet<String> {
+    pub(super) fn external_msp_ids(&self, view: &ChannelView<'a>) -> BTreeSet<String> {
         let project_msp_ids: BTreeSet<_> = self
             .desired
             .nodes

@@ -60,6 +60,10 @@ impl<'a> Planner<'a> {
         }
         let awaits_approvals = !awaited_orgs.is_empty() || unmet_policy.is_some();
         if awaits_approvals && !rollout.awaits_config_update {
+            if let Some(committed) = &rollout.observed.committed {
+                let note = format!("version {} serves until then", committed.version);
+                step.details.push(note);
+            }
             step.awaited_orgs = awaited_orgs.into_iter().map(str::to_owned).collect();
             return step.with_wait_if_unset(Some(Wait::OtherOrgs));
         }

@@ -123,6 +123,7 @@ impl<'a> Planner<'a> {
             has_ready_update |= step.wait.is_none();
             draft.plan.add(step);
         }
+        self.record_awaited_update(view, draft);
         if !has_ready_update {
             self.cosign_partner_update(view, &differences, draft);
         }

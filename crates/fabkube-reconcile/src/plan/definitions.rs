@@ -9,7 +9,7 @@ use crate::record::DifferenceOrigin;
 use fabkube_channel::{definition_digest, msp_ids};
 use fabkube_diagnostics::{Code, Problem, advice};
 use fabkube_network::Lifecycle;
-use fabkube_pipeline::desired::DesiredChaincode;
+use fabkube_pipeline::desired::{DesiredChaincode, DesiredOrg};
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 
@@ -33,6 +33,7 @@ pub(super) fn check_definition(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
     committed: Option<&ObservedDefinition>,
+    own_orgs: &[DesiredOrg],
     draft: &mut Draft<'_>,
 ) -> Option<Replacement> {
     let name = &chaincode.name;
@@ -95,7 +96,7 @@ pub(super) fn check_definition(
     if let Some(problem) = sequence_or_version_problem(view, chaincode, committed, changed_field) {
         draft.plan.refuse(problem.at(&chaincode.place));
     }
-    let mut harms = check_collections(chaincode, committed, draft);
+    let mut harms = check_collections(chaincode, committed, own_orgs, draft);
     if is_rollback && let Some(harm) = downgrade_harm(chaincode, committed) {
         harms.push(harm);
     }
@@ -299,8 +300,11 @@ fn sequence_or_version_problem(
 fn check_collections(
     chaincode: &DesiredChaincode,
     committed: &ObservedDefinition,
+    own_orgs: &[DesiredOrg],
     draft: &mut Draft<'_>,
 ) -> Vec<Harm> {
+    let has_own_org =
+        |members: &BTreeSet<String>| own_orgs.iter().any(|org| members.contains(&org.msp_id));
     let desired_collections = collections_by_name(&chaincode.definition);
     let mut refuse = |message: String, help: String| {
         let problem = Problem::new(Code::ChangeNotPermitted, message).at(&chaincode.place);
@@ -325,9 +329,11 @@ fn check_collections(
                 ),
             ),
             Some(new_config) => {
-                let added_members =
-                    &collection_members(new_config) - &collection_members(old_config);
-                if !added_members.is_empty() {
+                let old_members = collection_members(old_config);
+                let added_members = &collection_members(new_config) - &old_members;
+                // A company that holds none of the data gives nothing away.
+                let only_gains_access = has_own_org(&added_members) && !has_own_org(&old_members);
+                if !added_members.is_empty() && !only_gains_access {
                     harms.push(Harm::SharesData {
                         collection: name.to_owned(),
                         readers: added_members,

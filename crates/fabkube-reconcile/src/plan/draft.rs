@@ -1,7 +1,7 @@
 //! A plan, and its part for one channel while that is being planned.
 
 use super::UnusedServer;
-use crate::action::{Step, Wait};
+use crate::action::{ActionKind, Effect, Step, Wait};
 use crate::damage::Damage;
 use crate::hazard::HazardId;
 use crate::record::Record;
@@ -82,6 +82,26 @@ impl Plan {
             })
     }
 
+    /// Whether this project has done its part, so that all remaining changes wait for the
+    /// approvals or signatures of others, or come after such a change.
+    pub fn waits_only_for_others(&self) -> bool {
+        let is_awaited = |step: &Step| match step.action.kind() {
+            // Until the record has an update, `apply` has not written its proposal.
+            ActionKind::ConfigUpdate => step.wait == Some(Wait::OtherOrgs),
+            _ => step.is_change() && !step.awaited_orgs.is_empty(),
+        };
+        let comes_later = |step: &Step| {
+            step.wait == Some(Wait::EarlierSteps)
+                && (step.action.kind() == ActionKind::Deletion || !self.has_ready_steps())
+        };
+        self.problems().next().is_none()
+            && self.steps.iter().any(is_awaited)
+            && self
+                .steps
+                .iter()
+                .all(|step| step.effect == Effect::None || is_awaited(step) || comes_later(step))
+    }
+
     /// The IDs of the hazards of all steps. If one lacks consent, no step of the plan may run,
     /// because the record notes changes before they happen.
     pub fn hazard_ids(&self) -> BTreeSet<HazardId> {
@@ -141,7 +161,7 @@ pub(super) struct Draft<'a> {
     pub awaits_config_update: bool,
     /// Whether peers still send transactions to orderers that the configuration no longer lists.
     pub has_stale_gateways: bool,
-    /// The peers that must restart to forget removed orderers, each with whether it can do so now.
+    /// The peers that must restart for the current orderers, each with whether it can do so now.
     pub gateway_restarts: BTreeMap<&'a NamespacedName, bool>,
     /// The orderers that have to restart for a new consensus type.
     pub migrating_orderers: Vec<&'a DesiredNode>,

@@ -1,6 +1,6 @@
-//! Restarts peers when their channel loses an orderer. The gateway of a peer that had the channel
-//! at its start keeps the orderers of that moment, because it subscribes to updates too late
-//! (fabric 2.5 and 3.1 `internal/peer/node/start.go`, serve).
+//! Restarts peers when the orderers of their channel change. The gateway of a peer that had the
+//! channel at its start keeps the orderers that it first saw, because it subscribes to updates too
+//! late (fabric 2.5 and 3.1 `internal/peer/node/start.go`, serve).
 //!
 //! A peer may also wait for blocks at an orderer that has left, and keeps the connection open. It
 //! restarts twice: to get its blocks from another orderer, and for its gateway once it has them.
@@ -37,7 +37,33 @@ impl ChannelView<'_> {
 }
 
 impl<'a> Planner<'a> {
-    /// Notes the pods that know removed orderers, in the record and for [`Self::restarts`].
+    /// Notes the orderers' TLS CAs in the record. Returns whether the channel has gained such a CA
+    /// or an endpoint since the last record, or without one, since its import.
+    fn record_new_orderers(
+        &self,
+        view: &ChannelView<'a>,
+        running_endpoints: &BTreeSet<String>,
+        draft: &mut Draft<'a>,
+    ) -> bool {
+        let record = &mut draft.record;
+        let mut has_new_orderers = if record.endpoints.is_empty() {
+            !running_endpoints.is_empty()
+                && self
+                    .observed
+                    .is_import_outdated(&self.input.project, view.name())
+        } else {
+            !running_endpoints.is_subset(&record.endpoints)
+        };
+        if view.desired.has_external_consenters
+            && let Some(running) = self.observed.orderers(view.name())
+        {
+            has_new_orderers |= record.lacks_orderer_cas(&running);
+            record.orderer_cas = running.tls_cas;
+        }
+        has_new_orderers && !view.is_new
+    }
+
+    /// Notes the pods that know earlier orderers, in the record and for [`Self::restarts`].
     pub(super) fn record_stale_gateways(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
         let Some(comparison) = view.comparison else {
             return;
@@ -50,8 +76,9 @@ impl<'a> Planner<'a> {
         let running_endpoints = orderer_endpoints(&comparison.running);
         let has_lost_endpoint =
             !draft.record.endpoints.is_subset(&running_endpoints) && !view.is_new;
-        let will_lose_endpoint =
-            !running_endpoints.is_subset(&orderer_endpoints(&comparison.wanted)) && !view.is_new;
+        let will_change_endpoints =
+            running_endpoints != orderer_endpoints(&comparison.wanted) && !view.is_new;
+        let has_new_orderers = self.record_new_orderers(view, &running_endpoints, draft);
         let recorded_stale_pods = std::mem::take(&mut draft.record.stale_gateways);
         let peers_with_old_endpoints = std::mem::take(&mut draft.record.peers_with_old_endpoints);
         draft.record.endpoints = running_endpoints;
@@ -70,7 +97,9 @@ impl<'a> Planner<'a> {
             let pod = self.pod(peer);
             let is_recorded_as_stale =
                 pod.is_some_and(|pod| recorded_stale_pods.contains(&pod.uid));
-            let is_stale = has_lost_endpoint || is_recorded_as_stale || had_old_endpoints;
+            let has_missed_change =
+                has_lost_endpoint || (has_new_orderers && !gateway_follows_config_updates);
+            let is_stale = has_missed_change || is_recorded_as_stale || had_old_endpoints;
             if !has_caught_up && (had_old_endpoints || (is_stale && lags)) {
                 draft.record.peers_with_old_endpoints.insert(name);
             }
@@ -79,10 +108,10 @@ impl<'a> Planner<'a> {
             };
 
             // A later pod is listed only once it has caught up, so that it gets the time for that.
-            if has_lost_endpoint || is_recorded_as_stale || (had_old_endpoints && has_caught_up) {
+            if has_missed_change || is_recorded_as_stale || (had_old_endpoints && has_caught_up) {
                 draft.record.stale_gateways.insert(pod.uid.clone());
             }
-            if (is_stale || will_lose_endpoint) && self.scope.manages(&peer.org) {
+            if (is_stale || will_change_endpoints) && self.scope.manages(&peer.org) {
                 draft.has_stale_gateways |= is_stale;
                 let can_catch_up = view
                     .observed

@@ -39,6 +39,7 @@ mod readiness;
 mod restarts;
 mod rollout;
 mod secrets;
+mod serving;
 mod signatures;
 mod unread;
 mod unrecorded;
@@ -51,8 +52,10 @@ pub use unused_servers::UnusedServer;
 
 use crate::damage::Damage;
 use crate::{Observed, PlanInput, control, older};
+use fabkube_diagnostics::Problem;
 use planner::Planner;
 use restarts::RestartReasons;
+use view::ChannelView;
 
 /// Plans the next steps. Takes time in proportion to the number of nodes times channels.
 pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
@@ -124,6 +127,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     // These stages come last, because they depend on the steps planned so far.
     plan.append(planner.plan_restarts(&views, &restart_reasons, &plan));
     plan.append(planner.plan_readiness_waits(&plan));
+    plan.append(planner.plan_committed_servers(&plan));
     plan.append(planner.plan_deletions(&views, &plan));
     channel_changes
         .private_data
@@ -148,17 +152,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
             plan.unread_channels.insert(view.name().to_owned());
         }
     }
-    plan.warnings.extend(objects::trial_pod_warnings(observed));
-    plan.warnings
-        .extend(objects::clashing_budget_warnings(observed));
-    plan.warnings.extend(
-        views
-            .iter()
-            .flat_map(|view| planner.renamed_org_notes(view)),
-    );
-    let unfinished_growth = observed.unfinished_growth(&input.project);
-    plan.warnings
-        .extend(unfinished_growth.into_iter().map(|(_, problem)| problem));
+    plan.warnings.extend(warnings(&planner, &views));
     plan.has_silent_nodes = planner
         .managed_nodes()
         .any(|node| observed.ledgers(node).is_none());
@@ -167,4 +161,21 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     }
     plan.steps.sort_by_key(|step| step.action.kind().rank());
     plan
+}
+
+/// The reasons why steps may not work, or may have less effect than the files suggest.
+fn warnings<'a>(planner: &Planner<'a>, views: &[ChannelView<'a>]) -> Vec<Problem> {
+    let observed = planner.observed;
+    let project = &planner.input.project;
+    let mut warnings = objects::trial_pod_warnings(observed);
+    warnings.extend(objects::clashing_budget_warnings(observed));
+    warnings.extend(
+        views
+            .iter()
+            .flat_map(|view| planner.renamed_org_notes(view)),
+    );
+    warnings.extend(observed.outdated_import_problem(project));
+    let unfinished_growth = observed.unfinished_growth(project);
+    warnings.extend(unfinished_growth.into_iter().map(|(_, problem)| problem));
+    warnings
 }

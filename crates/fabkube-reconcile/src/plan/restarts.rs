@@ -228,7 +228,7 @@ impl<'a> Planner<'a> {
                 || reasons.channels_to_leave.contains_key(&node.key);
             if !restarts_anyway && let Some(can_restart) = reasons.gateway_restarts.get(&node.key) {
                 step = step
-                    .with_reason("its gateway would keep using removed orderers")
+                    .with_reason("its gateway would not use the current orderers")
                     .deferred_if(!can_restart);
             }
             // Ready peers restart one at a time. An unready peer gets no calls, so it need not wait.

@@ -6,7 +6,7 @@ use super::draft::Draft;
 use super::planner::Planner;
 use super::view::ChannelView;
 use crate::action::{Action, Effect, Step, UpdateDelivery, Wait};
-use crate::record::{DifferenceOrigin, PublishedSignature};
+use crate::record::{AwaitedUpdate, DifferenceOrigin, PublishedSignature, files_digest};
 use fabkube_channel::{Edit, SettingKey, SettingPart};
 use fabkube_network::Rule;
 use fabkube_pipeline::desired::DesiredNode;
@@ -136,6 +136,31 @@ impl<'a> Planner<'a> {
                 .collect(),
             ..Step::new(action, Effect::Change, "update channel", &view.name())
         }
+    }
+
+    /// Notes the first update that waits for other companies in the record, for `status`.
+    pub(super) fn record_awaited_update(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
+        const MAX_RECORDED_CHANGES: usize = 5;
+
+        let external_msp_ids = self.external_msp_ids(view);
+        let awaited_step = draft.plan.steps.iter().find(|step| {
+            step.wait == Some(Wait::OtherOrgs)
+                && (step.awaited_orgs.iter()).any(|org| external_msp_ids.contains(org))
+        });
+        draft.record.awaited_update = awaited_step.map(|step| AwaitedUpdate {
+            sequence: view.sequence(),
+            files: files_digest(self.input.channels.digests.get(view.name())),
+            signers: step.awaited_orgs.clone(),
+            changes: if step.details.is_empty() {
+                vec![step.title.clone()]
+            } else {
+                step.details
+                    .iter()
+                    .take(MAX_RECORDED_CHANGES)
+                    .cloned()
+                    .collect()
+            },
+        });
     }
 
     /// The MSP IDs of the additional administrators without whom more signatures would be missing.

@@ -1,7 +1,7 @@
 //! Jobs, other runs of fabkube, and pods that the files do not describe.
 
 use super::findings::{advises_new_genesis_blocks, doubts_update};
-use super::{Cause, Diagnosis, Finding};
+use super::{Cause, Diagnosis, Finding, FindingSeverity};
 use crate::Observed;
 use crate::history::{HistoryEntry, RunOutcome};
 use crate::observed::{JobState, ObservedJob};
@@ -13,6 +13,18 @@ use fabkube_pipeline::desired::{Desired, DesiredNode, Digests, NamespacedName};
 use std::slice;
 
 pub(super) const MAX_REASON_CHARS: usize = 400;
+
+const OPERATOR_WAITS: &str = "the operator waits";
+
+/// Drops the finding of a waiting operator if another one names the companies that it waits for.
+pub(super) fn drop_waiting_operator(problems: &mut Vec<Finding>) {
+    if problems
+        .iter()
+        .any(|finding| finding.severity == FindingSeverity::Waiting)
+    {
+        problems.retain(|finding| finding.message != OPERATOR_WAITS);
+    }
+}
 
 /// The nodes whose namespace has digests of one of their channels that `apply` has marked as
 /// unfinished, each with that channel. Other marks do not count: they are permanent, so that no Job
@@ -91,6 +103,7 @@ impl<'a> Diagnosis<'a> {
             }
             // Without a ledger, the mark may be that of a removal, which is finished.
             let has_unfinished_change = nodes_with_marked_channel(desired, self.observed)
+                .filter(|(_, channel)| self.observed.awaited_update(channel).is_none())
                 .any(|(node, channel)| self.observed.ledger(node, channel).is_some());
             if has_unfinished_change && awaits_apply(desired, self.observed) {
                 let message = "an earlier change is unfinished";
@@ -103,6 +116,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     fn check_stray_pods(&mut self) {
+        let committed_servers: Vec<_> = self.observed.all_committed_servers(self.desired).collect();
         for (pod, workload_name) in &self.observed.activity.workload_by_pod {
             let Some(workload_name) = workload_name else {
                 let delete_command =
@@ -129,7 +143,7 @@ impl<'a> Diagnosis<'a> {
                 .workloads
                 .iter()
                 .any(|workload| workload.key == workload_key);
-            if !is_node && !is_in_files {
+            if !is_node && !is_in_files && !committed_servers.contains(&&workload_key) {
                 let message =
                     "runs, but is not in your files; it may be an old version of a chaincode";
                 let help = advice!(
@@ -294,7 +308,7 @@ impl<'a> Diagnosis<'a> {
                 advice!("see {}", logs_command),
             ),
             RunOutcome::Waiting => Cause::NotReady.finding(
-                "the operator waits",
+                OPERATOR_WAITS,
                 advice!("correct the other problems, or see {}", logs_command),
             ),
             RunOutcome::Unfinished | RunOutcome::Done | RunOutcome::Interrupted => return,

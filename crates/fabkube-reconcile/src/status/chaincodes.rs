@@ -1,13 +1,13 @@
 //! The definition, the approvals, the packages and the endorsers of a chaincode.
 
-use super::{Cause, Diagnosis, Finding};
+use super::{Cause, Diagnosis, Finding, FindingSeverity};
 use crate::approval_hint;
 use crate::observed::{self, ObservedDefinition, ObservedWorkload, Runnable};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{advice, command};
-use fabkube_network::names;
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel};
+use fabkube_network::{Role, names};
+use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel, DesiredNode};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,10 +24,14 @@ pub struct ChaincodeStatus {
     pub servers: BTreeMap<String, bool>,
     /// The total number of restarts of the chaincode's server pods.
     pub restarts: u32,
+    /// Whether each server of the committed version is ready, by name, while the files have another
+    /// version.
+    #[serde(rename = "committedServers")]
+    pub committed_servers: BTreeMap<String, bool>,
 }
 
 /// The help for a shared channel that has committed another definition than the files have.
-fn shared_channel_definition_help() -> Advice {
+pub(super) fn shared_channel_definition_help() -> Advice {
     advice!(
         "run {}: it shows what to write in network.yaml to accept the committed definition, or how \
          to replace it",
@@ -74,7 +78,16 @@ impl<'a> Diagnosis<'a> {
             }
         }
 
+        let committed_servers = self
+            .observed
+            .committed_servers(self.desired, channel, chaincode)
+            .into_iter()
+            .filter_map(|server| server.deployment)
+            .map(|(key, workload)| (key.name.clone(), workload.is_ready()))
+            .collect();
+
         ChaincodeStatus {
+            committed_servers,
             name: chaincode.name.clone(),
             channel: channel.name.clone(),
             committed: definitions.committed,
@@ -198,10 +211,19 @@ impl<'a> Diagnosis<'a> {
             .committed
             .as_ref()
             .filter(|definition| definition.matches(chaincode));
-        if let Some(committed) = &observed_chaincode.committed
-            && !committed.matches(chaincode)
-        {
-            self.check_committed_packages(channel, chaincode, committed);
+        if let Some((message, help)) = observed_chaincode.skipped_sequence(channel, chaincode) {
+            self.report(&chaincode.name, Cause::NotApproved.finding(message, help));
+            return;
+        }
+        let mut has_named_partner = false;
+        if let Some(committed) = &observed_chaincode.committed {
+            has_named_partner = self.check_endorsers_of_partners(channel, chaincode, committed);
+            if !committed.matches(chaincode) {
+                self.check_committed_version(channel, chaincode, committed);
+            }
+        }
+        if !has_named_partner && matching_definition.is_none() {
+            self.check_endorsers_of_committed_version(channel, chaincode);
         }
 
         let unapproving_orgs: Vec<_> = match (matching_definition, &observed_chaincode.pending) {
@@ -209,10 +231,14 @@ impl<'a> Diagnosis<'a> {
             (Some(committed), _) => orgs_without_approval(committed)
                 .filter(|org| chaincode.orgs.contains(org))
                 .collect(),
-            (None, Some(pending)) => orgs_without_approval(pending)
-                .filter(|org| channel.must_approve(org, chaincode))
-                .filter(|org| !self.is_own_org_without_peers(channel, org))
-                .collect(),
+            (None, Some(pending)) => {
+                let needs_partners = !self.has_enough_approvals(channel, pending);
+                orgs_without_approval(pending)
+                    .filter(|org| channel.must_approve(org, chaincode))
+                    .filter(|org| !self.is_own_org_without_peers(channel, org))
+                    .filter(|org| needs_partners || self.is_own_msp_id(org))
+                    .collect()
+            }
             (None, None) => Vec::new(),
         };
         let version_label = format!(
@@ -226,26 +252,30 @@ impl<'a> Diagnosis<'a> {
             .any(|server| self.findings.has_error(&server.name));
 
         if !unapproving_orgs.is_empty() {
-            let message = format!(
-                "{version_label} lacks the approval of {}",
-                list_at_most(MAX_LISTED_ORGS, unapproving_orgs.iter())
-            );
-            let lacks_own_approval = self
-                .desired
-                .nodes
-                .iter()
-                .any(|node| unapproving_orgs.contains(&&node.msp_id));
-            let help = if lacks_own_approval {
-                self.apply_help()
+            let orgs = list_at_most(MAX_LISTED_ORGS, unapproving_orgs.iter());
+            let finding = if unapproving_orgs.iter().any(|org| self.is_own_msp_id(org)) {
+                let message = format!("{version_label} lacks the approval of {orgs}");
+                Cause::NotApproved.finding(message, self.apply_help())
             } else {
-                advice!(
+                let mut message = format!("{version_label} waits for the approval of {orgs}");
+                if let Some(committed) = &observed_chaincode.committed {
+                    message += &format!("; version {} serves until then", committed.version);
+                }
+                let help = advice!(
                     "ask these companies to approve the same definition; {}",
                     approval_hint::for_orgs(unapproving_orgs.iter().copied())
-                )
+                );
+                Finding {
+                    severity: FindingSeverity::Waiting,
+                    ..Cause::NotApproved.finding(message, help)
+                }
             };
-            self.report(&chaincode.name, Cause::NotApproved.finding(message, help));
+            self.report(&chaincode.name, finding);
         } else if matching_definition.is_some() {
-            self.check_chaincode_peers(channel, chaincode);
+            let peers_lacking_endorsers = self.check_chaincode_peers(channel, chaincode);
+            if !has_named_partner {
+                self.report_too_few_endorsers(channel, chaincode, &peers_lacking_endorsers);
+            }
         } else if !has_failed_server {
             let finding = self
                 .differing_definition_finding(channel, chaincode, observed_chaincode)
@@ -279,83 +309,46 @@ impl<'a> Diagnosis<'a> {
         Some(Cause::NotCommitted.finding(message, help))
     }
 
-    /// Reports peers that lack the package or the server of the `committed` definition.
-    /// Clients need it until the definition in the files is committed.
-    fn check_committed_packages(
+    fn is_own_msp_id(&self, msp_id: &str) -> bool {
+        self.desired.nodes.iter().any(|node| node.msp_id == msp_id)
+    }
+
+    /// Whether the channel is known to accept the commit of a definition with its approvals so far.
+    fn has_enough_approvals(&self, channel: &DesiredChannel, pending: &ObservedDefinition) -> bool {
+        let config = self.observed.running_config(&channel.name);
+        config.is_some_and(|config| {
+            config.commit_policy().is_satisfiable_by(|principal| {
+                principal.role.is_satisfied_by_peers()
+                    && pending.approvals.get(&principal.msp_id) == Some(&true)
+            })
+        })
+    }
+
+    /// Reports too few endorsers for the committed version of a chaincode that the files replace.
+    fn check_endorsers_of_committed_version(
         &mut self,
         channel: &DesiredChannel,
         chaincode: &DesiredChaincode,
-        committed: &ObservedDefinition,
     ) {
-        let awaits_partners = !channel.external_msp_ids.is_empty()
-            && chaincode.definition.version != committed.version
-            && chaincode.definition.sequence > committed.content.sequence;
-        let earlier_files_help = advice!(
-            "the upgrade waits for other companies, and your files lack this version: run {} with \
-             the earlier files first, and then with these again",
-            command::apply()
-        );
-
-        for node in self.desired.nodes_of(channel) {
-            let is_in_chaincode_org = chaincode.orgs.contains(&node.msp_id);
-            let has_org_approved = committed.approvals.get(&node.msp_id) == Some(&true);
-            let has_joined = self.observed.ledger(node, &channel.name).is_some();
-            if !is_in_chaincode_org || !has_org_approved || !has_joined {
-                continue;
-            }
-            let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages else {
-                continue;
-            };
-
-            let installed_package = packages.iter().find(|(_, usages)| {
-                usages
-                    .iter()
-                    .any(|usage| usage.channel == channel.name && usage.chaincode == chaincode.name)
-            });
-            let chaincode_description = format!(
-                "`{}` {}, which `{}` runs,",
-                chaincode.name, committed.version, channel.name
-            );
-            let Some((package_id, _)) = installed_package else {
-                let message = format!("the package of {chaincode_description} is not installed");
-                let help = if awaits_partners {
-                    earlier_files_help.clone()
-                } else {
-                    self.apply_help()
-                };
-                self.report(&node.key, Cause::NoPackage.finding(message, help));
-                continue;
-            };
-
-            let has_server = self
-                .observed
-                .workloads
-                .values()
-                .any(|workload| workload.package_id.as_ref() == Some(package_id));
-            let needs_server = !chaincode.servers.is_empty();
-            if needs_server && !has_server {
-                let message = format!("{chaincode_description} has no server in the cluster");
-                let owns_all_orgs = channel.external_msp_ids.is_empty();
-                let help = if owns_all_orgs {
-                    advice!(
-                        "run {} to commit the version in your files; old servers are needed until \
-                         then, so do not use `kubectl apply --prune`",
-                        command::apply()
-                    )
-                } else if awaits_partners {
-                    earlier_files_help.clone()
-                } else {
-                    shared_channel_definition_help()
-                };
-                self.report(&node.key, Cause::NoServer.finding(message, help));
-            }
+        let key = (channel.name.clone(), chaincode.name.clone());
+        if self.observed.activity.absent_endorsers.contains_key(&key) {
+            let peers: Vec<_> = (self.desired.nodes_of(channel))
+                .filter(|node| node.role == Role::Peer && !self.findings.has_error(&node.key.name))
+                .collect();
+            self.report_too_few_endorsers(channel, chaincode, &peers);
         }
     }
 
-    /// Checks that each peer can serve the clients of a committed chaincode.
-    fn check_chaincode_peers(&mut self, channel: &DesiredChannel, chaincode: &DesiredChaincode) {
-        const MAX_LISTED_PEERS: usize = 3;
-
+    /// Checks that each peer can serve the clients of a committed chaincode. Returns the peers that
+    /// know too few endorsers.
+    fn check_chaincode_peers<'c>(
+        &mut self,
+        channel: &'c DesiredChannel,
+        chaincode: &DesiredChaincode,
+    ) -> Vec<&'c DesiredNode>
+    where
+        'a: 'c,
+    {
         let mut peers_lacking_endorsers = Vec::new();
         for node in self.desired.nodes_of(channel) {
             if self.findings.has_error(&node.key.name) {
@@ -379,6 +372,16 @@ impl<'a> Diagnosis<'a> {
                 Some(Err(error)) => self.report_node_error(node, error),
             }
         }
+        peers_lacking_endorsers
+    }
+
+    fn report_too_few_endorsers(
+        &mut self,
+        channel: &DesiredChannel,
+        chaincode: &DesiredChaincode,
+        peers_lacking_endorsers: &[&DesiredNode],
+    ) {
+        const MAX_LISTED_PEERS: usize = 3;
 
         if !peers_lacking_endorsers.is_empty() && !self.findings.has_error(&channel.name) {
             let message = format!(

@@ -72,7 +72,8 @@ impl Diagnosis<'_> {
             self.check_anchor_peers(channel, membership);
             self.check_revocations(channel, membership);
         }
-        self.check_endorsers_of_partners(channel);
+        self.check_awaited_update(channel);
+        self.check_gateways(channel);
         for problem in control::foreign_right_problems(desired, observed, &channel.name) {
             let help = problem.help.unwrap_or_default();
             self.report(
@@ -91,26 +92,6 @@ impl Diagnosis<'_> {
                 .nodes_of(channel)
                 .map(|node| self.check_ledger(node, &channel.name))
                 .collect(),
-        }
-    }
-
-    /// Reports each chaincode that needs the peers of other companies, if our gateways reach none.
-    fn check_endorsers_of_partners(&mut self, channel: &DesiredChannel) {
-        let observed = self.observed;
-        for chaincode in &channel.chaincodes {
-            let key = (channel.name.clone(), chaincode.name.clone());
-            let Some(msp_ids) = observed.activity.absent_endorsers.get(&key) else {
-                continue;
-            };
-            let message = format!(
-                "no peer of {} endorses in `{}`, so transactions fail there",
-                list_at_most(5, msp_ids.iter()),
-                channel.name
-            );
-            let help = "ask that company whether its peers run and have the channel; if it has \
-                        left, remove it from the channel (`fabkube explain \
-                        parties#leave-a-channel`)";
-            self.report(&chaincode.name, Cause::NoEndorsers.finding(message, help));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Finds peers that are ready but cut off, as by a network policy. Their logs are the only evidence
 //! that costs nothing: a call of a chaincode that cannot start would stall the peer's commits.
 
-use super::{Cause, Finding, FindingSeverity, Status};
+use super::{Cause, Finding, FindingSeverity, Health, Status};
 use crate::Observed;
 use crate::observed::{ObservedWorkload, PodState};
 use fabkube_diagnostics::advice::Advice;
@@ -29,6 +29,8 @@ const ORDERER_SUCCESSES: [&str; 2] = [
 const RETRY_ANNOUNCEMENTS: [&str; 2] = ["Attempt to re-connect in ", "going to retry in "];
 /// The text of fabric `core/chaincode/extcc/extcc_handler.go`.
 const CHAINCODE_FAILURE: &str = "error cannot create connection for ";
+/// The text of fabric `internal/pkg/gateway/submit.go`.
+const SUBMIT_FAILURE: &str = "Error sending transaction to orderer";
 
 /// How long after a pod has become ready calls can still fail, because they had begun before.
 const SETTLING_TIME: Duration = Duration::seconds(30);
@@ -47,6 +49,30 @@ pub struct PeerLogs {
 }
 
 impl Status {
+    /// Makes an error of the warning that gateways know earlier orderers, if one of these gateways
+    /// has recently failed to send a transaction.
+    fn escalate_old_orderers(&mut self, logs: &PeerLogs) {
+        let is_recent_failure = |line: &&String| {
+            line.contains(SUBMIT_FAILURE)
+                && time_of(line).is_some_and(|time| logs.time - time <= RECENT_TIME)
+        };
+        for finding in &mut self.problems {
+            if finding.cause != Cause::OldOrderers {
+                continue;
+            }
+            let failure = (logs.lines.iter())
+                .filter(|(peer, _)| finding.subjects.contains(&peer.name))
+                .find_map(|(_, lines)| lines.iter().rfind(is_recent_failure));
+            if let Some(line) = failure {
+                finding.severity = FindingSeverity::Error;
+                finding.message += ", and fails to send transactions to them";
+                finding.details = vec![line.clone()];
+                self.health = Health::Unhealthy;
+            }
+        }
+        self.problems.sort_by_key(|finding| finding.severity);
+    }
+
     /// Warns of each peer that has recently and repeatedly failed to reach orderers or chaincode
     /// servers while these were ready. It is an error while a peer keeps failing to reach all
     /// orderers of a channel.
@@ -57,6 +83,7 @@ impl Status {
         observed: &Observed,
         logs: &PeerLogs,
     ) {
+        self.escalate_old_orderers(logs);
         for (peer, lines) in &logs.lines {
             let is_joined = |channel: &&DesiredChannel| {
                 desired

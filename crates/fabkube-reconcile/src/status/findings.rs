@@ -27,6 +27,8 @@ pub enum FindingSeverity {
     Error,
     /// Something could not be checked.
     Unknown,
+    /// A change lacks only the approval or the signature of another company.
+    Waiting,
     Warning,
     /// Something that may be intended.
     Note,
@@ -94,6 +96,8 @@ pub enum Cause {
     NoServer,
     NotCommitted,
     NotApproved,
+    /// An update of a channel lacks the signatures of other companies.
+    NotSigned,
     NoPackage,
     NoEndorsers,
     NotReady,
@@ -128,6 +132,10 @@ pub enum Cause {
     Leftovers,
     /// A peer cannot reach orderers or chaincode servers that are ready.
     CutOff,
+    /// The gateway of a peer may not know the current orderers of a channel.
+    OldOrderers,
+    /// A followed channel has other orderers than its imported block.
+    OutdatedImport,
     /// One of our organizations has approved a committed chaincode that the files lack.
     UnlistedChaincode,
     /// Another run holds the Lease.
@@ -149,7 +157,10 @@ impl Cause {
             | Self::NotInFiles
             | Self::Leftovers
             | Self::CutOff
+            | Self::OldOrderers
+            | Self::OutdatedImport
             | Self::Changing => FindingSeverity::Warning,
+            Self::NotSigned => FindingSeverity::Waiting,
             Self::UnlistedChaincode => FindingSeverity::Note,
             _ => FindingSeverity::Error,
         };

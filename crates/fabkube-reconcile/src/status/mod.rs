@@ -11,9 +11,11 @@ mod connections;
 mod damage;
 mod findings;
 mod nodes;
+mod partners;
 mod pods;
 mod rendered;
 mod secrets;
+mod serving;
 mod workloads;
 
 pub(crate) use certificates::CertificateStatus;
@@ -52,6 +54,8 @@ pub struct Status {
 #[serde(rename_all = "kebab-case")]
 pub enum Health {
     Healthy,
+    /// Everything works, but a change waits for the approval or the signature of another company.
+    Waiting,
     Unhealthy,
     /// No error was found, but not everything could be seen.
     #[default]
@@ -131,15 +135,18 @@ impl Status {
                         .push(diagnosis.check_chaincode(channel, chaincode));
                 }
             }
+            diagnosis.check_imports();
             diagnosis.check_unready_pods();
         }
 
         status.problems = diagnosis.findings.into_worst_first();
         drop_misleading_help(&mut status.problems);
+        activity::drop_waiting_operator(&mut status.problems);
         let worst_severity = status.problems.first().map(|problem| problem.severity);
         status.health = match worst_severity {
             Some(FindingSeverity::Error) => Health::Unhealthy,
             Some(FindingSeverity::Unknown) => Health::Unknown,
+            Some(FindingSeverity::Waiting) => Health::Waiting,
             Some(FindingSeverity::Warning | FindingSeverity::Note) | None => Health::Healthy,
         };
         status
@@ -148,7 +155,13 @@ impl Status {
     /// Adds one warning for the objects that `apply` would delete, if there are any.
     pub fn warn_of_leftovers(&mut self, objects: &[ObjectKey]) {
         let message = "the cluster has objects that your files no longer have";
-        self.report_leftovers(objects, Cause::Leftovers, message);
+        let serves_committed_version = |object: &ObjectKey| {
+            (self.chaincodes.iter())
+                .any(|chaincode| chaincode.committed_servers.contains_key(&object.key.name))
+        };
+        let mut objects = objects.to_vec();
+        objects.retain(|object| !serves_committed_version(object));
+        self.report_leftovers(&objects, Cause::Leftovers, message);
     }
 
     /// Adds one error for the exposures that the files have dropped, if there are any.
@@ -240,7 +253,7 @@ impl Status {
     }
 
     /// The most severe problem, for which `status --wait` keeps waiting. `None` if the network is
-    /// healthy, or if waiting cannot help.
+    /// healthy, if only other companies are missing, or if waiting cannot help.
     pub fn problem_worth_waiting_for(&self) -> Option<&Finding> {
         let worst_problem = self.problems.first()?;
         let is_permanent = |finding: &Finding| {
@@ -260,7 +273,7 @@ impl Status {
             .any(|finding| finding.severity == FindingSeverity::Error && is_permanent(finding));
         let lacks_access = matches!(worst_problem.cause, Cause::NoCredentials | Cause::NoAccess);
 
-        let is_waiting_pointless = self.health == Health::Healthy
+        let is_waiting_pointless = matches!(self.health, Health::Healthy | Health::Waiting)
             || worst_problem.blames_cluster_domain()
             || lacks_access
             || has_permanent_error;

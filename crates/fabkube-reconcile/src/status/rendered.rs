@@ -5,12 +5,14 @@ use super::findings::Findings;
 use super::{Cause, Finding, Health, Status};
 use crate::Observed;
 use crate::observed::JobState;
+use crate::record::files_digest;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::names;
 use fabkube_pipeline::desired::{
     Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName, NodeSecretFiles, ObjectKey,
 };
+use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The files as `render` prints them, for a status that waits until the network has them.
@@ -135,7 +137,18 @@ fn check_channels(rendered: &RenderedFiles, observed: &Observed, findings: &mut 
         if !was_deployed_from_other_files(rendered, observed, channel) {
             continue;
         }
-        if awaits_apply(&rendered.desired, observed) {
+        let has_proposal = (observed.inventory.records.get(&channel.name))
+            .and_then(|record| record.awaited_update.as_ref())
+            .is_some_and(|update| {
+                update.files == files_digest(rendered.channel_digests.get(&channel.name))
+            });
+        if has_proposal {
+            if observed.awaited_update(&channel.name).is_none() {
+                let message = "the channel has changed since `apply` wrote its proposal";
+                let help = advice!("run {}", command::apply());
+                findings.add(&channel.name, Cause::NoRecord.finding(message, help));
+            }
+        } else if awaits_apply(&rendered.desired, observed) {
             let message = "`apply` has begun to change a channel, or has removed it, so Jobs stop";
             let help = advice!("run {}", command::apply());
             findings.add(&channel.name, Cause::NoRecord.finding(message, help));
@@ -187,7 +200,18 @@ fn was_deployed_from_other_files(
         let Some(stored_digests) = observed.inventory.channel_digests.get(&key) else {
             return false;
         };
-        let expected_digests = rendered_digests.with_chaincode_versions_from(Some(stored_digests));
+        let mut expected_digests =
+            rendered_digests.with_chaincode_versions_from(Some(stored_digests));
+        for chaincode in &channel.chaincodes {
+            // The note stays in the digests after another company has committed the definition.
+            if let Some(sequence) = stored_digests.awaited_sequence(&chaincode.name) {
+                let definition = Definition {
+                    sequence,
+                    ..chaincode.definition.clone()
+                };
+                expected_digests.note_awaited_commit(&definition, Some(stored_digests));
+            }
+        }
         // A restore can mark the digests as unfinished, although the files are the same. Marking
         // both sides hides that difference.
         expected_digests.with_unfinished_mark() != stored_digests.with_unfinished_mark()

@@ -6,11 +6,12 @@ use fabric_proto::common::Empty;
 use fabric_proto::error::required;
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::rpc::discovery::{
-    AuthInfo, ChaincodeCall, ChaincodeInterest, ChaincodeQuery, Query, QueryResult, Request,
-    Response,
+    AuthInfo, ChaincodeCall, ChaincodeInterest, ChaincodeQuery, Peer, Peers, Query, QueryResult,
+    Request, Response,
 };
 use fabric_proto::signer::signed_envelope;
 use prost::Message;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A group of peers, of which a certain number must endorse a transaction.
 #[derive(Clone, Debug)]
@@ -67,13 +68,7 @@ impl PeerClient {
     /// The greatest height that a peer of an organization has announced by gossip, which can be
     /// some seconds old. `None` if this peer knows no such peer with an external endpoint.
     pub async fn announced_height(&self, channel: &str, msp_id: &str) -> Result<Option<u64>> {
-        let query = Query {
-            channel: channel.to_owned(),
-            peer_query: Some(Empty {}),
-            cc_query: None,
-        };
-        let mut members = required(self.discover(query).await?.members, "members")?;
-        let Some(org) = members.peers_by_org.remove(msp_id) else {
+        let Some(org) = self.peers_by_org(channel).await?.remove(msp_id) else {
             return Ok(None);
         };
 
@@ -86,6 +81,23 @@ impl PeerClient {
             })
             .map(|properties| properties.ledger_height)
             .max())
+    }
+
+    /// The MSP IDs of the organizations of which this peer knows a running peer in a channel. The
+    /// answer comes from gossip, so no other peer is called for it.
+    pub async fn present_orgs(&self, channel: &str) -> Result<BTreeSet<String>> {
+        let mut orgs = self.peers_by_org(channel).await?;
+        orgs.retain(|_, org| !org.peers.iter().all(has_left_channel));
+        Ok(orgs.into_keys().collect())
+    }
+
+    async fn peers_by_org(&self, channel: &str) -> Result<BTreeMap<String, Peers>> {
+        let query = Query {
+            channel: channel.to_owned(),
+            peer_query: Some(Empty {}),
+            cc_query: None,
+        };
+        Ok(required(self.discover(query).await?.members, "members")?.peers_by_org)
     }
 
     async fn discover(&self, query: Query) -> Result<QueryResult> {
@@ -106,5 +118,59 @@ impl PeerClient {
             return Err(Error::from_text(error.content));
         }
         Ok(result)
+    }
+}
+
+/// Whether a peer has restarted since it last announced a channel. Discovery keeps listing a peer
+/// that has left a channel, but with the announcement of its earlier process (fabric
+/// `gossip/gossip/channel/channel.go` and `gossip/discovery/discovery_impl.go`, incTime).
+fn has_left_channel(peer: &Peer) -> bool {
+    let process_start = peer
+        .membership_info
+        .as_ref()
+        .and_then(|envelope| envelope.payload.as_ref()?.alive_msg.as_ref())
+        .and_then(|alive| alive.timestamp.as_ref());
+    let channel_start = peer
+        .state_info
+        .as_ref()
+        .and_then(|envelope| envelope.payload.as_ref()?.state_info.as_ref())
+        .and_then(|state| state.timestamp.as_ref());
+    process_start
+        .zip(channel_start)
+        .is_some_and(|(process, channel)| channel.inc_num < process.inc_num)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use fabric_proto::rpc::discovery::{
+        AliveMessage, GossipEnvelope, GossipMessage, PeerTime, StateInfo,
+    };
+
+    #[test]
+    fn a_peer_has_left_if_only_its_earlier_process_has_announced_the_channel() {
+        let peer = |process_start, channel_start| {
+            let time = |inc_num| Some(PeerTime { inc_num });
+            let message = GossipMessage {
+                alive_msg: Some(AliveMessage {
+                    timestamp: time(process_start),
+                }),
+                state_info: Some(StateInfo {
+                    timestamp: time(channel_start),
+                    properties: None,
+                }),
+            };
+            let envelope = Some(GossipEnvelope {
+                payload: Some(message),
+            });
+            Peer {
+                state_info: envelope.clone(),
+                membership_info: envelope,
+                identity: None,
+            }
+        };
+        assert!(has_left_channel(&peer(20, 11)));
+        assert!(!has_left_channel(&peer(20, 21)));
+        assert!(!has_left_channel(&Peer::default()));
     }
 }

@@ -5,10 +5,9 @@
 use crate::Result;
 use crate::deliver::Commit;
 use crate::peer::PeerClient;
-use crate::proposal::{EndorsedTransaction, Invocation, Proposal};
+use crate::proposal::{EndorsedTransaction, Proposal};
 use fabric_proto::block::ValidationCode;
 use fabric_proto::error::required;
-use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use fabric_proto::rpc::gateway::{
     CommitStatusRequest, CommitStatusResponse, EndorseResponse, EvaluateResponse, Request,
 };
@@ -21,30 +20,6 @@ impl PeerClient {
         let method = "/gateway.Gateway/Evaluate";
         let answer: EvaluateResponse = self.grpc.call(method, gateway_request(proposal)).await?;
         Ok(required(answer.result, "result")?.payload)
-    }
-
-    /// Whether it is certain that no peer of an org serves a channel for this gateway. Discovery
-    /// keeps listing a peer that has left the channel, as long as it runs. Only `_lifecycle` is
-    /// called, and never a user's chaincode.
-    pub async fn is_org_unreachable(&self, channel: &str, msp_id: &str) -> bool {
-        let invocation = Invocation::new(
-            channel,
-            LIFECYCLE_CHAINCODE,
-            &[b"QueryChaincodeDefinitions", b""],
-        );
-        // Without TLS, a gateway cannot call any other peer.
-        let (Ok(proposal), Some(_)) = (invocation.sign(&*self.signer), &self.grpc.endpoint.tls)
-        else {
-            return false;
-        };
-
-        let request = Request {
-            organizations: vec![msp_id.to_owned()],
-            ..gateway_request(&proposal)
-        };
-        let answer: Result<EvaluateResponse> =
-            self.grpc.call("/gateway.Gateway/Evaluate", request).await;
-        answer.is_err_and(|error| error.shows_absent_peers())
     }
 
     /// Lets the peer's gateway collect all endorsements that a proposal needs, and returns the

@@ -76,6 +76,7 @@ rpc_messages! {
 
     Peer {
         1 state_info: Option<GossipEnvelope>;
+        2 membership_info: Option<GossipEnvelope>;
         3 identity: Option<SerializedIdentity>;
     }
 
@@ -84,10 +85,21 @@ rpc_messages! {
     }
 
     GossipMessage {
+        5 alive_msg: Option<AliveMessage>;
         15 state_info: Option<StateInfo>;
     }
 
+    AliveMessage {
+        2 timestamp: Option<PeerTime>;
+    }
+
+    PeerTime {
+        /// When the sender's gossip, or its part for one channel, has started, in nanoseconds.
+        1 inc_num: u64;
+    }
+
     StateInfo {
+        2 timestamp: Option<PeerTime>;
         5 properties: Option<Properties>;
     }
 

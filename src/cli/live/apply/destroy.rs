@@ -12,7 +12,8 @@ use crate::cli::{duration, report};
 use fabkube_deploy::controller::{NetworkClient, Teardown, VolumeFate};
 use fabkube_diagnostics::words::{count, list_all};
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
-use fabkube_pipeline::desired::ProjectFacts;
+use fabkube_network::Role;
+use fabkube_pipeline::desired::{Desired, ProjectFacts};
 use fabkube_project::lock::Lock;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -60,6 +61,29 @@ fn warn_of_other_rendered_namespaces(
              `-n {namespace_argument}`, or with your former `namespaces` in {} if it had \
              several",
             ValuesFile
+        ));
+    }
+}
+
+/// Warns of the channels in which other companies count on our peers or orderers.
+fn warn_of_shared_channels(desired: &Desired) {
+    let channels: Vec<_> = desired
+        .channels
+        .iter()
+        .filter(|channel| !channel.external_msp_ids.is_empty())
+        .filter(|channel| {
+            (desired.nodes_of(channel))
+                .any(|node| node.role == Role::Orderer || channel.may_write(&node.msp_id))
+        })
+        .map(|channel| format!("`{}`", channel.name))
+        .collect();
+    if !channels.is_empty() {
+        report::print_error_or_warning(format!(
+            "warning: other companies may need your nodes and your signature in {}\n  \
+             help: to leave for good, let them remove you first (`fabkube explain \
+             parties#leave-a-channel`); otherwise, keep your keys, so that you can sign your \
+             removal later",
+            list_all(channels.iter())
         ));
     }
 }
@@ -134,6 +158,7 @@ impl Args {
             report::line("nothing to delete");
             return Ok(());
         }
+        warn_of_shared_channels(&live.desired);
         if volume_fate == VolumeFate::Delete {
             let loss = format!("deletes {objects} and {volumes}, with all ledgers");
             self.confirm_loss(&loss, &teardown, network_name, project_args)?;

@@ -2,21 +2,24 @@
 
 use super::{PlanArgs, proposals, text};
 use crate::cli::live::ending::fail_with_problems;
-use crate::cli::live::live_args;
 use crate::cli::live::user::Terminal;
-use crate::cli::print;
+use crate::cli::live::{live_args, status};
 use crate::cli::project_args::ProjectArgs;
-use crate::cli::report::{ErrorWithAdvice, Reporter};
+use crate::cli::report::{self, ErrorWithAdvice, Reporter};
+use crate::cli::{Exit, print};
+use anyhow::anyhow;
 use clap::ValueEnum;
 use fabkube_deploy::{DeployOptions, DeployTarget};
 use fabkube_diagnostics::{Problem, Stop, advice, command};
 use fabkube_reconcile::Plan;
 use fabkube_reconcile::action::Effect;
+use fabkube_reconcile::status::{FindingSeverity, Health};
 use serde_json::json;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Exit with 1 if the network differs from the files
+    /// Exit with 1 if the network differs from the files, or with 3 if it only waits for other
+    /// companies
     #[arg(long)]
     check: bool,
     /// The output format
@@ -55,13 +58,16 @@ impl Args {
             let mut target = DeployTarget::new(prepared_project, cluster);
             let plan =
                 fabkube_deploy::plan(&mut target, &proposals, &Terminal::new(project_args)).await?;
-            self.report_plan(&plan, &target, project_args)
+            self.print_plan(&plan, &target, project_args)?;
+            if self.check && plan.waits_only_for_others() {
+                return Err(Box::pin(explain_wait(&target, project_args)).await);
+            }
+            self.judge_plan(&plan, &target, project_args)
         };
         live_args::block_on(access.run_unless_clock_skewed(project_args, plan_on_cluster))
     }
 
-    /// Prints a plan. Fails if it has problems or, with `--check`, if anything is left to do.
-    fn report_plan(
+    fn print_plan(
         &self,
         plan: &Plan,
         target: &DeployTarget,
@@ -74,8 +80,16 @@ impl Args {
             }
             Format::Json => format!("{:#}\n", plan_json(plan, target, project_args)).into(),
         };
-        print(plan_text)?;
+        print(plan_text)
+    }
 
+    /// Fails if a plan has problems or, with `--check`, if anything is left to do.
+    fn judge_plan(
+        &self,
+        plan: &Plan,
+        target: &DeployTarget,
+        project_args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
         let problems: Vec<_> = plan.problems().cloned().collect();
         if !problems.is_empty() {
             return Err(fail_with_problems(project_args, &problems));
@@ -97,6 +111,26 @@ impl Args {
             .into());
         }
         Ok(())
+    }
+}
+
+/// The error that ends `--check` for a plan that only waits for others. That is a harmless state
+/// only while the committed chaincodes work, which the status shows.
+async fn explain_wait(target: &DeployTarget, project_args: &ProjectArgs) -> anyhow::Error {
+    let reporter = &project_args.reporter;
+    let status = match status::fetch_status(&target.live, reporter).await {
+        Ok(status) => status,
+        Err(error) => return error.into(),
+    };
+    for finding in &status.problems {
+        if finding.severity <= FindingSeverity::Waiting {
+            report::print_error_or_warning(status::format_finding(finding, reporter).trimmed());
+        }
+    }
+    match status.health {
+        Health::Healthy | Health::Waiting => Exit::WAITING_FOR_OTHERS.into(),
+        Health::Unhealthy => Stop::Reported.into(),
+        Health::Unknown => anyhow!("not everything could be checked"),
     }
 }
 

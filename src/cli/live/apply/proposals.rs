@@ -92,10 +92,15 @@ pub(crate) fn signing_advice(proposals: &[WaitingProposal]) -> Vec<Advice> {
         }
         let external_signers = &proposal.missing_signers - &proposal.missing_own_signers;
         if !external_signers.is_empty() {
-            let recipients = one_line(&list_at_most(MAX_LISTED_SIGNERS, external_signers.iter()));
+            let mut recipients =
+                one_line(&list_at_most(MAX_LISTED_SIGNERS, external_signers.iter()));
+            if proposal.needs_only_one_signature && external_signers.len() > 1 {
+                recipients.insert_str(0, "one of ");
+            }
             lines.push(advice!(
-                "send `{path}` to {recipients}, who sign it with `fabkube apply --proposal \
-                 {file_name}`"
+                "to update `{}`, send `{path}` to {recipients}, to be signed with `fabkube apply \
+                 --proposal {file_name}`",
+                proposal.channel
             ));
         }
 

@@ -12,7 +12,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{self, Reporter};
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::terminal::{self, Text, one_line};
-use crate::cli::{duration, print};
+use crate::cli::{Exit, duration, print};
 use anyhow::anyhow;
 use fabkube_crypto::Wallet;
 use fabkube_deploy::controller::NetworkClient;
@@ -87,12 +87,16 @@ pub(super) fn project_facts(
     wallets: &[Wallet],
     rendered_files: Option<&RenderedFiles>,
 ) -> anyhow::Result<ProjectFacts> {
+    // A damaged import is left to `check`, and must not hide the state of the network.
+    let imported_orderers =
+        fabkube_pipeline::imported_orderers(&project_args.project(), network, &mut Problems::new())
+            .unwrap_or_default();
     Ok(ProjectFacts {
         kept_blocks: live_args::load_lock(project_args)?.kept_fingerprints(),
         services: rendered_files
             .map(RenderedFiles::services)
             .unwrap_or_default(),
-        ..ProjectFacts::new(network, wallets)
+        ..ProjectFacts::new(network, wallets).with_imported_orderers(imported_orderers)
     })
 }
 
@@ -151,6 +155,7 @@ impl Args {
                 print(monitor.format_status(&status)?)?;
                 match status.health {
                     Health::Healthy => Ok(()),
+                    Health::Waiting => Err(Exit::WAITING_FOR_OTHERS.into()),
                     Health::Unhealthy => Err(Stop::Reported.into()),
                     Health::Unknown => Err(anyhow!("not everything could be checked")),
                 }

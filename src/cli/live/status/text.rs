@@ -25,6 +25,7 @@ pub(super) fn status_text(status: &Status, kube_context: &str, reporter: &Report
 
     let health = match status.health {
         Health::Healthy => bold_text(AnsiColor::Green, "healthy"),
+        Health::Waiting => bold_text(AnsiColor::Cyan, "waiting for other companies"),
         Health::Unhealthy => bold_text(AnsiColor::Red, "not healthy"),
         Health::Unknown => bold_text(AnsiColor::Yellow, "only partly visible"),
     };
@@ -66,6 +67,7 @@ pub(crate) fn format_finding(finding: &Finding, reporter: &Reporter) -> Text {
     let mut text = match finding.severity {
         FindingSeverity::Error => bold_text(AnsiColor::Red, "error"),
         FindingSeverity::Unknown => bold_text(AnsiColor::Yellow, "unknown"),
+        FindingSeverity::Waiting => bold_text(AnsiColor::Cyan, "waiting"),
         FindingSeverity::Warning => bold_text(AnsiColor::Yellow, "warning"),
         FindingSeverity::Note => bold_text(AnsiColor::Cyan, "note"),
     };
@@ -212,17 +214,23 @@ fn chaincode_table(status: &Status) -> Table {
         "RESTARTS",
     ]);
     for chaincode in &status.chaincodes {
-        let ready_servers = format_ratio(&chaincode.servers);
         let committed = chaincode.committed.as_ref();
         let Some(pending) = &chaincode.pending else {
-            table.add_row(&chaincode_row(chaincode, committed, ready_servers));
+            let servers = if chaincode.committed_servers.is_empty() {
+                &chaincode.servers
+            } else {
+                &chaincode.committed_servers
+            };
+            table.add_row(&chaincode_row(chaincode, committed, servers));
             continue;
         };
 
         if committed.is_some() {
-            // The servers run the version in the files, so they go in the pending row.
-            let no_servers = None;
-            table.add_row(&chaincode_row(chaincode, committed, no_servers));
+            table.add_row(&chaincode_row(
+                chaincode,
+                committed,
+                &chaincode.committed_servers,
+            ));
         }
         let marked_pending = ObservedDefinition {
             version: format!("{} (pending)", pending.version),
@@ -231,7 +239,7 @@ fn chaincode_table(status: &Status) -> Table {
         table.add_row(&chaincode_row(
             chaincode,
             Some(&marked_pending),
-            ready_servers,
+            &chaincode.servers,
         ));
     }
     table
@@ -240,17 +248,18 @@ fn chaincode_table(status: &Status) -> Table {
 fn chaincode_row(
     chaincode: &ChaincodeStatus,
     definition: Option<&ObservedDefinition>,
-    ready_servers_ratio: Option<String>,
+    servers: &BTreeMap<String, bool>,
 ) -> [String; 7] {
-    let has_servers = ready_servers_ratio.is_some();
-    let restarts = has_servers.then_some(chaincode.restarts);
+    // Restarts are only counted for the servers in the files.
+    let has_restarts = !servers.is_empty() && *servers == chaincode.servers;
+    let restarts = has_restarts.then_some(chaincode.restarts);
     [
         chaincode.name.clone(),
         chaincode.channel.clone(),
         cell_or_dash(definition.map(|definition| &definition.version)),
         cell_or_dash(definition.and_then(|definition| definition.sequence)),
         cell_or_dash(definition.and_then(|definition| format_ratio(&definition.approvals))),
-        cell_or_dash(ready_servers_ratio),
+        cell_or_dash(format_ratio(servers)),
         cell_or_dash(restarts),
     ]
 }

@@ -289,6 +289,12 @@ impl Executor<'_> {
         replicas: usize,
     ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
+        let is_chaincode_server = (self.observed.workloads.get(workload))
+            .is_some_and(|workload| workload.package_id.is_some());
+        if is_chaincode_server {
+            return Ok(cluster.scale_deployment(workload, replicas).await?);
+        }
+
         let desired = &self.live.desired;
         let scope = self.live.scope();
         let workload_claims = self

@@ -90,8 +90,11 @@ pub(super) async fn observe(
                 .any(|chaincode| desired_channel.must_approve(msp_id, chaincode))
     });
     let chaincodes = observe_chaincodes(&joined_nodes, desired_channel, height).await;
+    let config = config_answer.iter().flatten().next();
     ObservedChannel {
         height,
+        config_sequence: config.map(|config| config.sequence),
+        running_config: config.map(|config| RunningConfig::new(channel, config.clone())),
         config: config_answer.map(|answer| answer.map(|config| Membership::from_config(&config))),
         comparison,
         peers_that_can_catch_up,

@@ -1,109 +1,89 @@
-//! Asks our gateways whether the peers of other companies still endorse.
+//! Asks the discovery of our own peers whether the peers of other companies still endorse.
+//!
+//! Never call a partner through a gateway for this. If such a call times out, the gateway closes
+//! its only connection to that peer, and aborts the transactions of all its clients there.
 
 use crate::controller::NetworkClient;
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::Role;
 use fabkube_pipeline::desired::DesiredChannel;
 use fabkube_reconcile::Observed;
+use fabkube_reconcile::observed::ObservedDefinition;
+use fabric_client::Error;
 use fabric_client::peer::{EndorserGroup, PeerClient};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
-
-/// How long the status waits for the peers of another company. A peer that is slower does not
-/// count as absent.
-const PARTNER_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The MSP IDs of the orgs that each chaincode lacks, by channel and chaincode.
 type AbsentEndorsers = BTreeMap<(String, String), BTreeSet<String>>;
 
 impl NetworkClient {
-    /// The chaincodes of shared channels for which none of our gateways can get enough endorsements,
-    /// although discovery lists enough peers.
+    /// The committed chaincodes of shared channels for which none of our peers knows enough
+    /// endorsers, each with the members of which the last of these peers knows no peer.
     pub(super) async fn absent_endorsers(&self, observed: &Observed) -> AbsentEndorsers {
-        let requests = self
-            .desired
-            .channels
-            .iter()
-            .filter(|channel| !channel.external_msp_ids.is_empty())
-            .map(|channel| self.absent_at_all_gateways(channel, observed));
-        run_concurrently(requests)
-            .await
-            .into_iter()
-            .flatten()
-            .collect()
+        let mut requests = Vec::new();
+        for channel in &self.desired.channels {
+            if channel.external_msp_ids.is_empty() {
+                continue;
+            }
+            for chaincode in &channel.chaincodes {
+                if let Some(committed) = observed.committed(&channel.name, &chaincode.name) {
+                    let name = &chaincode.name;
+                    requests.push(async move {
+                        let absent = self.absent_at_all_peers(channel, name, committed, observed);
+                        Some(((channel.name.clone(), name.clone()), absent.await?))
+                    });
+                }
+            }
+        }
+        let answers = run_concurrently(requests.into_iter()).await;
+        answers.into_iter().flatten().collect()
     }
 
-    async fn absent_at_all_gateways(
+    /// The absent members that a chaincode lacks. `None` if one of our peers can serve its clients,
+    /// or if none answers.
+    async fn absent_at_all_peers(
         &self,
         channel: &DesiredChannel,
+        chaincode: &str,
+        committed: &ObservedDefinition,
         observed: &Observed,
-    ) -> AbsentEndorsers {
-        let gateways = self
+    ) -> Option<BTreeSet<String>> {
+        let peers = self
             .desired
             .nodes_of(channel)
             .filter(|node| node.role == Role::Peer && channel.may_write(&node.msp_id))
             .filter(|node| observed.ledger(node, &channel.name).is_some())
+            .filter(|node| committed.approvals.get(&node.msp_id) != Some(&false))
             .filter_map(|node| self.peer_as_admin(node).ok());
+        let mut partners = observed.endorsing_orgs(&channel.name, committed);
+        partners.retain(|msp_id| self.desired.orgs.iter().all(|org| org.msp_id != *msp_id));
 
-        let mut absent = AbsentEndorsers::new();
-        let mut chaincodes: Vec<_> = channel
-            .chaincodes
-            .iter()
-            .map(|chaincode| chaincode.name.clone())
-            .collect();
-        for gateway in gateways {
-            let gateway = gateway.with_timeout(PARTNER_TIMEOUT);
-            absent = self.absent_at(&gateway, &channel.name, &chaincodes).await;
-            // A chaincode works if one gateway can serve it.
-            chaincodes = absent.keys().map(|(_, name)| name.clone()).collect();
-        }
-        absent
-    }
-
-    async fn absent_at(
-        &self,
-        gateway: &PeerClient,
-        channel: &str,
-        chaincodes: &[String],
-    ) -> AbsentEndorsers {
-        let requests = chaincodes
-            .iter()
-            .map(|name| async move { Some((name, gateway.endorsers(channel, name).await.ok()?)) });
-        let layouts_by_chaincode: Vec<_> = run_concurrently(requests)
-            .await
-            .into_iter()
-            .flatten()
-            .collect();
-
-        let partners: BTreeSet<_> = layouts_by_chaincode
-            .iter()
-            .flat_map(|(_, layouts)| msp_ids(layouts))
-            .filter(|msp_id| self.desired.orgs.iter().all(|org| org.msp_id != *msp_id))
-            .collect();
-        let requests = partners.into_iter().map(|msp_id| async move {
-            let is_unreachable = gateway.is_org_unreachable(channel, &msp_id).await;
-            is_unreachable.then_some(msp_id)
-        });
-        let unreachable: BTreeSet<_> = run_concurrently(requests)
-            .await
-            .into_iter()
-            .flatten()
-            .collect();
-
-        let mut absent = AbsentEndorsers::new();
-        for (name, layouts) in layouts_by_chaincode {
-            let lacking = &msp_ids(&layouts) & &unreachable;
-            if !lacking.is_empty() && !can_endorse_without(&layouts, &lacking) {
-                absent.insert((channel.to_owned(), name.clone()), lacking);
+        let mut absent = None;
+        for peer in peers {
+            match absent_at(&peer, &channel.name, chaincode, &partners).await {
+                Ok(None) => return None,
+                Ok(lacking) => absent = lacking,
+                // An unanswered question proves nothing.
+                Err(_) => {}
             }
         }
         absent
     }
 }
 
-fn msp_ids(layouts: &[Vec<EndorserGroup>]) -> BTreeSet<String> {
-    let peers = layouts.iter().flatten().flat_map(|group| &group.peers);
-    peers.map(|peer| peer.mspid.clone()).collect()
+/// The `partners` of which `peer` knows no peer. `None` if it knows enough endorsers nevertheless.
+async fn absent_at(
+    peer: &PeerClient,
+    channel: &str,
+    chaincode: &str,
+    partners: &BTreeSet<String>,
+) -> Result<Option<BTreeSet<String>>, Error> {
+    let layouts = match peer.endorsers(channel, chaincode).await {
+        Err(Error::NoEndorsers(_)) => Vec::new(),
+        answer => answer?,
+    };
+    let absent = partners - &peer.present_orgs(channel).await?;
+    Ok((!can_endorse_without(&layouts, &absent)).then_some(absent))
 }
 
 /// Whether any layout has enough peers of other orgs than these.

@@ -33,9 +33,9 @@ impl NetworkClient {
         observed.activity.absent_endorsers = Box::pin(self.absent_endorsers(&observed)).await;
         self.add_activity(&mut observed).await?;
         self.add_missing_mounts(&mut observed).await?;
-        observed.activity.missing_services = self
-            .missing_objects("Service", &self.project.services)
-            .await?;
+        let mut services = self.project.services.clone();
+        services.extend(observed.all_committed_servers(&self.desired).cloned());
+        observed.activity.missing_services = self.missing_objects("Service", &services).await?;
         self.add_certificates(&mut observed).await?;
         if let Some(cron_job) = &self.project.backup_cron_job {
             observed.activity.backups = Some(self.cluster.scheduled_backups(cron_job).await?);

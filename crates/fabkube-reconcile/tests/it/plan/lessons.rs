@@ -57,7 +57,7 @@ fn an_orderer_joins_with_the_newest_configuration() {
         world.apply_all();
         world.tick(|| true);
     });
-    let action = case.first().action;
+    let action = case.plan().ready_steps().next().unwrap().action.clone();
     assert!(
         matches!(
             action,

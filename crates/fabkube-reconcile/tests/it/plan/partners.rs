@@ -2,7 +2,7 @@
 
 use super::*;
 use fabkube_network::{Rule, names};
-use fabkube_pipeline::desired::Digests;
+use fabkube_pipeline::desired::{DesiredOrg, Digests, NamespacedName};
 use std::collections::BTreeMap;
 
 const OLD: &str = "old chaincode cc\nold value of chaincode cc package of a\nran version 0 of cc";
@@ -141,4 +141,131 @@ fn removing_an_org_together_with_its_shared_channel_is_a_hazard() {
     inventory.records.get_mut("one").unwrap().is_shared = true;
     case.observed.channels.clear();
     assert!(case.hazards().iter().any(|id| id.starts_with("desert-")));
+}
+
+/// Like [`waiting`], for a new version. The server of the old one is no longer in the files.
+fn upgrading() -> (Case, NamespacedName) {
+    let mut world = World::default();
+    world.converge();
+    world.files.version = 2;
+    // This stops before the commit.
+    for _ in 0..10 {
+        for step in world.plan().ready_steps() {
+            if !step.title.starts_with("commit") {
+                world.execute(&step.action, Consent::Withheld);
+            }
+        }
+        world.tick(|| true);
+    }
+
+    let mut case = Case::of(world);
+    let channel = &mut case.input.desired.channels[0];
+    channel.external_msp_ids.insert(files::PARTNER.into());
+    channel.chaincodes[0].definition.sequence = 2;
+    case.comparison().commit_policy = Rule::member_of(files::PARTNER);
+    let old_server = (case.observed)
+        .all_committed_servers(&case.input.desired)
+        .next()
+        .cloned();
+    (case, old_server.unwrap())
+}
+
+#[test]
+fn the_committed_version_stays_managed_while_its_upgrade_waits() {
+    let (mut case, server) = upgrading();
+    assert!(case.plan().waits_only_for_others());
+
+    let (mut pruned, _) = upgrading();
+    let new_servers = &pruned.input.desired.channels[0].chaincodes[0].servers;
+    pruned.add_manifest(ObjectKey {
+        kind: "Service".into(),
+        key: new_servers.first().unwrap().clone(),
+    });
+    assert!(
+        pruned.plan().obstacles[0]
+            .message
+            .contains("lost its Service")
+    );
+
+    let workload = case.observed.workloads.get_mut(&server).unwrap();
+    (workload.replicas, workload.pods) = (0, Vec::new());
+    assert_eq!(case.ready(), [format!("start: {server}")]);
+    assert!(!case.plan().waits_only_for_others());
+
+    // A copy is not started in place of the original.
+    let workload = case.observed.workloads.get_mut(&server).unwrap();
+    workload.server_annotation = Some("another/name".into());
+    assert!(!case.ready().contains(&format!("start: {server}")));
+    assert_eq!(case.plan().obstacles[0].code, Code::CommittedVersionDown);
+}
+
+#[test]
+fn a_missing_approval_of_ours_is_no_wait_for_others() {
+    let mut case = waiting();
+    assert!(case.plan().waits_only_for_others());
+    case.chaincode().pending = None;
+    assert!(!case.plan().waits_only_for_others());
+}
+
+#[test]
+fn a_new_member_approves_no_later_sequence_unless_a_partner_has() {
+    let mut case = waiting();
+    let committed = case.chaincode().committed.as_mut().unwrap();
+    committed.approvals.insert("a".into(), false);
+    let plan = case.plan();
+    assert_eq!(plan.obstacles[0].code, Code::WrongSequence);
+    assert_eq!(plan.changes().count(), 0);
+
+    let pending = case.chaincode().pending.as_mut().unwrap();
+    pending.approvals.insert(files::PARTNER.into(), true);
+    assert!(case.plan().obstacles.is_empty());
+}
+
+#[test]
+fn an_update_that_needs_a_partner_is_recorded_with_its_signers() {
+    let mut case = Case::new(|world| world.files.batch_size = 1);
+    let channel = &mut case.input.desired.channels[0];
+    channel.external_msp_ids.insert(files::PARTNER.into());
+    for setting in case.comparison().running.values_mut() {
+        setting.required_signers = Rule::member_of(files::PARTNER);
+    }
+    assert!(!plan(&case.input, &case.observed).waits_only_for_others());
+    assert!(case.plan().waits_only_for_others());
+    let update = case.observed.inventory.records["one"]
+        .awaited_update
+        .clone();
+    assert_eq!(update.unwrap().signers, [files::PARTNER]);
+}
+
+#[test]
+fn an_added_orderer_restarts_only_the_peers_that_started_with_the_channel() {
+    let mut case = Case::running();
+    let record = case.observed.inventory.records.get_mut("one").unwrap();
+    record.endpoints.pop_last();
+    assert!(!record.endpoints.is_empty());
+    for (name, workload) in &mut case.observed.workloads {
+        workload.pods[0].uid = name.to_string();
+    }
+    case.ledger("a1").has_joined_since_start = true;
+    let restarts: Vec<_> = case.plan().changes().map(Step::label).collect();
+    assert!(restarts.contains(&"restart: a0".to_owned()), "{restarts:?}");
+    assert!(!restarts.contains(&"restart: a1".to_owned()));
+}
+
+#[test]
+fn gaining_a_collection_needs_consent_only_from_those_who_hold_it() {
+    // The files add `b` to a collection that only `a` holds.
+    let needs_consent = |own_msp_ids: &[&str]| {
+        let mut case = Case::new(|world| world.files.shares_data = true);
+        let orgs = &mut case.input.desired.orgs;
+        for msp_id in own_msp_ids {
+            orgs.push(DesiredOrg {
+                msp_id: (*msp_id).to_owned(),
+                ..orgs[0].clone()
+            });
+        }
+        case.hazards().iter().any(|id| id.starts_with("share-data"))
+    };
+    assert!(needs_consent(&["a"]) && needs_consent(&["a", "b"]));
+    assert!(!needs_consent(&["b"]));
 }

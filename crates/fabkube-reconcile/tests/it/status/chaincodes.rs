@@ -74,14 +74,3 @@ fn a_peer_without_the_committed_version_needs_the_earlier_files_while_partners_a
     let help = status.problems[1].help.text_without_options();
     assert!(help.contains("with the earlier files first"), "{help}");
 }
-
-#[test]
-fn a_partner_whose_peers_no_gateway_reaches_is_named() {
-    let mut case = healthy();
-    let key = ("trade".into(), "assets".into());
-    let absent_endorsers = &mut case.observed.activity.absent_endorsers;
-    absent_endorsers.insert(key, ["partner".into()].into());
-
-    let status = case.expect("Unhealthy; NoEndorsers assets");
-    assert!(status.problems[0].message.contains("no peer of partner"));
-}

@@ -4,6 +4,7 @@ mod addresses;
 mod backups;
 mod chaincodes;
 mod connections;
+mod partners;
 mod pods;
 mod secrets;
 mod waiting;
@@ -483,28 +484,6 @@ fn waiting_lasts_until_the_job_has_ended() {
     let refusal = format!("why. {ACT_AFTER_REFUSAL}");
     let failed = with_job(JobState::Failed(refusal)).expect("Unhealthy; JobFailed job");
     assert_eq!(failed.problems[0].details, ["why", ACT_AFTER_REFUSAL]);
-}
-
-#[test]
-fn the_committed_version_needs_a_server_until_it_is_replaced() {
-    let mut case = healthy();
-    case.input.desired.channels[0].chaincodes[0]
-        .definition
-        .version = "2".into();
-    let used = observed::PackageUse {
-        channel: "trade".into(),
-        chaincode: "assets".into(),
-        version: "1".into(),
-    };
-    case.node("a").packages = Some(Ok([("old".into(), vec![used])].into()));
-    case.expect("Unhealthy; NoServer a; NotCommitted assets");
-
-    let server = observed::ObservedWorkload {
-        package_id: Some("old".into()),
-        ..Default::default()
-    };
-    case.observed.workloads.insert(key("old"), server);
-    case.expect("Unhealthy; NotCommitted assets");
 }
 
 #[test]
