@@ -11,6 +11,8 @@ pub fn long_join_and_found() {
     for heading in super::partners::HEADINGS {
         page.section(heading);
     }
+    let reason = "it uses the default namespace; `follower` and `consortium` take the same route";
+    super::sections::skip(&page.section("Follow a channel"), reason);
     let mut project = Project::empty("parties");
     project.sh(&format!(
         "mkdir samples; cp -r '{REPOSITORY}'/samples/{{parties,founders}} samples"

@@ -9,9 +9,9 @@ use std::process::Command;
 
 /// The sections that this test follows.
 pub const HEADINGS: [&str; 3] = [
-    "Follow a channel",
+    "Join the channel of a company without fabkube",
     "When the others change the channel",
-    "Admit a company",
+    "Admit a company without fabkube",
 ];
 
 /// Stops Harbor's nodes, also if the test fails.
