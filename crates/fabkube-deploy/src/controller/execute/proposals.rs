@@ -160,7 +160,10 @@ impl<'a> ProposalHandler<'a> {
             .flat_map(|role| self.executor.serving_nodes(role, channel))
             .max_by_key(|node| Some(self.executor.observed.ledger(node, channel)?.height))
             .ok_or_else(|| {
-                Error::Outdated(format!("none of your nodes serves the channel `{channel}`"))
+                Error::Outdated(format!(
+                    "none of your nodes serves the channel `{channel}`; to sign without a node, see \
+                     `fabkube explain parties#remove-a-company-that-is-gone`"
+                ))
             })?;
         let config = self.executor.fetch_config(node, channel).await?;
         Ok(RunningConfig::new(channel, config))

@@ -22,7 +22,11 @@ impl NetworkClient {
     pub(super) async fn absent_endorsers(&self, observed: &Observed) -> AbsentEndorsers {
         let mut requests = Vec::new();
         for channel in &self.desired.channels {
-            if channel.external_msp_ids.is_empty() {
+            // A member that the files have dropped counts until the channel has removed it.
+            let has_partners = observed.membership(&channel.name).is_some_and(|running| {
+                (running.anchor_peer_counts.keys()).any(|msp_id| self.is_partner(msp_id))
+            });
+            if !has_partners {
                 continue;
             }
             for chaincode in &channel.chaincodes {
@@ -37,6 +41,10 @@ impl NetworkClient {
         }
         let answers = run_concurrently(requests.into_iter()).await;
         answers.into_iter().flatten().collect()
+    }
+
+    fn is_partner(&self, msp_id: &str) -> bool {
+        self.desired.orgs.iter().all(|org| org.msp_id != msp_id)
     }
 
     /// The absent members that a chaincode lacks. `None` if one of our peers can serve its clients,
@@ -56,7 +64,7 @@ impl NetworkClient {
             .filter(|node| committed.approvals.get(&node.msp_id) != Some(&false))
             .filter_map(|node| self.peer_as_admin(node).ok());
         let mut partners = observed.endorsing_orgs(&channel.name, committed);
-        partners.retain(|msp_id| self.desired.orgs.iter().all(|org| org.msp_id != *msp_id));
+        partners.retain(|msp_id| self.is_partner(msp_id));
 
         let mut absent = None;
         for peer in peers {
