@@ -642,8 +642,8 @@ custom: {}
 
 # Settings for one org, by its Domain: `name` (the prefix of its objects' names), `defaults` for all its pods, `peer`, `orderer`, `gateway`,
 # `couchdb`, `chaincode`, `ca`, `cli`, `nodes` for single nodes by hostname, and `users` for new users and those of `Count`, such as
-# `User1`. A user has a `role` (`client` or `admin`), `attributes`, and a `secretNamespace`, in which an application gets the user's keys
-# (`fabkube explain clients`):
+# `User1`. A node under `PeerOrgs` can have `role: orderer` (`fabkube explain orderers`). A user has a `role` (`client` or `admin`),
+# `attributes`, and a `secretNamespace`, in which an application gets the user's keys (`fabkube explain clients`):
 #   orgs:
 #     org1.example.com:
 #       name: org1

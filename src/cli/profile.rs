@@ -5,7 +5,7 @@ use super::project_args::ProjectArgs;
 use clap::ValueEnum;
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
-use fabkube_network::{Network, Org, OrgKind};
+use fabkube_network::{Network, Org};
 use fabkube_project::Project;
 use fabkube_render::profile::ConnectionProfile;
 
@@ -72,7 +72,7 @@ impl Args {
         let peer_orgs: Vec<&Org> = network
             .orgs
             .iter()
-            .filter(|org| org.kind == OrgKind::Peer)
+            .filter(|org| org.is_peer_org())
             .collect();
         let mut candidates = peer_orgs.clone();
         if let Some(name) = &self.org {

@@ -11,7 +11,7 @@ use fabkube_crypto::{
 use fabkube_diagnostics::{Code, Problems};
 use fabkube_fs::testing::plain_path;
 use fabkube_network::{
-    ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org, Role,
+    ApplicationConfig, Consensus, Consenter, FabricVersion, Network, OrdererConfig, Org,
 };
 use fabkube_project::store::Store;
 use fabric_proto::configtx::ConfigGroup;
@@ -102,12 +102,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgCerts {
         ca: parsed(Path::new(&format!("ca/ca.{}-cert.pem", org.domain))),
         tlsca: parsed(Path::new(&format!("tlsca/tlsca.{}-cert.pem", org.domain))),
         // Blocks contain no certificates of peers, so the fixture has none.
-        nodes: org
-            .nodes
-            .iter()
-            .filter(|n| n.role == Role::Orderer)
-            .map(|n| node(&n.common_name))
-            .collect(),
+        nodes: org.orderers().map(|n| node(&n.common_name)).collect(),
         users: Vec::new(),
         authorities: [Vec::new(), Vec::new()],
         fabric_ca: None,

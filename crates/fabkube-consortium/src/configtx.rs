@@ -2,7 +2,7 @@
 //! copy.
 
 use crate::organization::{Organization, PartyNode};
-use fabkube_network::{OrgKind, Policy};
+use fabkube_network::{OrgKind, Policy, Role};
 use serde_json::json;
 
 /// A YAML anchor for an organization that means nothing else in `configtx`, the text of the user's
@@ -39,8 +39,7 @@ fn first_msp_id(yaml: &str) -> Option<&str> {
 /// and for an ordering organization also its consenters. `configtx` is the file's text, whose
 /// anchors must not be reused.
 pub(crate) fn org_entry(organization: &Organization, configtx: &str) -> String {
-    let Organization { msp_id, nodes, .. } = organization;
-    let is_orderer_org = organization.kind() == Some(OrgKind::Orderer);
+    let msp_id = &organization.msp_id;
     let dir = format!("crypto-config/{}", organization.dir().display());
     let anchor = unused_anchor(msp_id, configtx);
     let mut text = format!(
@@ -49,9 +48,15 @@ pub(crate) fn org_entry(organization: &Organization, configtx: &str) -> String {
         policy_lines(organization)
     );
 
-    if is_orderer_org {
+    if let Some(anchor_peer) = organization.nodes_with(Role::Peer).next() {
+        text.push_str(&format!(
+            "    AnchorPeers:\n      - {{Host: {}, Port: {}}}\n",
+            anchor_peer.host, anchor_peer.port
+        ));
+    }
+    if is_ordering(organization) {
         text.push_str("    OrdererEndpoints:\n");
-        for node in nodes {
+        for node in organization.nodes_with(Role::Orderer) {
             text.push_str(&format!("      - {}:{}\n", node.host, node.port));
         }
         // The JSON of `configtxgen -printOrg` lacks the certificates that consenter entries need.
@@ -59,24 +64,28 @@ pub(crate) fn org_entry(organization: &Organization, configtx: &str) -> String {
         if has_consenter_certs {
             text.push_str(&consenter_lines(organization, &dir));
         }
-    } else if let Some(anchor_peer) = nodes.first() {
-        text.push_str(&format!(
-            "    AnchorPeers:\n      - {{Host: {}, Port: {}}}\n",
-            anchor_peer.host, anchor_peer.port
-        ));
     }
     text
 }
 
+fn is_ordering(organization: &Organization) -> bool {
+    organization.kind() == Some(OrgKind::Orderer)
+        || organization.nodes_with(Role::Orderer).next().is_some()
+}
+
 fn consenter_lines(organization: &Organization, org_dir: &str) -> String {
-    let Organization { msp_id, nodes, .. } = organization;
+    let msp_id = &organization.msp_id;
     let mut text = "# Consenters:\n".to_owned();
-    for node in nodes {
+    for node in organization.nodes_with(Role::Orderer) {
         let PartyNode {
             name, host, port, ..
         } = node;
-        let tls_cert = format!("{org_dir}/orderers/{name}/tls/server.crt");
-        let identity = format!("{org_dir}/orderers/{name}/msp/signcerts/{name}-cert.pem");
+        let is_under_peers = organization
+            .files
+            .contains_key(&format!("peers/{name}/tls/server.crt"));
+        let folder = if is_under_peers { "peers" } else { "orderers" };
+        let tls_cert = format!("{org_dir}/{folder}/{name}/tls/server.crt");
+        let identity = format!("{org_dir}/{folder}/{name}/msp/signcerts/{name}-cert.pem");
         let bft_fields = format!("{{MSPID: {msp_id}, Identity: {identity}}}");
         text += &format!("      - Host: {host}\n");
         text += &format!("        Port: {port}\n");
@@ -118,21 +127,22 @@ fn policy_lines(organization: &Organization) -> String {
             .collect();
     }
 
-    let default_roles_by_policy: &[(&str, &[&str])] =
-        if organization.kind() == Some(OrgKind::Orderer) {
-            &[
-                ("Readers", &["member"]),
-                ("Writers", &["member"]),
-                ("Admins", &["admin"]),
-            ]
-        } else {
-            &[
-                ("Readers", &["admin", "peer", "client"]),
-                ("Writers", &["admin", "client"]),
-                ("Admins", &["admin"]),
-                ("Endorsement", &["peer"]),
-            ]
-        };
+    let mut default_roles_by_policy: Vec<(&str, &[&str])> = if is_ordering(organization) {
+        vec![
+            ("Readers", &["member"]),
+            ("Writers", &["member"]),
+            ("Admins", &["admin"]),
+        ]
+    } else {
+        vec![
+            ("Readers", &["admin", "peer", "client"]),
+            ("Writers", &["admin", "client"]),
+            ("Admins", &["admin"]),
+        ]
+    };
+    if !is_ordering(organization) || organization.nodes_with(Role::Peer).next().is_some() {
+        default_roles_by_policy.push(("Endorsement", &["peer"]));
+    }
     default_roles_by_policy
         .iter()
         .map(|(name, roles)| {

@@ -2,7 +2,7 @@
 //! said before, except for its revocations.
 
 use crate::local_state::LocalState;
-use crate::organization::Organization;
+use crate::organization::{NODE_FOLDERS, Organization};
 use fabkube_crypto::{MspFolder, Revocations, TrustedItem};
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
@@ -108,7 +108,8 @@ impl OrgFolderUpdate {
         }
 
         for path in self.files_before.keys() {
-            if let Some(rest) = path.strip_prefix("orderers/")
+            if let Some((folder, rest)) = path.split_once('/')
+                && NODE_FOLDERS.contains(&folder)
                 && let Some(orderer) = rest.strip_suffix("/tls/server.crt")
                 && !self.files_after.contains_key(path)
             {
@@ -194,17 +195,19 @@ fn msp_from_files(files: &Files) -> MspFolder {
 /// The stored certificates of an organization's orderers, at the paths that `export` uses.
 fn consenter_files(key_store: &Store, org_dir: &Path) -> Result<Files, Stop> {
     let mut files = Files::new();
-    for orderer in key_store.list(&org_dir.join("orderers"))? {
-        let is_hidden = orderer.starts_with('.');
-        if is_hidden {
-            continue;
-        }
-        for path in [
-            format!("orderers/{orderer}/tls/server.crt"),
-            format!("orderers/{orderer}/msp/signcerts/{orderer}-cert.pem"),
-        ] {
-            if let Some(bytes) = key_store.read(&org_dir.join(&path))? {
-                files.insert(path, crate::lossy_string(&bytes));
+    for folder in NODE_FOLDERS {
+        for orderer in key_store.list(&org_dir.join(folder))? {
+            let is_hidden = orderer.starts_with('.');
+            if is_hidden {
+                continue;
+            }
+            for path in [
+                format!("{folder}/{orderer}/tls/server.crt"),
+                format!("{folder}/{orderer}/msp/signcerts/{orderer}-cert.pem"),
+            ] {
+                if let Some(bytes) = key_store.read(&org_dir.join(&path))? {
+                    files.insert(path, crate::lossy_string(&bytes));
+                }
             }
         }
     }
@@ -251,7 +254,7 @@ fn with_stored_renewals(sent_files: &Files, stored_files: &Files) -> Files {
         };
         let stored_pem = stored_text.as_bytes();
         let sent_pem = text.as_bytes();
-        let is_consenter_certificate = path.starts_with("orderers/");
+        let is_consenter_certificate = !path.starts_with("msp/");
         // A consenter's newer certificate may have a new key, which an old file must not undo.
         let newer_pem = if is_consenter_certificate {
             fabkube_crypto::newer_of_same_holder(stored_pem, sent_pem)

@@ -191,24 +191,25 @@ fn export_organization(
 ) -> Organization {
     let org_certs = material.org(org.id);
     let mut files = public_msp_files(&org_certs.msp);
-    for (node, node_certs) in org.nodes.iter().zip(&org_certs.nodes) {
+    for (node, node_certs) in org.all_nodes().iter().zip(&org_certs.nodes) {
         if node.role != Role::Orderer {
             continue;
         }
         // Other parties need these certificates to list the orderer as a consenter.
         let name = &node.common_name;
+        let folder = node.parent_folder;
         files.insert(
-            format!("orderers/{name}/tls/server.crt"),
+            format!("{folder}/{name}/tls/server.crt"),
             lossy_string(&node_certs.tls.certificate.pem),
         );
         files.insert(
-            format!("orderers/{name}/msp/signcerts/{name}-cert.pem"),
+            format!("{folder}/{name}/msp/signcerts/{name}-cert.pem"),
             lossy_string(&node_certs.signing_cert.pem),
         );
     }
 
     let nodes = org
-        .nodes
+        .all_nodes()
         .iter()
         .filter_map(|node| export_node(network, node, recipients, problems))
         .collect();
@@ -220,7 +221,11 @@ fn export_organization(
         files,
         nodes,
         former_cas: org_certs.retired_ca_fingerprints(),
-        databases: org.nodes.iter().filter_map(Node::database_engine).collect(),
+        databases: org
+            .all_nodes()
+            .iter()
+            .filter_map(Node::database_engine)
+            .collect(),
         configtxgen_org: None,
     }
 }
@@ -232,11 +237,13 @@ fn export_node(
     recipients: &Recipients,
     problems: &mut Problems,
 ) -> Option<PartyNode> {
+    let has_own_role = network.org(node.id.org()).has_orderers_among_peers();
     let party_node = |HostPort { host, port }| PartyNode {
         name: node.common_name.clone(),
         host,
         port,
         real_address: None,
+        role: has_own_role.then_some(node.role),
     };
     let external_access = match recipients {
         Recipients::InThisCluster => return in_cluster_address(node).map(party_node),

@@ -60,10 +60,19 @@ impl Organization {
                 let locked_node = ExternalNodeLock {
                     address: node.address().to_string(),
                     real_address: node.real_address.clone(),
+                    role: node.role,
                 };
                 (node.name.clone(), locked_node)
             })
             .collect()
+    }
+
+    /// The organization's nodes that have this role.
+    pub(crate) fn nodes_with(&self, role: Role) -> impl Iterator<Item = &PartyNode> {
+        let default_role = self.kind().map(OrgKind::default_role);
+        self.nodes
+            .iter()
+            .filter(move |node| node.role.or(default_role) == Some(role))
     }
 
     /// The kind of organization that `role` names; `None` if `role` is invalid.
@@ -130,6 +139,9 @@ pub(crate) struct PartyNode {
     /// The node's real address if DNS does not resolve `host`, such as `203.0.113.7:30000`.
     #[serde(rename = "at", skip_serializing_if = "Option::is_none")]
     pub real_address: Option<String>,
+    /// The node's role; `None` if all nodes have the `role` of their organization.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<Role>,
 }
 
 impl PartyNode {
@@ -140,10 +152,7 @@ impl PartyNode {
 
 /// The value of `role` for a kind of organization.
 pub(crate) fn role_name(kind: OrgKind) -> &'static str {
-    match kind {
-        OrgKind::Orderer => Role::Orderer.as_str(),
-        OrgKind::Peer => Role::Peer.as_str(),
-    }
+    kind.default_role().as_str()
 }
 
 /// Checks that an organization can be imported. Fails if it has an unsafe value, the MSP ID or
@@ -221,11 +230,16 @@ fn is_exported_path(path: &str) -> bool {
     match parts.as_slice() {
         ["msp", "config.yaml"] => true,
         ["msp", folder, name] => MSP_FOLDERS.contains(folder) && is_file_name(name),
-        ["orderers", node, "tls", "server.crt"] => is_safe_name(node),
-        ["orderers", node, "msp", "signcerts", name] => is_safe_name(node) && is_file_name(name),
+        ["orderers" | "peers", node, "tls", "server.crt"] => is_safe_name(node),
+        ["orderers" | "peers", node, "msp", "signcerts", name] => {
+            is_safe_name(node) && is_file_name(name)
+        }
         _ => false,
     }
 }
+
+/// The folders of an organization that can contain those of its orderers.
+pub(crate) const NODE_FOLDERS: [&str; 2] = ["orderers", "peers"];
 
 /// The folders of a verifying MSP.
 const MSP_FOLDERS: [&str; 6] = [

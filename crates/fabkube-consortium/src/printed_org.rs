@@ -98,6 +98,7 @@ fn parse_node(address: &str) -> Result<PartyNode, String> {
         host,
         port,
         real_address: None,
+        role: None,
     })
 }
 

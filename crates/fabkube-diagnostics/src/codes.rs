@@ -455,7 +455,6 @@ codes! {
     FK1123 Note OrgKeepsName [ByEveryRender]
     FK1124 Warning KeptBlockMissing
     FK1125 Error MemberLacksPolicy
-    FK1126 Error MspWithBothRoles
     FK1127 Warning WrongDiscoveryPort
     FK1128 Error IgnoredSourcesIncluded {OnlyDeployments}
     FK1129 Note AuditorAnchorPeers
@@ -499,6 +498,12 @@ codes! {
     FK1262 Error RenewalBreaksConsenter
     FK1290 Error CommittedVersionDown
     FK1291 Warning OutdatedImport
+    FK1310 Error ChangedRole
+    FK1311 Warning PeerNamedOrderer
+    FK1312 Error BlocksRejected {OnlyDeployments}
+    FK1313 Warning ClientsCanSignBlocks
+    FK1314 Note ShortenedName
+    FK1315 Error IngressWithoutPassthrough {OnlyDeployments}
 }
 
 impl Code {

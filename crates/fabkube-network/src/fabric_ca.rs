@@ -29,7 +29,7 @@ pub struct FabricCa {
     /// The bootstrap user's password from values.yaml; `None` if it is generated.
     #[serde(skip)]
     pub password: Option<String>,
-    /// The affiliation that the server starts with: the org's name.
+    /// The affiliation that the server starts with, besides Fabric CA's defaults: the org's name.
     pub affiliation: String,
     pub log_level: CaLogLevel,
     /// The user's additions to fabric-ca-server-config.yaml.

@@ -1,6 +1,6 @@
 //! Compares the network with the lock file: new nodes and renamed nodes.
 
-use crate::{Network, Node, Org, names};
+use crate::{Network, Node, Org, Role, names};
 use fabkube_diagnostics::{
     Code, Problem, Problems, ValuesFile, advice, help_with_new_network_hint,
 };
@@ -23,13 +23,14 @@ pub struct PreviousNode<'l> {
     pub common_name: &'l str,
     /// The name of its StatefulSet and its Service.
     pub name: String,
+    /// The role that the lock file pins; `None` if the folder of the node's org implies it.
+    pinned_role: Option<Role>,
 }
 
 impl PreviousNode<'_> {
     pub fn is_orderer(&self) -> bool {
-        self.deployed_org
-            .org_dir
-            .starts_with("ordererOrganizations/")
+        let org_dir = &self.deployed_org.org_dir;
+        self.pinned_role == Some(Role::Orderer) || org_dir.starts_with("ordererOrganizations/")
     }
 
     /// Whether a node has the Service and the volumes of this one.
@@ -63,7 +64,8 @@ impl Network {
         }
     }
 
-    /// Records this network's orgs and nodes in `lock.deployed`, in place of the earlier ones.
+    /// Records this network's orgs and nodes in `lock.deployed`, in place of the earlier ones, and
+    /// pins the roles that crypto-config.yaml does not show.
     pub fn record_deployed_nodes(&self, lock: &mut Lock) {
         lock.deployed.clear();
         for org in self.orgs.iter().filter(|org| !org.nodes.is_empty()) {
@@ -89,6 +91,13 @@ impl Network {
                     .map(|node| (node.common_name.clone(), node.hostname.clone()))
                     .collect(),
             };
+            if let Some(org_lock) = lock.orgs.get_mut(&deployed_org.org_dir)
+                && (org.has_orderers_among_peers() || !org_lock.roles.is_empty())
+            {
+                for node in &org.nodes {
+                    org_lock.roles.insert(node.common_name.clone(), node.role);
+                }
+            }
             lock.deployed.insert(org.deployed_key(), deployed_org);
         }
     }
@@ -101,6 +110,7 @@ pub fn previous_nodes(lock: &Lock) -> Vec<PreviousNode<'_>> {
         let Some((namespace, org_name)) = qualified_org_name.split_once('/') else {
             continue;
         };
+        let org_lock = lock.orgs.get(&org.org_dir);
         nodes.extend(
             org.nodes
                 .iter()
@@ -110,6 +120,7 @@ pub fn previous_nodes(lock: &Lock) -> Vec<PreviousNode<'_>> {
                     deployed_org: org,
                     common_name,
                     name: names::node(org_name, hostname, common_name),
+                    pinned_role: org_lock.and_then(|entry| entry.roles.get(common_name).copied()),
                 }),
         );
     }

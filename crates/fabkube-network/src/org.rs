@@ -58,7 +58,7 @@ pub struct Org {
     /// The org's peers and orderers. They are not serialized, because templates get each node
     /// separately.
     #[serde(skip)]
-    pub nodes: Vec<Node>,
+    pub(crate) nodes: Vec<Node>,
     /// The peer from which gossip starts, or an orderer if the org has no peers.
     #[serde(skip)]
     pub(crate) bootstrap_node: Option<NodeId>,

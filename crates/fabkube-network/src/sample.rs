@@ -6,7 +6,7 @@
 #![allow(clippy::unwrap_used, reason = "only tests call this")]
 
 use crate::resolve::{self, resolve};
-use crate::{Network, OrgId, Stage};
+use crate::{Network, Node, Org, OrgId, Stage};
 use fabkube_diagnostics::{Problems, Severity};
 use fabkube_fs::testing::repository;
 use fabkube_project::lock::Lock;
@@ -101,6 +101,11 @@ pub fn inputs(values: &str) -> Inputs {
     }
     fabkube_fs::testing::write(&dir.path().join("values.yaml"), values.as_bytes()).unwrap();
     fabkube_project::load(&Project::in_dir(dir.path()), &mut Problems::new()).unwrap()
+}
+
+/// The nodes of an org, for a test that changes them.
+pub fn nodes_mut(org: &mut Org) -> &mut Vec<Node> {
+    &mut org.nodes
 }
 
 /// The ID of an org by its index.

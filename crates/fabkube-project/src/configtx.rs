@@ -197,6 +197,65 @@ pub struct SmartBft {
     pub decisions_per_leader: Option<Spanned<String>>,
 }
 
+impl OrganizationEntry {
+    /// The Domain in an `MSPDir` below `peerOrganizations/DOMAIN`; `None` for another folder.
+    pub fn peer_org_domain(&self) -> Option<&str> {
+        let parts: Vec<&str> = self.msp_dir.split(['/', '\\']).collect();
+        let position = parts
+            .iter()
+            .rposition(|part| *part == "peerOrganizations")?;
+        parts.get(position + 1).copied()
+    }
+}
+
+impl OrdererSection {
+    /// The `Host`, `Port` and `ServerTLSCert` of each consenter of Raft or BFT.
+    pub fn consenters(&self) -> impl Iterator<Item = ConsenterKeys<'_>> {
+        let raft_consenters =
+            self.etcd_raft
+                .iter()
+                .flat_map(|raft| &raft.consenters)
+                .map(|entry| ConsenterKeys {
+                    host: &entry.host,
+                    port: entry.port.value,
+                    server_tls_cert: &entry.server_tls_cert,
+                });
+        let bft_consenters = self
+            .consenter_mapping
+            .iter()
+            .flat_map(|mapping| &mapping.value)
+            .map(|entry| ConsenterKeys {
+                host: &entry.host,
+                port: entry.port.value,
+                server_tls_cert: &entry.server_tls_cert,
+            });
+        raft_consenters.chain(bft_consenters)
+    }
+
+    /// The hosts of the section's consenters, of its `Addresses`, and of the `OrdererEndpoints` of
+    /// its organizations.
+    pub fn hosts(&self) -> impl Iterator<Item = &str> {
+        let org_endpoints = self
+            .organizations
+            .iter()
+            .flat_map(|org| &org.orderer_endpoints);
+        self.addresses
+            .iter()
+            .flatten()
+            .chain(org_endpoints)
+            .filter_map(|address| Some(address.rsplit_once(':')?.0))
+            .chain(self.consenters().map(|consenter| consenter.host))
+    }
+}
+
+/// The keys that the consenters of Raft and of BFT share.
+#[derive(Clone, Copy, Debug)]
+pub struct ConsenterKeys<'a> {
+    pub host: &'a str,
+    pub port: i64,
+    pub server_tls_cert: &'a str,
+}
+
 impl Profile {
     /// All organizations of the profile: ordering, application and consortium members.
     pub fn organizations(&self) -> Vec<&Spanned<OrganizationEntry>> {

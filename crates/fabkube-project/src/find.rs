@@ -7,7 +7,7 @@ use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use fabkube_fs::{Dir, UserPath};
 use fabkube_yaml::YamlNode;
 use fabric_proto::common::Block;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 /// The maximum depth of subfolders to search.
@@ -408,6 +408,22 @@ pub(crate) fn stored_channels(project: &Project) -> BTreeMap<String, String> {
         .unwrap_or_default()
         .iter()
         .filter_map(channel_in)
+        .collect()
+}
+
+/// The folders of the nodes under `peerOrganizations`, relative to `crypto-config`. Unreadable
+/// folders are skipped: a later stage reports those that it needs.
+pub(crate) fn stored_node_dirs(project: &Project) -> BTreeSet<PathBuf> {
+    let Ok(dir) = Dir::from_user_path(&project.crypto_dir()) else {
+        return BTreeSet::new();
+    };
+    let children = |parent: PathBuf| {
+        let names = dir.list(&parent).unwrap_or_default();
+        names.into_iter().map(move |name| parent.join(name))
+    };
+    children("peerOrganizations".into())
+        .flat_map(|org_dir| [org_dir.join("orderers"), org_dir.join("peers")])
+        .flat_map(children)
         .collect()
 }
 

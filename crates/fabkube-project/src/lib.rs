@@ -44,7 +44,7 @@ use fabkube_fs::UserPath;
 use fabkube_yaml::{OnUnknownKey, Rules, Spanned};
 use network_file::{ChaincodeEntry, NetworkFile};
 use sources::{BuildSources, SourceFolder};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use values::Values;
@@ -64,6 +64,9 @@ pub struct Inputs {
     /// The application channel of each genesis block in `channel-artifacts/`, by file name.
     /// They guide the guess of a name, and so are read only if network.yaml lists no channel.
     pub stored_channels: BTreeMap<String, String>,
+    /// The folders of the nodes under `peerOrganizations` in `crypto-config`, relative to that. They
+    /// show where other tools have put the keys of orderers.
+    pub stored_node_dirs: BTreeSet<PathBuf>,
     pub values: Values,
     /// The paths of network.yaml and values.yaml that the selected environment shares with others;
     /// empty without an environment. They need not exist.

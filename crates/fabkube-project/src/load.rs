@@ -116,6 +116,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         configtx,
         network,
         values,
+        stored_node_dirs: find::stored_node_dirs(project),
         shared_files: project.files_shared_with_other_environments(),
         namespace: project.namespace.clone(),
         fabric_version: project.fabric_version.clone(),

@@ -276,6 +276,10 @@ fn org_setting_description(path: &str) -> Option<&'static str> {
              crypto-config.yaml, adapted to the rules of Kubernetes.",
         ),
         "orgs.nodes" => Some("Settings for single nodes, by hostname."),
+        "orgs.nodes.role" => Some(
+            "`orderer` or `peer`, for a node under `PeerOrgs`. Empty: an orderer if configtx.yaml \
+             names it as one, or else a peer.",
+        ),
         "orgs.users" => Some("Named users: `alice` gets keys as `alice@<Domain>`."),
         "orgs.users.role" => Some("`client` (the default), or `admin` for another administrator."),
         "orgs.users.secretNamespace" => Some(

@@ -42,7 +42,7 @@ struct SelectionArgs {
     #[arg(long)]
     missing_sans: bool,
     /// Add roles to the identity certificates of organizations for which you have set
-    /// `EnableNodeOUs: true` later
+    /// `EnableNodeOUs: true` later, and give orderers under `PeerOrgs` the role `orderer`
     #[arg(long)]
     node_ous: bool,
     /// Renew the identity and TLS certificates of this node or user; repeatable

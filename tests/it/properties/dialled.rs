@@ -151,7 +151,7 @@ pub fn external_hosts_are_in_certificates(case: &Case) {
     let gateways = network
         .orgs
         .iter()
-        .filter_map(|org| Some((org.nodes.iter().collect(), org.exposure.as_ref()?)));
+        .filter_map(|org| Some((org.all_nodes().iter().collect(), org.exposure.as_ref()?)));
     for (nodes, exposure) in nodes.chain(gateways) {
         let host = exposure.host.as_ref().unwrap();
         for node in nodes {

@@ -35,11 +35,11 @@ fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
         assert!(earlier.is_none(), "duplicate Service `{name}`");
     };
     for org in &network.orgs {
-        for node in &org.nodes {
+        for node in org.all_nodes() {
             add(&node.namespace, &node.name, &[&node.name]);
         }
         if let Some(service) = &org.service {
-            let nodes: Vec<&str> = org.nodes.iter().map(|node| &*node.name).collect();
+            let nodes: Vec<&str> = org.all_nodes().iter().map(|node| &*node.name).collect();
             add(&org.namespace, &service.name, &nodes);
         }
         for server in &org.chaincode_servers {
@@ -146,7 +146,7 @@ pub fn budgets_cover_one_node_type_and_do_not_overlap(case: &Case) {
     let mut groups: BTreeSet<BTreeSet<Name>> = BTreeSet::new();
     for org in &network.orgs {
         groups.insert(
-            org.nodes
+            org.all_nodes()
                 .iter()
                 .filter(|node| node.role == Role::Peer)
                 .map(named)
@@ -231,7 +231,7 @@ pub fn policies_and_monitors_select_their_targets(case: &Case) {
                 .next()
             {
                 Some(ca) => [ca].into(),
-                None => org.nodes.iter().map(named).collect(),
+                None => org.all_nodes().iter().map(named).collect(),
             };
             assert_eq!(scraped, wanted, "{name}: scrape targets of {}", org.name);
         }

@@ -219,3 +219,21 @@ fn state_databases_and_administrators_open_in_an_export_and_a_lock_file() {
     let imported: Lock = serde_yaml::from_str(&partner.read("fabkube.lock")).unwrap();
     assert_eq!(imported.external_databases, lock.external_databases);
 }
+
+#[test]
+fn the_roles_of_nodes_open_in_an_export_and_a_lock_file() {
+    let folder = crate::support::root().join("tests/released/after-60c87f4c0");
+    let lock: Lock = serde_yaml::from_str(&read(&folder.join("roles.lock"))).unwrap();
+    let roles = &lock.orgs["peerOrganizations/harbor.test"].roles;
+    assert_eq!(roles["orderer0.harbor.test"].as_str(), "orderer");
+    assert_eq!(roles["peer0.harbor.test"].as_str(), "peer");
+    let orderer = &lock.external_nodes["peerOrganizations/mill.test"]["orderer0.mill.test"];
+    assert_eq!(orderer.role, Some(fabkube_network::Role::Orderer));
+
+    let partner = Project::empty();
+    partner.ok("init . --join --org Quay --database leveldb");
+    partner.write("mill.yaml", &read(&folder.join("export-with-roles.yaml")));
+    partner.import_trusting("mill.yaml").ok();
+    let imported: Lock = serde_yaml::from_str(&partner.read("fabkube.lock")).unwrap();
+    assert_eq!(imported.external_nodes, lock.external_nodes);
+}

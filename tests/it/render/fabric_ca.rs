@@ -134,7 +134,9 @@ fn config_overrides_apply_and_restart_the_pod() {
     );
     assert_eq!(
         after["affiliations"],
-        serde_json::json!({"org1": [], "sales": ["north"]})
+        serde_json::json!({
+            "org1": ["department1", "department2"], "org2": ["department1"], "sales": ["north"],
+        })
     );
     assert_ne!(annotations, rolled);
 }

@@ -123,7 +123,7 @@ fn a_missing_endorsement_policy_is_an_error_only_for_our_member_and_if_it_is_use
 }
 
 #[test]
-fn each_way_to_give_peers_and_orderers_one_msp_gets_the_same_message() {
+fn each_wrong_way_to_give_peers_and_orderers_one_msp_names_the_right_one() {
     const PEERS: &str = "peerOrganizations/org1.example.com/msp";
     const ORDERERS: &str = "ordererOrganizations/org1.example.com/msp";
 
@@ -134,7 +134,6 @@ fn each_way_to_give_peers_and_orderers_one_msp_gets_the_same_message() {
     for ((old, new), crypto_config) in [
         ((PEERS, ORDERERS), Some(under_orderer_orgs.as_str())),
         (same_org, None),
-        (same_org, Some(under_peer_orgs)),
         (("[*Org1]", "[*Orderer]"), None),
         (("OrdererMSP", "Org1MSP"), None),
         ((ORDERERS, PEERS), None),
@@ -156,8 +155,7 @@ fn each_way_to_give_peers_and_orderers_one_msp_gets_the_same_message() {
         }
 
         let said = project.refusal("render");
-        assert_contains!(said, "give the orderers their own `ID` and `MSPDir`");
-        assert_eq!(said.matches("error[").count(), 1, "{said}");
+        assert_contains!(said, "in one org under `PeerOrgs`");
     }
 }
 

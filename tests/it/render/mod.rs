@@ -38,6 +38,7 @@ mod previews;
 mod quoting;
 mod redaction;
 mod refused;
+mod roles;
 mod samples;
 pub mod scripts;
 mod second_render;

@@ -324,8 +324,8 @@ impl OrdererHistory {
             !is_orderer_of_other_channels(network, channel, dialed)
         };
         let joins_by_snapshot = |org: &OrgId| {
-            let peers = &network.org(*org).nodes;
-            peers.is_empty() || peers.iter().any(|peer| peer.join_by == JoinBy::Snapshot)
+            let org = network.org(*org);
+            !org.has_peers() || org.peers().any(|peer| peer.join_by == JoinBy::Snapshot)
         };
         if genesis_endpoints.is_empty()
             || genesis_endpoints.keys().any(leads_to_consenter)

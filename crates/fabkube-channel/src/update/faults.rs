@@ -8,7 +8,7 @@ use crate::config::orgs::{all_orgs, msp_of};
 use crate::config::validation::{self, ChannelPlaces, Objections, ValidationInputs};
 use fabkube_crypto::OwnCertificates;
 use fabkube_diagnostics::{Code, Problem, Severity, advice, command, help_with_new_network_hint};
-use fabkube_network::{Channel, Network};
+use fabkube_network::{Channel, Network, Org};
 use fabric_proto::configtx::ConfigGroup;
 
 /// What would fail in a channel that has the configuration in the files.
@@ -44,6 +44,7 @@ impl Faults {
         };
         let concerns_setting = |doubt_key: &str| match doubt_key {
             validation::BATCH_TIMEOUT_DOUBT_KEY => key.is_value_named("BatchTimeout"),
+            validation::ORDERER_ROLE_DOUBT_KEY => key.is_block_validation(),
             // Every update must fit into a batch, so this doubt concerns all settings.
             validation::SIGNED_SIZE_DOUBT_KEY => true,
             validation::ENDPOINTS_DOUBT_KEY | validation::SLOW_ELECTION_DOUBT_KEY => false,
@@ -69,6 +70,7 @@ impl DesiredConfig {
         let mut chaincode_problems = validation::capability_problems(network, channel);
         let mut objections = Objections::default();
         let mut corrected_genesis_fault = None;
+        let mut signer_problem = None;
         if self.is_fully_defined_by_files() {
             let root = self.root_group();
             let identities = self.validation_inputs().identities.clone();
@@ -79,6 +81,8 @@ impl DesiredConfig {
                 &identities,
                 certificates,
             ));
+            signer_problem =
+                validation::block_signer_problem(network, channel, root, &identities, certificates);
             let inputs_without_chaincodes = ValidationInputs {
                 identities,
                 ..ValidationInputs::default()
@@ -110,12 +114,26 @@ impl DesiredConfig {
                 .retain(|key, _| !key.starts_with(validation::DEFAULT_ENDORSEMENT_KEY_PREFIX));
         }
         let mut problems = reported_objections.warnings(channel);
+        if let Some(problem) = signer_problem {
+            // The error is more precise than the warning about the same fault.
+            if problem.severity == Severity::Error {
+                problems.clear();
+            }
+            problems.push(problem);
+        }
 
-        // The next two doubts are only for `Faults::risk_of_changing`, and must not be warnings.
+        // The next three doubts are only for `Faults::risk_of_changing`, and must not be warnings.
         if let Some(problem) = first_serious_problem {
             objections.doubts.insert(
                 validation::DEFAULT_ENDORSEMENT_KEY_PREFIX.to_owned(),
                 problem.message.clone(),
+            );
+        }
+        if network.orgs.iter().any(Org::has_orderers_among_peers) {
+            // Peers never get past a block that an orderer has signed with its old role.
+            objections.doubts.insert(
+                validation::ORDERER_ROLE_DOUBT_KEY.to_owned(),
+                "running orderers may still have the role of peers".to_owned(),
             );
         }
         if let Some((key, reason)) = validation::max_bytes_doubt(self.root_group()) {

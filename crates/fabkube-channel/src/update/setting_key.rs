@@ -65,6 +65,11 @@ impl SettingKey {
         self.part == SettingPart::Group && self.group.first().is_some_and(|name| name == "Orderer")
     }
 
+    /// Whether this is the policy that the signer of a block must satisfy.
+    pub fn is_block_validation(&self) -> bool {
+        matches!(&self.part, SettingPart::Policy(name) if name == "BlockValidation")
+    }
+
     /// Whether this setting is a value with this name.
     pub fn is_value_named(&self, name: &str) -> bool {
         matches!(&self.part, SettingPart::Value(key) if key == name)

@@ -224,15 +224,15 @@ impl Adoption<'_> {
             return Some("the CA in `fabkube.lock` has not issued its certificate".to_owned());
         }
 
-        let Member::Node(node) = member else {
+        if !matches!(member, Member::Node(_)) {
             return None;
-        };
+        }
         if certificate.not_after < issue::now() {
             return Some("its certificate has expired".to_owned());
         }
         // Any user of a Fabric CA can get a TLS certificate for any host, but only with their own
         // role, so the role must be checked as well as the hosts.
-        let expected_role = node.role.as_str();
+        let expected_role = member.role(org.node_ous);
         if org.node_ous.has_roles(org.kind)
             && let Some(role) = certificate.role()
             && role != expected_role

@@ -47,7 +47,8 @@ pub struct RenewalSelection<'a> {
     /// Whether to renew the TLS certificates that lack a name by which their holder is dialled.
     pub adds_missing_sans: bool,
     /// Whether to add NodeOUs to the orgs that enable them, but were generated without. Their
-    /// signing certificates are renewed with the OU of their role.
+    /// signing certificates are renewed with the OU of their role, and so are those of orderers that
+    /// cryptogen has made peers.
     pub adds_missing_roles: bool,
     /// The names of the nodes and users whose certificates are renewed.
     pub member_names: &'a [String],

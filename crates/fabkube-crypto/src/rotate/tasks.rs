@@ -14,7 +14,7 @@ use crate::x509::lifetime::DateSelection;
 use crate::x509::profile::{CertProfile, Member, Usage};
 use fabkube_diagnostics::words::and_more;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, advice, command};
-use fabkube_network::{NodeOus, Org};
+use fabkube_network::{NodeOus, Org, OrgKind};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -201,7 +201,13 @@ impl<'a> Renewal<'a> {
             if !is_renewable {
                 continue;
             }
-            let needs_role = adds_roles && old_cert.role().is_none();
+            let has_role_of_other_node = self.selection.adds_missing_roles
+                && org.kind == OrgKind::Peer
+                && matches!(member, Member::Node(_))
+                && matches!(old_cert.role(), Some("peer" | "orderer"))
+                && old_cert.role() != Some(member.role(org.node_ous));
+            let needs_role = (adds_roles && old_cert.role().is_none())
+                || (usage == Usage::Identity && has_role_of_other_node);
             let is_requested = needs_role || self.is_requested(stored_org, member, old_cert, usage);
             if is_requested || self.is_selected_by_date(old_cert) {
                 tasks.push(RenewalTask {

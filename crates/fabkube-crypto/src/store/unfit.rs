@@ -99,7 +99,7 @@ fn hide_unusable_keys_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), 
     for (member, stored_member) in stored_org.members_of(org) {
         let member_dir = store.path(&layout::member_dir(org, member));
         let has_problem = has_problem_under(&problems, &member_dir);
-        if has_problem || (has_ca_keys && member_differs_from_config(member, stored_member)) {
+        if has_problem || (has_ca_keys && member_differs_from_config(org, member, stored_member)) {
             hide_member(store, org, member)?;
         }
     }
@@ -190,7 +190,7 @@ fn ca_differs_from_config(org: &Org, usage: Usage, ca: &Certificate) -> bool {
     key_algorithm_differs(ca, org.ca.key_algorithm) || subject.iter().any(|(_, value)| lacks(value))
 }
 
-fn member_differs_from_config(member: Member<'_>, stored_member: &StoredMember) -> bool {
+fn member_differs_from_config(org: &Org, member: Member<'_>, stored_member: &StoredMember) -> bool {
     let Some(certificate) = stored_member.tls.certificate() else {
         return false;
     };
@@ -199,8 +199,15 @@ fn member_differs_from_config(member: Member<'_>, stored_member: &StoredMember) 
         .dns_names
         .iter()
         .any(|name| is_service_fqdn(name));
+    let stored_role = stored_member
+        .identity
+        .certificate()
+        .and_then(Certificate::role);
+    let is_node_of_other_role = matches!(member, Member::Node(_))
+        && stored_role.is_some_and(|role| role != member.role(org.node_ous));
+    let lacks_sans = !MissingSans::find(member, certificate).is_empty();
     key_algorithm_differs(certificate, member.key_algorithm())
-        || (is_from_fabkube && !MissingSans::find(member, certificate).is_empty())
+        || (is_from_fabkube && (is_node_of_other_role || lacks_sans))
 }
 
 /// Whether the org's MSP has other CAs, roles or administrators than new members would need.

@@ -87,7 +87,10 @@ fn a_secret_is_not_printed() {
 fn certificate_without_the_key_of_its_ca_is_planned_and_not_signed() {
     let case = Case::made();
     let org = case.network.orgs.last().unwrap();
-    let peer = org.dir().join("peers").join(&org.nodes[0].common_name);
+    let peer = org
+        .dir()
+        .join("peers")
+        .join(&org.all_nodes()[0].common_name);
     std::fs::remove_dir_all(case.dir.path().join(peer)).unwrap();
     let before = case.files();
 

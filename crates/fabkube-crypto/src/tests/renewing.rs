@@ -182,7 +182,7 @@ fn fabkube_certificates_are_distinguished_from_cryptogen_ones() {
         case.network
             .orgs
             .iter_mut()
-            .flat_map(|org| &mut org.nodes)
+            .flat_map(sample::nodes_mut)
             .for_each(|node| node.sans = of(node));
     };
     names(&mut case, &|node| {

@@ -202,6 +202,8 @@ impl<'a> Member<'a> {
     /// `client` if its org lists administrators in `admincerts`.
     pub(crate) fn role(self, node_ous: NodeOus) -> &'static str {
         match self {
+            // The MSPs of old channels refuse the OU `orderer`.
+            Member::Node(_) if node_ous == NodeOus::ClientsAndPeersOnly => "peer",
             Member::Node(node) => node.role.as_str(),
             Member::User(user) if user.has_admin_rights() && !node_ous.uses_admincerts() => "admin",
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => "client",

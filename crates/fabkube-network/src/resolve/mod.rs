@@ -5,7 +5,6 @@
 mod others;
 mod channel_selection;
 mod context;
-mod both_roles;
 mod pod;
 mod topology;
 mod endpoints;

@@ -4,6 +4,7 @@
 use crate::addresses::{self, port};
 use crate::{HostPort, OrgKind, Role};
 use fabkube_project::lock::Lock;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The declared addresses of external nodes.
@@ -35,15 +36,22 @@ impl PartnerNodes {
             let org_dir = Path::new(org_dir);
             let role = role_of_nodes_in(org_dir);
             let domain = org_dir.file_name().unwrap_or_default().to_string_lossy();
-            partner_nodes.orgs.push(PartnerOrg {
-                role,
-                domain: addresses::normalize_host(&domain),
-            });
+            let roles: BTreeSet<Role> = nodes
+                .values()
+                .filter_map(|node| node.role)
+                .chain([role])
+                .collect();
+            partner_nodes
+                .orgs
+                .extend(roles.into_iter().map(|role| PartnerOrg {
+                    role,
+                    domain: addresses::normalize_host(&domain),
+                }));
 
             for (node_name, node) in nodes {
                 if let Ok(address) = node.address.parse() {
                     partner_nodes.nodes.push(PartnerNode {
-                        role,
+                        role: node.role.unwrap_or(role),
                         common_name: addresses::normalize_host(node_name),
                         address,
                     });
@@ -98,7 +106,7 @@ impl PartnerNodes {
     }
 }
 
-/// The role of the nodes in an org's folder of cryptogen's tree.
+/// The role of the nodes in an org's folder of cryptogen's tree, unless they have their own.
 fn role_of_nodes_in(org_dir: &Path) -> Role {
     let orderer_orgs_dir = OrgKind::Orderer.dir("");
     if org_dir.starts_with(orderer_orgs_dir) {
@@ -117,6 +125,7 @@ mod tests {
     fn external_nodes_are_matched_by_name_or_unique_host() {
         let node = |address: &str| ExternalNodeLock {
             address: address.to_owned(),
+            role: None,
             real_address: None,
         };
         let peers = [("peer0.far.test", "gw.far.test:30051")]

@@ -160,11 +160,15 @@ fn host_matches_a_node_by_any_of_its_names() {
         .collect();
     let endpoints: Vec<&str> = endpoints.iter().map(String::as_str).collect();
     let (network, problems) = resolved(&configtx(&endpoints, CONSENTERS, &[]), "");
-    // The third orderer is not a consenter, and the shop is in no channel.
+    // The third orderer is not a consenter, the shop is in no channel, and no node has the last two
+    // hosts.
     assert!(
         problems.iter().all(|problem| matches!(
             problem.code,
-            Code::NeedlessConsenters | Code::AddressNotAConsenter | Code::IdleNodes
+            Code::NeedlessConsenters
+                | Code::AddressNotAConsenter
+                | Code::IdleNodes
+                | Code::UnknownHostInDomain
         )),
         "{problems:?}"
     );

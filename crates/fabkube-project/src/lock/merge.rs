@@ -313,6 +313,12 @@ impl Merge {
         };
         match lock_path {
             ["orgs", org, "ca" | "tlsca"] => Some(format!("crypto-config/{org}")),
+            ["orgs", _, "roles", _] => None,
+            ["orgs", org, "consenters" | "signers", orderer]
+                if org.starts_with("peerOrganizations/") =>
+            {
+                Some(format!("crypto-config/{org}/*/{orderer}"))
+            }
             ["orgs", org, _key_kind, orderer] => {
                 Some(format!("crypto-config/{org}/orderers/{orderer}"))
             }

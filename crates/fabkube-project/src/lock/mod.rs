@@ -12,6 +12,7 @@ pub use databases::DatabaseEngine;
 pub use holders::{CertificateLock, HolderLock};
 pub use removed_orderers::RemovedOrderers;
 
+use crate::choices::Role;
 use fabkube_diagnostics::{
     Code, Place, Problem, Problems, Stop, advice, command, help_with_new_network_hint,
 };
@@ -223,6 +224,9 @@ pub struct ExternalNodeLock {
     /// `address`.
     #[serde(rename = "at", skip_serializing_if = "Option::is_none")]
     pub real_address: Option<String>,
+    /// The node's role; `None` if the folder of its org implies it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<Role>,
 }
 
 /// Allocated node ports, by the folder in `crypto-config` of the node (or of the org, for a
@@ -286,6 +290,10 @@ pub struct OrgLock {
     /// identify consenters by these keys, too.
     #[serde(rename = "signers", skip_serializing_if = "BTreeMap::is_empty")]
     pub consenter_signing_keys: BTreeMap<String, String>,
+    /// The role of each node that a render has had, by common name; empty unless the org is listed
+    /// under `PeerOrgs` and has had orderers. Removed nodes stay, because their volumes do.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub roles: BTreeMap<String, Role>,
     /// The keys of all nodes and users, by common name. Empty for an org whose CAs fabkube or
     /// cryptogen has generated, because fabkube then keeps and revokes old certificates itself.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]

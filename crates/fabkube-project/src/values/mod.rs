@@ -41,7 +41,7 @@ pub(crate) use sources::Sources;
 
 use crate::choices::{
     Addressing, CouchDbLogLevel, DatabaseKind, JoinBy, NamespaceMode, PodAntiAffinity, PullPolicy,
-    Rollout, SecretStoreKind, UserRole,
+    Role, Rollout, SecretStoreKind, UserRole,
 };
 use fabkube_diagnostics::Problems;
 use fabkube_yaml::{FreeMap, OrderedMap, Spanned, VariantName, YamlNode};
@@ -253,6 +253,7 @@ peer_section! {
     /// The settings of one peer or orderer. `resolve` reports settings that only peers have if they
     /// are set for an orderer.
     NodeSettings {
+        role: Spanned<VariantName<Role>>,
         couchdb: Option<Spanned<CouchDbSettings>>,
     }
 }

@@ -402,8 +402,9 @@ impl<'a> Planner<'a> {
         }
 
         // Nodes must have their new version and certificates before the channel requires them.
-        let needs_up_to_date_nodes =
-            difference.key.is_value_named("Capabilities") || difference.key.is_value_named("MSP");
+        let needs_up_to_date_nodes = difference.key.is_value_named("Capabilities") || difference.key.is_value_named("MSP")
+            // With BFT, this policy names the consenters, and changes with them.
+            || (difference.key.is_block_validation() && !view.desired.is_bft);
         needs_up_to_date_nodes
             && nodes.any(|node| self.is_outdated(node) || self.may_use_old_key(node, view))
     }

@@ -203,7 +203,7 @@ impl ScopeBuilder<'_> {
         admin["secrets"] = json!(org.secrets);
         admin["path"] = json!(admin_folder(org));
         let client_ca_secrets: BTreeSet<&str> = org
-            .nodes
+            .all_nodes()
             .iter()
             .filter_map(|node| node.operations.client_ca_secret())
             .collect();

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-ea02ebedda
+  name: trade-job-e7b7acf498
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3a11ed8227b6d2cbf914
+    checksum/manifest: sha256-cbf86597b76cd3f2276f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         example.com/team: blockchain
         org: org1
       annotations:
-        checksum/config: "09b09ed2480b988b1e80f2c190a2668eebcb93d9a9b26a5d1f189ef26725cc9b"
+        checksum/config: "7998c5ca52e8654fd8c3ec2199d2f49e9c0588a4eb0fa5099c65bc35b3289b11"
         checksum/material: "3bb1d86220e674f6b1bd41a7b0a77f51d0632efbca7aad12fd900901eff6d57c"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-7abbb92f75
+  name: trade-job-0816bcfadf
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

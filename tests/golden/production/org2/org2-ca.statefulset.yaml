@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1cd566cd68d602f65a9a
+    checksum/manifest: sha256-0e1aff4c291e4a33b03a
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -40,7 +40,7 @@ spec:
         example.com/team: blockchain
         org: org2
       annotations:
-        checksum/config: "f3e633b3318800626c582e4cc94955c0e0b7418638a4dacd30f2140a964eb7ae"
+        checksum/config: "7998c5ca52e8654fd8c3ec2199d2f49e9c0588a4eb0fa5099c65bc35b3289b11"
         checksum/material: "8bca7767bf67988076ae08ba14e20842ec200d6c4ee58fa174beee6fa020e03f"
         example.com/runbook: https://wiki.example.com/fabric
     spec:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-455eb1306f
+  name: trade-job-5a7f0a7c74
   namespace: org2
   labels:
     app.kubernetes.io/component: flow

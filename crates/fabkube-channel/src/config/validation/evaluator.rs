@@ -319,6 +319,21 @@ fn decode_signature_rule(policy: &SignaturePolicyEnvelope) -> Rule<Rc<DecodedPri
 }
 
 impl ChannelSigner {
+    /// An assumed member of an MSP with one role.
+    pub(super) fn with_role(msp_id: &str, kind: IdentityKind, role: PrincipalRole) -> Self {
+        Self {
+            msp_id: msp_id.to_owned(),
+            kind,
+            roles: [PrincipalRole::Member, role].into(),
+            certificate: None,
+            assumption: Assumption::OneOfEachKind,
+        }
+    }
+
+    pub(super) fn has_role(&self, role: PrincipalRole) -> bool {
+        self.roles.contains(&role)
+    }
+
     /// The signer for a BFT consenter, from its signing certificate `pem` in the configuration.
     pub(super) fn for_consenter(evaluator: &PolicyEvaluator<'_>, msp_id: &str, pem: &[u8]) -> Self {
         let channel_group = evaluator.root;

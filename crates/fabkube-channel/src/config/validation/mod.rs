@@ -9,9 +9,11 @@ mod auditors;
 mod discovery;
 mod references;
 mod requirements;
+mod block_signers;
 mod undo;
 
 pub(crate) use auditors::auditor_warnings;
+pub(crate) use block_signers::{ORDERER_ROLE_DOUBT_KEY, block_signer_problem};
 pub(crate) use chaincodes::{capability_problems, chaincode_problems};
 pub(crate) use discovery::discovery_problems;
 pub(crate) use evaluator::{Identity, IdentityKind, ValidationInputs};

@@ -203,7 +203,12 @@ impl OrgCheck<'_> {
         };
         let is_listed_admin =
             expected_role == PrincipalRole::Admin && self.stored_org.msp.lists_admin(certificate);
-        if actual_role == expected_role || is_listed_admin {
+        // cryptogen gives this role to each node under `PeerOrgs`. The policies of a channel decide
+        // whether that does harm.
+        let is_from_cryptogen = expected_role == PrincipalRole::Orderer
+            && actual_role == PrincipalRole::Peer
+            && self.org.has_orderers_among_peers();
+        if actual_role == expected_role || is_listed_admin || is_from_cryptogen {
             return None;
         }
         // `named_user_mismatch_problem` reports the roles of the users in values.yaml.

@@ -234,17 +234,32 @@ fn tbs_fields_and_algorithm(certificate: &Certificate) -> Option<(Vec<&[u8]>, &[
     Some((der::children(body)?, algorithm))
 }
 
-/// The subject, with a role as its last OU.
+/// The subject, with a role as its last OU, in place of a node's role that it has.
 fn with_role(subject: &[u8], role: Option<&str>) -> Option<Vec<u8>> {
-    let mut rdns = der::children(subject)?.concat();
-    if let Some(role) = role {
-        let identifier = der::tagged(der::OID, &OID_ORGANIZATIONAL_UNIT);
-        let value = der::tagged(UTF8_STRING, role.as_bytes());
-        rdns.extend(der::tagged(
-            der::SET,
-            &der::sequence(&[&identifier, &value]),
-        ));
+    let Some(role) = role else {
+        return Some(subject.to_vec());
+    };
+    let identifier = der::tagged(der::OID, &OID_ORGANIZATIONAL_UNIT);
+    let is_node_role = |attribute: &[u8]| {
+        // The value follows its tag and one byte for its length.
+        der::children_array(attribute).is_some_and(|[kind, value]| {
+            kind == identifier && matches!(value.get(2..), Some(b"peer" | b"orderer"))
+        })
+    };
+
+    let mut rdns = Vec::new();
+    for rdn in der::children(subject)? {
+        let mut attributes = der::children(rdn)?;
+        attributes.retain(|attribute| !is_node_role(attribute));
+        if !attributes.is_empty() {
+            rdns.extend(der::tagged(der::SET, &attributes.concat()));
+        }
     }
+    let value = der::tagged(UTF8_STRING, role.as_bytes());
+    rdns.extend(der::tagged(
+        der::SET,
+        &der::sequence(&[&identifier, &value]),
+    ));
     Some(der::tagged(der::SEQUENCE, &rdns))
 }
 

@@ -45,9 +45,29 @@ pub fn slug(text: &str) -> String {
         .collect()
 }
 
-/// The name of a node's objects: `<org>-<hostname>`. A node without a hostname uses the first label
-/// of its common name.
+/// The name of a node's objects: [`full_node`], or if that is too long for a StatefulSet, its start
+/// and a digest. Volumes have this name, so the rule must never change.
 pub fn node(org: &str, hostname: &str, common_name: &str) -> String {
+    const DIGEST_LENGTH: usize = 6;
+
+    let name = full_node(org, hostname, common_name);
+    if name.len() <= MAX_STATEFUL_SET_NAME_LENGTH {
+        return name;
+    }
+    let digest = hex::encode(Sha256::digest(&name));
+    let start: String = name
+        .chars()
+        .take(MAX_STATEFUL_SET_NAME_LENGTH - DIGEST_LENGTH - 1)
+        .collect();
+    format!(
+        "{}-{}",
+        start.trim_end_matches('-'),
+        &digest[..DIGEST_LENGTH]
+    )
+}
+
+/// `<org>-<hostname>`. A node without a hostname uses the first label of its common name.
+pub(crate) fn full_node(org: &str, hostname: &str, common_name: &str) -> String {
     let label = if hostname.is_empty() {
         common_name.split('.').next().unwrap_or_default()
     } else {

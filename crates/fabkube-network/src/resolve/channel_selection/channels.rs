@@ -3,8 +3,8 @@
 
 use super::names::{DEFAULT_CHANNEL, DerivedNames, derive_channel_name};
 use super::profiles::{
-    SelectedChannel, invalid_name_problem, is_application_channel, is_consortium_channel,
-    is_followed_channel, unknown_profile_problem,
+    SelectedChannel, has_channels_with_consortiums, invalid_name_problem, is_application_channel,
+    is_consortium_channel, is_followed_channel, unknown_profile_problem, with_inherited_sections,
 };
 use super::system_channel::{SystemChannel, find_system_channel, wanted_system_channel};
 use crate::fabric::versions::CapabilityLevel;
@@ -15,6 +15,7 @@ use fabkube_project::lock::Lock;
 use fabkube_project::network_file::ChannelEntry;
 use fabkube_project::{Inputs, place_or_fallback};
 use fabkube_yaml::Spanned;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -40,13 +41,14 @@ impl<'a> SelectedChannels<'a> {
 
         let mut problems = Problems::new();
         let system_channel = find_system_channel(inputs, lock, &mut problems);
-        let channels = channels_with_profile(
+        let mut channels = channels_with_profile(
             inputs,
             &configtx.content,
             system_channel.as_ref(),
             lock,
             &mut problems,
         );
+        inherit_from_system_channel(&mut channels);
         let has_system_block = channels
             .iter()
             .any(|channel| channel.created_by == CreatedBy::SystemBlock);
@@ -100,6 +102,23 @@ impl<'a> SelectedChannels<'a> {
                 MspVersion::from_capabilities(channel_capabilities)
             })
             .min()
+    }
+}
+
+/// Replaces the sections that the system channel decides in the profiles of the other channels.
+fn inherit_from_system_channel(channels: &mut [SelectedChannel<'_>]) {
+    let [system_channel, others @ ..] = channels else {
+        return;
+    };
+    if system_channel.created_by != CreatedBy::SystemBlock {
+        return;
+    }
+    for channel in others {
+        if channel.created_by == CreatedBy::Transaction
+            && let Cow::Borrowed(profile) = channel.profile
+        {
+            channel.profile = with_inherited_sections(profile, &system_channel.profile);
+        }
     }
 }
 
@@ -170,7 +189,7 @@ fn channels_with_profile<'a>(
         channels.push(SelectedChannel {
             name: name.value.clone(),
             profile_name: profile_name.value.clone(),
-            profile,
+            profile: Cow::Borrowed(profile),
             created_by: created_by(profile, system_channel),
             joining_org_names: entry.orgs.as_deref(),
             place: name.place.clone(),
@@ -216,6 +235,10 @@ fn channel_profiles<'a>(
         .iter()
         .filter(|(_, profile)| is_candidate(profile))
         .collect();
+
+    if system_channel.is_some() && has_channels_with_consortiums(configtx) {
+        return candidates;
+    }
 
     // Prefer profiles without `Consortiums`. If every candidate has `Consortiums`, the system
     // channel's profile doubles as the only application channel.
@@ -276,7 +299,7 @@ fn infer_channels<'a>(
         channels.push(SelectedChannel {
             name,
             profile_name: profile_name.value.clone(),
-            profile,
+            profile: Cow::Borrowed(profile),
             created_by: created_by(profile, system_channel),
             joining_org_names: all_local_peer_orgs,
             place: profile_name.place.clone(),

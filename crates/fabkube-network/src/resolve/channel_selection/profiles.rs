@@ -1,7 +1,7 @@
 //! A single channel and its profile: the kinds of channel that a profile can define, and the
 //! problems with their names.
 
-use crate::fabric::versions::CapabilityLevel;
+use crate::fabric::versions::{self, CapabilityLevel};
 use crate::{CreatedBy, check_channel_name};
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem};
@@ -10,12 +10,14 @@ use fabkube_project::lock::Lock;
 use fabkube_project::network_file::ChannelEntry;
 use fabkube_project::non_empty_text;
 use fabkube_yaml::Spanned;
+use std::borrow::Cow;
 
 /// A channel to build from its profile.
 pub(crate) struct SelectedChannel<'a> {
     pub name: String,
     pub profile_name: String,
-    pub profile: &'a Spanned<Profile>,
+    /// The profile, with the system channel's Orderer section if its own is ignored.
+    pub profile: Cow<'a, Spanned<Profile>>,
     pub created_by: CreatedBy,
     /// The names of our orgs whose peers join, from the channel's `orgs` in network.yaml; `None`
     /// means all our peer orgs in the profile.
@@ -28,12 +30,12 @@ impl SelectedChannel<'_> {
     /// The `OrdererType` of the channel's profile, by default `solo`; `None` if the profile has no
     /// Orderer section.
     pub(crate) fn orderer_type(&self) -> Option<&str> {
-        orderer_type(self.profile)
+        orderer_type(&self.profile)
     }
 
     /// The enabled capabilities in all sections of the channel's profile, each with its level.
     pub(crate) fn enabled_capabilities(&self) -> impl Iterator<Item = (CapabilityLevel, &str)> {
-        let profile = self.profile;
+        let profile = &self.profile;
         let orderer_flags = profile
             .orderer
             .as_ref()
@@ -93,7 +95,9 @@ pub(super) fn is_standalone_channel(profile: &Profile) -> bool {
         .policies
         .as_ref()
         .is_some_and(|policies| !policies.is_empty());
-    is_application_channel(profile) && (has_policies || !has_consortium(profile))
+    is_application_channel(profile)
+        && (has_policies || !has_consortium(profile))
+        && !needs_system_channel(profile)
 }
 
 fn has_consortium(profile: &Profile) -> bool {
@@ -105,9 +109,70 @@ pub(super) fn is_consortium_channel(profile: &Profile) -> bool {
     profile.application.is_some() && has_consortium(profile)
 }
 
-/// Whether a profile's channel can only be created through a system channel.
+/// Whether a profile's channel can only be created through a system channel, because it has no
+/// Orderer section with which orderers could join it.
 pub(super) fn needs_system_channel(profile: &Profile) -> bool {
-    is_consortium_channel(profile) && profile.orderer.is_none() && profile.consortiums.is_none()
+    let can_be_joined = !matches!(orderer_type(profile), None | Some("solo" | "kafka"))
+        && !has_application_capability_for_orderers(profile);
+    is_consortium_channel(profile) && profile.consortiums.is_none() && !can_be_joined
+}
+
+/// Whether the Orderer section has a capability that only exists for applications, as Fablo writes
+/// it into the profiles of channels. Nothing reads it there.
+fn has_application_capability_for_orderers(profile: &Profile) -> bool {
+    let exists = |level, name: &str| versions::releases_with_capability(level, name).is_some();
+    profile
+        .orderer
+        .iter()
+        .flat_map(|section| &section.capabilities)
+        .flat_map(|flags| flags.iter())
+        .any(|(name, is_enabled)| {
+            *is_enabled
+                && exists(CapabilityLevel::Application, name)
+                && !exists(CapabilityLevel::Orderer, name)
+        })
+}
+
+/// Whether profiles with `Consortium` and `Application` are channels although they have
+/// `Consortiums`, as Fablo writes them. In other files, such a profile defines a system channel.
+pub(super) fn has_channels_with_consortiums(configtx: &ConfigTx) -> bool {
+    let (channels, others): (Vec<_>, Vec<_>) = configtx
+        .profiles
+        .values()
+        .partition(|profile| is_consortium_channel(profile));
+    let all_have_consortiums =
+        !channels.is_empty() && channels.iter().all(|profile| profile.consortiums.is_some());
+    others.iter().any(|profile| {
+        is_system_channel(profile)
+            && (all_have_consortiums || peer_orgs_that_order(profile).next().is_some())
+    })
+}
+
+/// The Domains of the orgs under `PeerOrgs` that a profile lists in its Orderer section.
+pub(super) fn peer_orgs_that_order(profile: &Profile) -> impl Iterator<Item = &str> {
+    profile
+        .orderer
+        .iter()
+        .flat_map(|section| &section.organizations)
+        .filter_map(|org| org.peer_org_domain())
+}
+
+/// The profile of a channel as the orderers create it from a system channel. configtxgen leaves
+/// `Consortiums` and `Orderer` out of the transaction. Only an ordinary Orderer section stays, because
+/// it is how users edit the ordering of a running channel.
+pub(super) fn with_inherited_sections<'a>(
+    profile: &'a Spanned<Profile>,
+    system_profile: &Profile,
+) -> Cow<'a, Spanned<Profile>> {
+    if profile.consortiums.is_none() && !has_application_capability_for_orderers(profile) {
+        return Cow::Borrowed(profile);
+    }
+    let mut inherited = profile.clone();
+    inherited.value.consortiums = None;
+    if inherited.orderer.is_some() {
+        inherited.value.orderer.clone_from(&system_profile.orderer);
+    }
+    Cow::Owned(inherited)
 }
 
 /// The problem for an invalid channel name. Its help suggests a similar name that is valid.

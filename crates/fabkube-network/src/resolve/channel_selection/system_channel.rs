@@ -2,17 +2,20 @@
 
 use super::SelectedChannel;
 use super::profiles::{
-    invalid_name_problem, is_followed_channel, is_standalone_channel, is_system_channel,
-    needs_system_channel, orderer_type, unknown_profile_problem,
+    has_channels_with_consortiums, invalid_name_problem, is_consortium_channel,
+    is_followed_channel, is_standalone_channel, is_system_channel, needs_system_channel,
+    orderer_type, peer_orgs_that_order, unknown_profile_problem,
 };
 use crate::{CreatedBy, check_channel_name};
-use fabkube_diagnostics::{Code, Problems};
+use fabkube_diagnostics::{Code, Problem, Problems};
 use fabkube_project::Inputs;
 use fabkube_project::configtx::{ConfigTx, Profile};
 use fabkube_project::crypto_config::CryptoConfig;
 use fabkube_project::lock::Lock;
 use fabkube_project::network_file::ChannelEntry;
 use fabkube_yaml::Spanned;
+use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 /// The default name of a system channel (fabric 1.4 `common/genesis`).
 const DEFAULT_SYSTEM_CHANNEL: &str = "testchainid";
@@ -44,6 +47,10 @@ pub(super) fn find_system_channel<'a>(
         .iter()
         .filter(|(_, profile)| is_system_channel(profile))
         .collect();
+    let channels_have_consortiums = has_channels_with_consortiums(configtx);
+    if channels_have_consortiums {
+        candidates.retain(|(_, profile)| !is_consortium_channel(profile));
+    }
     let orderer_count = count_orderers(&inputs.crypto_config);
 
     let channel_entries = network_section
@@ -54,9 +61,14 @@ pub(super) fn find_system_channel<'a>(
             .iter()
             .any(|(_, profile)| is_standalone_channel(profile))
     } else {
-        let is_unambiguous = candidates.len() == 1;
+        let is_unambiguous = candidates.len() == 1 || channels_have_consortiums;
         // Without orderers, the system channel belongs to another company.
-        let has_orderers = orderer_count > 0;
+        let peer_orgs = &inputs.crypto_config.peer_orgs;
+        let has_orderers = orderer_count > 0
+            || candidates
+                .iter()
+                .flat_map(|(_, profile)| peer_orgs_that_order(profile))
+                .any(|domain| peer_orgs.iter().any(|org| org.domain.value == domain));
         is_unambiguous && has_orderers && all_need_system_channel(channel_entries, configtx, lock)
     };
     if !needs_system_channel {
@@ -65,6 +77,11 @@ pub(super) fn find_system_channel<'a>(
 
     candidates.sort_by_key(|(_, candidate)| !can_create_all_channels(candidate, configtx));
     let profile_name = choose_profile(&candidates, orderer_count, problems)?;
+
+    if channels_have_consortiums && let Some(problem) = separate_services_problem(&candidates) {
+        problems.push(problem);
+        return Some(SystemChannel { profile_name, name });
+    }
 
     // Only the order of the keys decides against these, and a tool may sort them.
     let is_any_complete = can_create_all_channels(&candidates.first()?.1, configtx);
@@ -86,6 +103,39 @@ pub(super) fn find_system_channel<'a>(
         problems.report_at_both(Code::GuessedSystemProfile, places, message, help);
     }
     Some(SystemChannel { profile_name, name })
+}
+
+/// The problem of system channels that share no orderer, like those of Fablo's groups. They are not
+/// alternatives, but separate ordering services.
+fn separate_services_problem(
+    candidates: &[&(Spanned<String>, Spanned<Profile>)],
+) -> Option<Problem> {
+    let hosts = |profile: &Profile| -> BTreeSet<String> {
+        let sections = profile.orderer.iter();
+        sections
+            .flat_map(|section| section.hosts())
+            .map(str::to_owned)
+            .collect()
+    };
+    let (first_name, first_profile) = candidates.first()?;
+    let (other_name, _) = candidates[1..]
+        .iter()
+        .find(|(_, profile)| hosts(profile).is_disjoint(&hosts(first_profile)))?;
+
+    let message = format!(
+        "a network can have only one system channel, but `{first_name}` and `{other_name}` define \
+         two, with different orderers"
+    );
+    let help = format!(
+        "to order all channels with one of them, write `network: {{genesisProfile: {first_name}}}` in \
+         network.yaml, and remove the other orderers from crypto-config.yaml"
+    );
+    Some(
+        Problem::new(Code::NotOneSystemChannel, message)
+            .at(&other_name.place)
+            .at(&first_name.place)
+            .help(help),
+    )
 }
 
 /// Whether the consortiums of a system channel's profile have the members of all other profiles.
@@ -125,7 +175,13 @@ fn all_need_system_channel(
         let is_from_file = entry.place.line().is_some();
         let profile_name = entry.profile.as_ref().unwrap_or(&entry.name);
         let profile = configtx.profiles.get(profile_name);
-        is_from_file && profile.is_some_and(|profile| needs_system_channel(profile))
+        is_from_file
+            && profile.is_some_and(|profile| {
+                let has_ignored_consortiums = is_consortium_channel(profile)
+                    && profile.consortiums.is_some()
+                    && has_channels_with_consortiums(configtx);
+                needs_system_channel(profile) || has_ignored_consortiums
+            })
     };
     !own_channel_entries.is_empty() && own_channel_entries.into_iter().all(implies_system_channel)
 }
@@ -211,7 +267,7 @@ pub(super) fn wanted_system_channel<'a>(
     Some(SelectedChannel {
         name: name.value,
         profile_name: system_channel.profile_name.value.clone(),
-        profile,
+        profile: Cow::Borrowed(profile),
         created_by: CreatedBy::SystemBlock,
         joining_org_names: None,
         place: name.place,

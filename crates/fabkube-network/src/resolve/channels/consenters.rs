@@ -1,11 +1,14 @@
 //! Raft and BFT consenters: each is identified by its certificates, which must belong to the node
 //! of its host.
 
+use super::members::ONE_MSP_HELP;
 use super::{ProfileReader, StorePath};
-use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
 use crate::resolve::endpoints::hosts::ResolvedHost;
-use crate::{CertificateSource, Consenter, HostPort, MemberOrg, NodeId, OrdererConfig, Role};
+use crate::resolve::topology::drafts::OrgDraft;
+use crate::{
+    CertificateSource, Consenter, HostPort, MemberOrg, NodeId, OrdererConfig, OrgKind, Role,
+};
 use fabkube_diagnostics::{Code, Place, Problem};
 use fabkube_project::{configtx, is_non_empty};
 use fabkube_yaml::Spanned;
@@ -170,13 +173,14 @@ impl ProfileReader<'_> {
 
     /// The help text with the correct path of the certificate `key` of one of our orderers.
     fn certificate_path_help(&self, node: NodeId, key: &str) -> String {
-        let domain = &self.orgs[node.org().index()].domain;
+        let org_dir = self.orgs[node.org().index()].crypto_dir();
+        let folder = self.node(node).parent_folder;
         let name = self.common_name(node);
         let relative_path = match key {
             "Identity" => format!("msp/signcerts/{name}-cert.pem"),
             _ => "tls/server.crt".to_owned(),
         };
-        format!("write `…/ordererOrganizations/{domain}/orderers/{name}/{relative_path}`")
+        format!("write `…/{org_dir}/{folder}/{name}/{relative_path}`")
     }
 
     /// Reports a consenter's `ClientTLSCert` or `Identity` (`field`) that does not belong to
@@ -223,9 +227,7 @@ impl ProfileReader<'_> {
     /// The orderer whose TLS certificate has this path; `None` if it is not one of ours.
     pub(super) fn node_of_certificate(&self, path: &str) -> Option<NodeId> {
         let StorePath { org, subpath: rest } = self.parse_crypto_store_path(path)?;
-        let common_name = rest
-            .strip_prefix("orderers/")?
-            .strip_suffix("/tls/server.crt")?;
+        let common_name = path_below_node_folder(org, &rest)?.strip_suffix("/tls/server.crt")?;
         org.orderer(common_name)
     }
 
@@ -233,9 +235,8 @@ impl ProfileReader<'_> {
     /// folder `signcerts` holds one certificate, under any name.
     pub(super) fn node_of_identity(&self, path: &str) -> Option<NodeId> {
         let StorePath { org, subpath: rest } = self.parse_crypto_store_path(path)?;
-        let (common_name, file) = rest
-            .strip_prefix("orderers/")?
-            .split_once("/msp/signcerts/")?;
+        let (common_name, file) =
+            path_below_node_folder(org, &rest)?.split_once("/msp/signcerts/")?;
         if file.contains('/') {
             None
         } else {
@@ -268,6 +269,7 @@ impl ProfileReader<'_> {
             }
             // The subpath has the form `orderers/NAME/…` or `peers/NAME/…`.
             if let Some(node_name) = subpath.split('/').nth(1)
+                && self.orgs.iter().all(|org| org.kind == OrgKind::Peer)
                 && self.report_if_orderer_is_peer(node_name)
             {
                 return None;
@@ -288,13 +290,7 @@ impl ProfileReader<'_> {
                 .iter()
                 .any(|member| member.local_org_id() == Some(node_id.org()));
             let org = &self.orgs[node_id.org().index()];
-            let has_both_roles = |member: &MemberOrg| {
-                member
-                    .local_org_id()
-                    .is_some_and(|id| self.orgs[id.index()].has_peers())
-                    && report_if_msp_has_both_roles(self.cx, &member.msp_id)
-            };
-            if is_in_ordering_org || config.orgs.iter().any(has_both_roles) {
+            if is_in_ordering_org {
                 continue;
             }
 
@@ -302,11 +298,28 @@ impl ProfileReader<'_> {
                 "the consenter `{}` belongs to `{}`, which is not an ordering org of the channel",
                 consenter.address.written, org.domain
             );
-            let help = "add this org to `Orderer.Organizations`, or remove the consenter: orderers \
-                        accept only consenters of these orgs";
+            let mut help =
+                "add this org to `Orderer.Organizations`, or remove the consenter: orderers \
+                            accept only consenters of these orgs"
+                    .to_owned();
+            let mut local_orgs = config.orgs.iter().filter_map(MemberOrg::local_org_id);
+            if org.kind == OrgKind::Orderer
+                && local_orgs.any(|id| self.orgs[id.index()].has_peers())
+            {
+                help += &format!("; {ONE_MSP_HELP}");
+            }
             self.cx
                 .report_at(Code::ConsenterOutsideOrgs, &consenter.place, message, help);
         }
+    }
+}
+
+/// The rest of a path below the folder in which an org can have its orderers.
+fn path_below_node_folder<'p>(org: &OrgDraft, subpath: &'p str) -> Option<&'p str> {
+    match subpath.split_once('/')? {
+        ("orderers", rest) => Some(rest),
+        ("peers", rest) if org.kind == OrgKind::Peer => Some(rest),
+        _ => None,
     }
 }
 

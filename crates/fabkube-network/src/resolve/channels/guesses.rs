@@ -2,7 +2,6 @@
 //! that fits. `hosts` knows the names of nodes.
 
 use super::ProfileReader;
-use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::channel_selection::SelectedChannel;
 use crate::resolve::endpoints::hosts::ResolvedHost;
 use crate::resolve::topology::drafts::{NodeDraft, OrgDraft};
@@ -106,51 +105,39 @@ impl ProfileReader<'_> {
             .any(|store_path| store_path.is_msp() && store_path.org.id == org.id)
     }
 
-    /// Whether `orderer_host` from configtx.yaml is listed under `PeerOrgs` in
-    /// crypto-config.yaml, while no org has orderers. If so, it is reported.
+    /// Whether `orderer_host` from configtx.yaml is a name of one of our peers. If so, it is reported.
     pub(super) fn report_if_orderer_is_peer(&self, orderer_host: &str) -> bool {
-        let nodes = || self.orgs.iter().flat_map(|org| &org.nodes);
-        let Some(node) =
-            nodes().find(|node| node.cryptogen_sans.iter().any(|san| san == orderer_host))
+        let Some(peer) = self
+            .orgs
+            .iter()
+            .flat_map(|org| org.nodes_with(Role::Peer))
+            .find(|peer| peer.cryptogen_sans.iter().any(|san| san == orderer_host))
         else {
             return false;
         };
-        let network_has_orderers = nodes().any(|node| node.role == Role::Orderer);
-        if network_has_orderers {
-            return false;
-        }
 
-        // The network has no orderers, so the matching node is a peer.
-        if self.report_if_org_has_both_roles(orderer_host, Role::Orderer) {
-            return true;
-        }
-        let message = format!(
-            "`{}` is an orderer in configtx.yaml, but a peer in crypto-config.yaml",
-            node.common_name
+        let name = &peer.common_name;
+        // This error replaces the warning about the same node.
+        self.cx.problems.borrow_mut().retain(|problem| {
+            problem.code != Code::PeerNamedOrderer
+                || !problem.message.contains(&format!("`{name}`"))
+        });
+        let org = &self.orgs[peer.id.org().index()];
+        let message = format!("configtx.yaml uses the peer `{name}` as an orderer");
+        let help = format!(
+            "to make it an orderer, list an organization with `MSPDir: crypto-config/{}/msp` in \
+             `Orderer.Organizations`; then write `{name}` as the orderer's host, or set `role: \
+             orderer` for this node (`fabkube explain orderers`)",
+            org.crypto_dir()
         );
-        let help = "move it to an org under `OrdererOrgs`; in configtx.yaml, the paths to its \
-                    certificates must contain `ordererOrganizations`, not `peerOrganizations`";
         self.cx
-            .report_at(Code::UnknownHost, &node.place, message, help);
+            .report_at(Code::UnknownHost, &peer.place, message, help);
         true
-    }
-
-    /// Whether the host of a node with this role belongs to an org of the other role, whose MSP
-    /// configtx.yaml uses for both. If so, it is reported.
-    pub(super) fn report_if_org_has_both_roles(&self, host: &str, role: Role) -> bool {
-        self.orgs
-            .iter()
-            .filter(|org| org.kind.default_role() != role)
-            .filter(|org| {
-                let mut node_hosts = org.nodes.iter().flat_map(|node| &node.cryptogen_sans);
-                addresses::is_in_domain(host, &org.domain) || node_hosts.any(|san| san == host)
-            })
-            .any(|org| report_if_msp_has_both_roles(self.cx, &org.domain))
     }
 
     /// The nodes of organizations of configtx.yaml; `None` if one of these is not an org of this
     /// network.
-    fn nodes_if_all_orgs_local(
+    pub(super) fn nodes_if_all_orgs_local(
         &self,
         org_entries: &[Spanned<OrganizationEntry>],
         role: Role,
@@ -187,6 +174,21 @@ impl ProfileReader<'_> {
         true
     }
 
+    /// Whether an address that no node has is the full name of a Service, and no partner has declared
+    /// it.
+    pub(super) fn is_old_service(&self, address: &HostPort, role: Role) -> bool {
+        let host = addresses::normalize_host(&address.host);
+        let is_service = [
+            ".svc",
+            ".svc.cluster.local",
+            &format!(".svc.{}", self.cx.cluster_domain),
+        ]
+        .iter()
+        .any(|suffix| host.ends_with(suffix));
+        let partner_nodes = &self.cx.partner_nodes;
+        is_service && partner_nodes.declared_address(address, role).is_none()
+    }
+
     /// Finds endpoints with another deployment's Service name or a loopback address that can mean
     /// only one orderer: either the profile's orgs have no other, or the name contains its
     /// Hostname.
@@ -220,10 +222,17 @@ impl ProfileReader<'_> {
                 continue;
             };
             let resolved_host = self.hosts.resolve(&address, Role::Orderer);
-            let needs_guess = matches!(
-                resolved_host,
-                ResolvedHost::Loopback | ResolvedHost::Unknown
-            );
+            // A consenter that is not our node runs elsewhere, as while a network moves in.
+            let is_consenter = orderer_section
+                .consenters()
+                .any(|consenter| consenter.host == address.host);
+            let needs_guess = match resolved_host {
+                ResolvedHost::Loopback | ResolvedHost::Unknown => true,
+                ResolvedHost::External => {
+                    !is_consenter && self.is_old_service(&address, Role::Orderer)
+                }
+                _ => false,
+            };
             if !needs_guess {
                 continue;
             }
@@ -253,12 +262,14 @@ impl ProfileReader<'_> {
 
 /// The only node, or the only one whose Hostname is a word of a host: `orderer1` of
 /// `blockchain-orderer1`.
-fn only_matching_node<'n>(nodes: &[&'n NodeDraft], host: &str) -> Option<&'n NodeDraft> {
+pub(super) fn only_matching_node<'n>(nodes: &[&'n NodeDraft], host: &str) -> Option<&'n NodeDraft> {
     if let [node] = nodes {
         return Some(node);
     }
     let mut matching_nodes = nodes.iter().filter(|node| {
-        host.split(['-', '_'])
+        let service = host.split('.').next().unwrap_or(host);
+        service
+            .split(['-', '_'])
             .any(|word| word.eq_ignore_ascii_case(&node.hostname))
     });
     match (matching_nodes.next(), matching_nodes.next()) {

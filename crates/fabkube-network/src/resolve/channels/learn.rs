@@ -14,21 +14,10 @@ impl ProfileReader<'_> {
         let Some(orderer) = &profile.orderer else {
             return;
         };
-        let raft_consenters = orderer
-            .etcd_raft
-            .iter()
-            .flat_map(|raft| &raft.consenters)
-            .map(|entry| (&entry.host, &entry.port, &entry.server_tls_cert));
-        let bft_consenters = orderer
-            .consenter_mapping
-            .iter()
-            .flat_map(|mapping| &mapping.value)
-            .map(|entry| (&entry.host, &entry.port, &entry.server_tls_cert));
-
-        for (host, port, certificate) in raft_consenters.chain(bft_consenters) {
-            let node = self.node_of_certificate(certificate);
-            if let (Some(node), Ok(port)) = (node, u16::try_from(port.value)) {
-                let host = host.value.clone();
+        for consenter in orderer.consenters() {
+            let node = self.node_of_certificate(consenter.server_tls_cert);
+            if let (Some(node), Ok(port)) = (node, u16::try_from(consenter.port)) {
+                let host = consenter.host.to_owned();
                 self.hosts
                     .record_orderer_address(HostPort { host, port }, node);
             }

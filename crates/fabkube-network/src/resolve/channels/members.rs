@@ -1,9 +1,9 @@
 //! The orgs in a channel's configuration: their MSPs, endpoints and anchor peers.
 
 use super::consenters::join_with_and;
+use super::guesses::only_matching_node;
 use super::policies::PolicyOwner;
 use super::{HostFallback, ProfileReader, keys};
-use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
 use crate::resolve::endpoints::hosts::ResolvedHost;
 use crate::resolve::topology::drafts::NodeDraft;
@@ -15,6 +15,10 @@ use fabkube_diagnostics::{Code, Place, Problem};
 use fabkube_project::configtx::{self, OrganizationEntry};
 use fabkube_project::{is_non_empty, non_empty_text, place_or_fallback};
 use fabkube_yaml::Spanned;
+
+/// The help for a company that wants one MSP, but has an org in each section of crypto-config.yaml.
+pub(super) const ONE_MSP_HELP: &str = "for one MSP, list the orderers with the peers in one org under `PeerOrgs` \
+                            (`fabkube explain orderers`)";
 
 /// The section of a profile that lists orgs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -203,7 +207,7 @@ impl ProfileReader<'_> {
             let is_peer_org_member = application_orgs
                 .iter()
                 .any(|candidate| candidate.local_org_id() == Some(peer_org.id));
-            if is_peer_org_member || report_if_msp_has_both_roles(self.cx, &orderer_org.domain) {
+            if is_peer_org_member {
                 continue;
             }
 
@@ -215,7 +219,7 @@ impl ProfileReader<'_> {
             let dir = peer_org.kind.dir(&peer_org.domain);
             let help = format!(
                 "add an organization for the peers, with its own `ID` and `MSPDir: \
-                 crypto-config/{}/msp`",
+                 crypto-config/{}/msp`; {ONE_MSP_HELP}",
                 dir.display()
             );
             self.cx
@@ -257,6 +261,14 @@ impl ProfileReader<'_> {
             {
                 self.first_non_anchor_peer(org, earlier_anchors)
             }
+            ResolvedHost::External
+                if self.is_old_service(&written_address, Role::Peer)
+                    && !self.cx.mimics_configtxgen() =>
+            {
+                self.nodes_if_all_orgs_local(std::slice::from_ref(org), Role::Peer)
+                    .and_then(|peers| only_matching_node(&peers, &written_address.host))
+                    .or_else(|| self.first_non_anchor_peer(org, earlier_anchors))
+            }
             _ => None,
         };
         if let Some(peer) = guessed_peer {
@@ -279,7 +291,11 @@ impl ProfileReader<'_> {
                 );
                 self.address_for_node(written_address, Some(peer))
             }
-            _ => self.resolve_address(written_address, Role::Peer, place),
+            _ => {
+                let owner = std::slice::from_ref(org);
+                self.warn_of_unknown_own_address(&written_address, Role::Peer, owner, place);
+                self.resolve_address(written_address, Role::Peer, place)
+            }
         }
     }
 
@@ -356,14 +372,23 @@ pub(super) fn check_unique_msp_ids(cx: &Context<'_>, config: &ChannelConfig) {
         let conflicting_org = orgs[..index]
             .iter()
             .find(|earlier| earlier.msp_id == org.msp_id && earlier.msp != org.msp);
-        if let Some(conflicting_org) = conflicting_org
-            && !report_if_msp_has_both_roles(cx, &org.msp_id)
-        {
+        if let Some(conflicting_org) = conflicting_org {
             let message = format!(
                 "the MSP ID `{}` belongs to two different MSPs in one channel",
                 org.msp_id
             );
-            let help = "give one of the two orgs another ID: otherwise orderers refuse the channel";
+            let mut help =
+                "give one of the two orgs another ID: otherwise orderers refuse the channel"
+                    .to_owned();
+            let is_ordering = |member: &MemberOrg| {
+                config
+                    .orderer_orgs()
+                    .iter()
+                    .any(|other| other.msp == member.msp)
+            };
+            if is_ordering(org) != is_ordering(conflicting_org) {
+                help += &format!("; {ONE_MSP_HELP}");
+            }
             let places = [&org.place, &conflicting_org.place];
             cx.report_at_both(Code::DuplicateMspId, places, message, help);
         }

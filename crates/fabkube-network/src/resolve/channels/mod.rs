@@ -86,12 +86,12 @@ pub(super) fn build(
     // Record all consenters before guessing endpoints: a consenter in one profile can identify
     // the node behind an address in another.
     for channel in channels_with_profile {
-        reader.record_consenter_addresses(channel.profile);
+        reader.record_consenter_addresses(&channel.profile);
     }
     for channel in channels_with_profile {
-        reader.record_endpoints_in_other_namespaces(channel.profile);
+        reader.record_endpoints_in_other_namespaces(&channel.profile);
         reader.guess_orderer_endpoints(channel);
-        reader.assign_loopback_endpoints(channel.profile);
+        reader.assign_loopback_endpoints(&channel.profile);
     }
 
     let mut channels: Vec<Channel> = Vec::new();
@@ -314,8 +314,7 @@ impl ProfileReader<'_> {
             ResolvedHost::Unknown if self.has_dropped_orgs_or_nodes() => None,
             ResolvedHost::Unknown => {
                 let host = &written_address.host;
-                let is_reported = self.report_if_org_has_both_roles(host, role)
-                    || (role == Role::Orderer && self.report_if_orderer_is_peer(host));
+                let is_reported = role == Role::Orderer && self.report_if_orderer_is_peer(host);
                 if !is_reported {
                     self.report_unknown_host(&written_address, role, place);
                 }
@@ -361,6 +360,17 @@ impl ProfileReader<'_> {
     fn report_unknown_host(&self, address: &HostPort, role: Role, place: &Place) {
         let suggestions = self.hosts.suggested_names(&address.host, role);
         let help = match suggestions.as_slice() {
+            [] if role == Role::Peer
+                && matches!(
+                    self.hosts.resolve(address, Role::Orderer),
+                    ResolvedHost::Node(_)
+                ) =>
+            {
+                format!(
+                    "each node under `OrdererOrgs` is an orderer; {}",
+                    members::ONE_MSP_HELP
+                )
+            }
             [] => format!("crypto-config.yaml has no {}s", role.as_str()),
             suggestions => format!(
                 "the {}s in crypto-config.yaml are `{}`",

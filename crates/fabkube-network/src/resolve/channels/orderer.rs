@@ -106,6 +106,7 @@ impl ProfileReader<'_> {
         if self.report_if_misspelt_host(&address.host, Role::Orderer, orgs, &text.place) {
             return None;
         }
+        self.warn_of_unknown_own_address(&address, Role::Orderer, orgs, &text.place);
         Some(self.resolve_address(address, Role::Orderer, &text.place))
     }
 

@@ -40,7 +40,7 @@ impl PolicyOwner<'_> {
     fn example_policy(self, name: &str) -> String {
         let rule = match (self, name) {
             (PolicyOwner::Org { msp_id, .. }, name) => {
-                let role = example_role(name);
+                let role = example_role(&[name]);
                 return format!("`{name}: {{Type: Signature, Rule: \"OR('{msp_id}.{role}')\"}}`");
             }
             (_, "Admins") => "MAJORITY Admins",
@@ -89,12 +89,19 @@ impl PolicyOwner<'_> {
     }
 }
 
-/// The role that a help suggests for an org's policy. Any unusual policy may decide on
-/// endorsements, where `member` would let clients endorse.
-pub(super) fn example_role(policy_name: &str) -> &'static str {
-    match policy_name {
-        "Admins" => "admin",
-        "Readers" | "Writers" => "member",
+/// The role that a help suggests for an org's policy, by the name of that policy or of one that
+/// refers to it. Any other unusual policy may decide on endorsements, where `member` would let
+/// clients endorse.
+pub(super) fn example_role(policy_names: &[&str]) -> &'static str {
+    let any_contains = |word: &str| {
+        policy_names
+            .iter()
+            .any(|name| name.to_ascii_lowercase().contains(word))
+    };
+    match policy_names {
+        _ if any_contains("admin") => "admin",
+        ["Readers" | "Writers", ..] => "member",
+        _ if any_contains("order") || any_contains("block") => "orderer",
         _ => "peer",
     }
 }

@@ -170,7 +170,7 @@ impl ProfileReader<'_> {
     /// written, it is only a warning.
     fn check_orderer_support(&self, selected_channel: &SelectedChannel) {
         let version = self.cx.version;
-        let profile = selected_channel.profile;
+        let profile = &selected_channel.profile;
         let report_unsupported = |feature: &str, place: &Place| {
             let message = format!("orderers of Fabric {version} do not support {feature}");
             let problem = Problem::new(Code::RemovedInFabric3, message)

@@ -9,7 +9,7 @@ use crate::{
     BftConsenter, ChannelConfig, Consensus, MemberOrg, OrdererConfig, Policy, enables_v2_lifecycle,
 };
 use fabkube_diagnostics::words::count;
-use fabkube_diagnostics::{Code, Place, Problem};
+use fabkube_diagnostics::{Code, Place, Problem, closest_match};
 use fabkube_project::configtx::{PolicySpec, Profile};
 use fabkube_yaml::{OrderedMap, Spanned};
 use std::collections::BTreeSet;
@@ -262,13 +262,14 @@ impl SubgroupKind {
         }
     }
 
-    fn missing_policy_help(self, name: &str) -> String {
+    /// How to add the policy `name`, to which the policy `parent_name` refers.
+    fn missing_policy_help(self, name: &str, parent_name: &str) -> String {
         match self {
             Self::Section => format!(
                 "add `{name}: {{Type: ImplicitMeta, Rule: \"MAJORITY {name}\"}}` to each section"
             ),
             Self::Org => {
-                let role = example_role(name);
+                let role = example_role(&[name, parent_name]);
                 format!(
                     "add `{name}: {{Type: Signature, Rule: \"OR('<ID>.{role}')\"}}` to the \
                      `Policies` of each organization (`<ID>` is its MSP ID)"
@@ -301,6 +302,18 @@ impl ParentGroup<'_> {
         let subgroup_count = policy_names_by_subgroup.len();
         let subgroup_noun = subgroup_kind.plural_noun();
 
+        let common_names: Vec<&str> = policy_names_by_subgroup
+            .first()
+            .into_iter()
+            .flatten()
+            .copied()
+            .filter(|name| {
+                policy_names_by_subgroup
+                    .iter()
+                    .all(|names| names.contains(name))
+            })
+            .collect();
+
         // Report each missing sub-policy once, even if several policies refer to it.
         let mut reported_policies = BTreeSet::new();
         for (name, policy) in policies {
@@ -328,7 +341,10 @@ impl ParentGroup<'_> {
                  {subgroup_count} {subgroup_noun} have no policy `{sub_policy}`"
             );
             let rule_place = spec.map_or(place, |spec| &spec.rule.place);
-            let help = subgroup_kind.missing_policy_help(sub_policy);
+            let help = match closest_match(sub_policy, &common_names) {
+                Some(similar_name) => format!("did you mean `{similar_name}`?"),
+                None => subgroup_kind.missing_policy_help(sub_policy, name),
+            };
             cx.report_at(Code::MissingSubPolicies, rule_place, message, help);
         }
     }

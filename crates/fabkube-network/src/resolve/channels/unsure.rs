@@ -2,8 +2,12 @@
 //! names like our own, and of Services in other namespaces.
 
 use super::ProfileReader;
+use crate::resolve::endpoints::hosts::ResolvedHost;
+use crate::resolve::topology::drafts::OrgDraft;
 use crate::{HostPort, NodeId, Role, addresses};
 use fabkube_diagnostics::{Code, Place};
+use fabkube_project::configtx::OrganizationEntry;
+use fabkube_yaml::Spanned;
 
 /// How the host of a Service that does not exist is treated.
 #[derive(Clone, Copy)]
@@ -47,22 +51,56 @@ impl ProfileReader<'_> {
     /// Warns of an unknown host in the Domain of one of our orgs: it is more likely a typing error
     /// than an external node.
     pub(super) fn warn_of_unknown_host_in_domain(&self, host: &str, role: Role, place: &Place) {
-        let domain_owner = self
-            .orgs
+        if let Some(org) = self.org_with_domain_of(host, role) {
+            self.warn_of_unknown_host(host, &org.domain, place);
+        }
+    }
+
+    /// Warns of an address that no node has, although all organizations that it can belong to are
+    /// ours. [`Self::warn_of_unknown_host_in_domain`] reports those in one of our Domains.
+    pub(super) fn warn_of_unknown_own_address(
+        &self,
+        address: &HostPort,
+        role: Role,
+        owners: &[Spanned<OrganizationEntry>],
+        place: &Place,
+    ) {
+        let is_unknown = self.hosts.resolve(address, role) == ResolvedHost::External
+            && self
+                .cx
+                .partner_nodes
+                .declared_address(address, role)
+                .is_none()
+            && self.org_with_domain_of(&address.host, role).is_none();
+        let domains: Option<Vec<&str>> = owners
+            .iter()
+            .map(|owner| Some(&*self.parse_crypto_store_path(&owner.msp_dir)?.org.domain))
+            .collect();
+        if let Some(domains) = domains
+            && !domains.is_empty()
+            && is_unknown
+            && !self.cx.mimics_configtxgen()
+        {
+            self.warn_of_unknown_host(&address.host, &domains.join("` or `"), place);
+        }
+    }
+
+    fn org_with_domain_of(&self, host: &str, role: Role) -> Option<&OrgDraft> {
+        self.orgs
             .iter()
             .filter(|org| org.kind.default_role() == role || org.has(role))
-            .find(|org| addresses::is_in_domain(host, &org.domain));
-        if let Some(org) = domain_owner
-            && !self.has_dropped_orgs_or_nodes()
-        {
-            let message = format!(
-                "`{host}` is not a node of `{}`, so it is treated as an external node",
-                org.domain
-            );
-            let help = "correct or remove the host here, or add the node to crypto-config.yaml";
-            self.cx
-                .report_at(Code::UnknownHostInDomain, place, message, help);
+            .find(|org| addresses::is_in_domain(host, &org.domain))
+    }
+
+    fn warn_of_unknown_host(&self, host: &str, domain: &str, place: &Place) {
+        if self.has_dropped_orgs_or_nodes() {
+            return;
         }
+        let message =
+            format!("`{host}` is not a node of `{domain}`, so it is treated as an external node");
+        let help = "correct or remove the host here, or add the node to crypto-config.yaml";
+        self.cx
+            .report_at(Code::UnknownHostInDomain, place, message, help);
     }
 
     /// Warns of an external node whose organization exported no address for it, as long as its

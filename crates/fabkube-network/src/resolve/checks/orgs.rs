@@ -1,6 +1,5 @@
 //! Checks that settings belong to orgs and nodes that exist.
 
-use crate::resolve::both_roles::report_if_msp_has_both_roles;
 use crate::resolve::context::Context;
 use crate::{Channel, MspSource, Org, Role};
 use fabkube_diagnostics::words::list_names_or_fallback;
@@ -136,9 +135,6 @@ pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]
             .iter()
             .filter(|member| member.msp == MspSource::Org(org.id) && member.msp_id != org.msp_id);
         for member in members_with_other_id {
-            if report_if_msp_has_both_roles(cx, &org.domain) {
-                break;
-            }
             let message = format!(
                 "the MSP of `{}` has two IDs, `{}` and `{}`",
                 org.domain, org.msp_id, member.msp_id

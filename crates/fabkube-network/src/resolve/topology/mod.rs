@@ -5,6 +5,7 @@ mod go_template;
 mod names;
 mod nodes;
 mod users;
+mod roles;
 pub(super) mod orgs;
 pub(super) mod placement;
 

@@ -147,20 +147,24 @@ impl OrgExpander<'_> {
 
         if let Err(reason) = names::check_dns_1035_label(name, names::MAX_STATEFUL_SET_NAME_LENGTH)
         {
-            let help = if name.len() > names::MAX_STATEFUL_SET_NAME_LENGTH {
-                advice!(
-                    "shorten the Hostname, or the name of its org in {}: `orgs: {{{}: \
-                     {{name: …}}}}`",
-                    ValuesFile,
-                    org.domain
-                )
-            } else {
-                advice!("change the Hostname")
-            };
             let message =
                 format!("invalid Kubernetes name `{name}` for the node `{common_name}`: {reason}");
+            let help = "change the Hostname";
             self.cx
                 .report_at(Code::InvalidNodeName, &node.place, message, help);
+        } else if *name != names::full_node(&org.name, &node.hostname, common_name) {
+            let message = "nodes whose names are shortened to the limit of Kubernetes";
+            let help = advice!(
+                "for names without a digest, give the org a shorter name in {} before the first \
+                 deployment: `orgs: {{{}: {{name: …}}}}`",
+                ValuesFile,
+                org.domain
+            );
+            let problem = Problem::new(Code::ShortenedName, message)
+                .at(&node.place)
+                .help(help);
+            self.cx
+                .report_grouped(problem, &format!("`{}` as `{name}`", node.hostname));
         }
     }
 

@@ -107,6 +107,11 @@ pub(crate) fn expand(
         }
     }
 
+    super::roles::assign(cx, &mut orgs);
+    for org in &mut orgs {
+        org.bootstrap_node = org.choose_bootstrap_node(&cx.lock.deployed);
+    }
+
     if orgs.is_empty() && !cx.has_errors_since(checkpoint) {
         let message = "crypto-config.yaml has no organizations";
         let help = "add at least one org in `PeerOrgs` or `OrdererOrgs` (keys are case-sensitive)";
@@ -199,7 +204,6 @@ impl OrgExpander<'_> {
         };
 
         self.add_nodes(&mut org);
-        org.bootstrap_node = org.choose_bootstrap_node(&self.cx.lock.deployed);
         Some(org)
     }
 

@@ -12,7 +12,7 @@ use crate::{
     Backend, ExposedBy, ExposedPort, Exposure, Labels, Listener, Role, SelectedPods,
     SessionAffinity, Tls, names,
 };
-use fabkube_diagnostics::{Code, Place, ValuesFile, advice, command};
+use fabkube_diagnostics::{Code, Place, Problem, Severity, ValuesFile, advice, command};
 use fabkube_project::choices::ExposeType;
 use fabkube_project::is_non_empty;
 use fabkube_project::values::ExposureSettings;
@@ -194,6 +194,7 @@ impl ExposureTarget {
                     .entry(key.to_owned())
                     .or_insert_with(|| value.to_owned());
             }
+            self.check_passthrough(cx, settings);
         }
 
         let host = self.external_host(cx, settings, routed_by_name);
@@ -235,6 +236,37 @@ impl ExposureTarget {
         );
         let help = "write `tlsEnabled: true` in network.yaml; or use `nodePort` or `loadBalancer`";
         cx.report_at(Code::RouteWithoutTls, &kind.place, message, help);
+    }
+
+    /// Reports annotations with which an Ingress decrypts TLS. Nodes accept only each other's own
+    /// certificates, but the clients of a gateway or a Fabric CA can be told to trust another.
+    fn check_passthrough(&self, cx: &Context<'_>, settings: &ExposureSettings) {
+        for (key, passthrough) in [PASSTHROUGH_NGINX, PASSTHROUGH_OPENSHIFT] {
+            let Some(value) = settings.annotations.get(key) else {
+                continue;
+            };
+            if value.eq_ignore_ascii_case(passthrough) {
+                continue;
+            }
+
+            let is_node = self.common_name.is_some() && !self.is_fabric_ca();
+            let (severity, effect) = if is_node {
+                (Severity::Error, "other nodes would refuse its certificate")
+            } else {
+                (
+                    Severity::Warning,
+                    "clients that trust only the org's TLS CA would refuse its certificate",
+                )
+            };
+            let message = format!(
+                "an Ingress without TLS passthrough decrypts the connections, and {effect}"
+            );
+            let mut problem = Problem::new(Code::IngressWithoutPassthrough, message)
+                .at(&value.place)
+                .help(format!("remove the annotation `{key}`"));
+            problem.severity = severity;
+            cx.report(problem);
+        }
     }
 
     fn is_fabric_ca(&self) -> bool {
