@@ -134,14 +134,8 @@ impl Org {
 
     /// The names of the administrator's Secrets that only Jobs and flows mount.
     pub fn secrets_for_jobs(&self) -> Vec<&str> {
-        let is_scraped_by_tls = self
-            .monitoring
-            .service_monitor
-            .as_ref()
-            .is_some_and(|monitor| monitor.tls.is_some());
         match self.admin_secrets {
             AdminSecrets::All => Vec::new(),
-            AdminSecrets::OnlyForJobs if is_scraped_by_tls => vec![&self.secrets.admin_msp],
             AdminSecrets::OnlyForJobs => vec![&self.secrets.admin_msp, &self.secrets.admin_tls],
         }
     }
