@@ -135,10 +135,10 @@ pub const ACT_AFTER_REFUSAL: &str = "kubectl has applied the other manifests any
 /// Only the user knows whether the network has run; `remedy` is for the case that it has.
 pub fn help_with_new_network_hint(remedy: impl Into<Advice>) -> Advice {
     advice!(
-        "if the network has never run, start again: {}\n\
-         to keep the network, {}",
-        command::fabkube("render --new-network"),
-        remedy.into()
+        "to keep the network, {}\n\
+         if the network has never run, start again: {}",
+        remedy.into(),
+        command::fabkube("render --new-network")
     )
 }
 

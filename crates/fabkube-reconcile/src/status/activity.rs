@@ -256,9 +256,9 @@ impl<'a> Diagnosis<'a> {
                 command::piped_to_kubectl("render --new-network").into()
             };
             return advice!(
-                "if the network has never run, start again: {}; otherwise, run {}",
-                recreate_help,
-                command::apply()
+                "to keep the network, run {}; if it has never run, start again: {}",
+                command::apply(),
+                recreate_help
             );
         }
 
