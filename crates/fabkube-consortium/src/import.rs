@@ -234,9 +234,10 @@ impl Import {
 
         let fingerprint = block.consent_fingerprint(local);
         let previous_block = None;
+        // The file's fingerprint only shows who has sent it, so it grants no rights over our orgs.
         problems.extend(control::foreign_rights_problems(
             &block.received.content,
-            fingerprint,
+            &block.fingerprint,
             previous_block,
             local,
         )?);

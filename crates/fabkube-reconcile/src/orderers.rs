@@ -3,7 +3,6 @@
 use crate::Observed;
 use crate::record::Record;
 use fabkube_channel::{OrdererSet, newest_block_file};
-use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::HostPort;
@@ -80,7 +79,11 @@ impl Observed {
             return None;
         }
 
-        let mut help = Advice::from("get the newest configuration from your own peers: run ");
+        // Without a record, only the old import tells `apply` that the peers must restart.
+        let mut help = advice!(
+            "run {} first; then get the newest configuration from your own peers: run ",
+            command::apply()
+        );
         let mut files = Vec::new();
         for channel in &channels {
             // `channel fetch` overwrites no file, so the name differs from that of an earlier time.
