@@ -48,6 +48,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::PurgeBreaksRebuild, "needs a running peer"),
     (Code::PrivateDataLoss, "needs a running peer"),
     (Code::MemberBeforeClosing, "needs a running peer"),
+    (Code::SnapshotPeerLacksData, "needs a running peer"),
     (Code::ForeignRightsInBlock, "needs an imported block"),
     (Code::UnusedImport, "needs the certificates of a partner"),
     (Code::CanEnrollAgain, "needs a certificate from another CA"),

@@ -27,10 +27,7 @@ impl Change {
                     "do not deploy this change with `--prune`, which would delete all that is in it",
                 )
             } else {
-                (
-                    Verdict::Apply,
-                    "delete it yourself; `fabkube apply` says how",
-                )
+                (Verdict::Apply, "delete it yourself after the deployment")
             };
             if forecast.verdict < verdict {
                 forecast.verdict = verdict;
