@@ -310,6 +310,20 @@ fn an_orderer_never_comes_back_as_a_peer() {
 }
 
 #[test]
+fn a_renamed_orderer_keeps_its_role_with_its_volume() {
+    let mut files = Files::mixed();
+    let project = files.project();
+    project.ok("render");
+
+    let policies = files.orderer()["Policies"].take();
+    *files.orderer() = orderer_section(&["Harbor", "Mill"], &[("orderer0", "Mill")]);
+    files.orderer()["Policies"] = policies;
+    files.crypto_config["PeerOrgs"][0]["Specs"][0]["CommonName"] = "orderer0.other.test".into();
+    files.write(&project);
+    assert_eq!(component(&project, "harbor-orderer0"), "orderer");
+}
+
+#[test]
 fn a_peer_becomes_an_orderer_only_in_a_new_network() {
     let mut files = Files::mixed();
     files.crypto_config["PeerOrgs"][0] = org("Harbor", &["orderer0", "peer0", "spare"]);
@@ -398,6 +412,27 @@ fn an_orderer_keeps_the_role_of_cryptogen_until_it_is_renewed() {
     files.orderer()["Policies"] = strict_policies;
     files.write(&project);
     assert!(!project.stderr("render").contains("[FK131"));
+}
+
+#[test]
+fn a_new_key_keeps_the_role_of_cryptogen() {
+    let mut files = Files::mixed();
+    files.crypto_config["PeerOrgs"][1] = org("Mill", &["orderer0", "orderer1", "peer0"]);
+    let consenters = [
+        ("orderer0", "Harbor"),
+        ("orderer0", "Mill"),
+        ("orderer1", "Mill"),
+    ];
+    *files.orderer() = orderer_section(&["Harbor", "Mill"], &consenters);
+    let project = files.project();
+    project.remove("configtx.yaml");
+    project.ok("crypto generate");
+    files.write(&project);
+    project.ok("render");
+
+    project.ok("crypto renew --new-key --node orderer0.harbor.test");
+    let orderer = format!("{HARBOR}/peers/orderer0.harbor.test");
+    assert_eq!(organizational_units(&project, &orderer), ["peer"]);
 }
 
 #[test]

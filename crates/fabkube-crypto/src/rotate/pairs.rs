@@ -76,7 +76,11 @@ impl Holder<'_> {
         let name = &certificate.common_name;
         let names_another_member = name != self.member.common_name()
             && Member::all(self.org).any(|member| member.common_name() == name);
-        let allowed_roles = ["client", self.member.role(self.org.node_ous)];
+        let mut allowed_roles = vec!["client", self.member.role(self.org.node_ous)];
+        // cryptogen calls each node under `PeerOrgs` a peer.
+        if matches!(self.member, Member::Node(_)) && self.org.has_orderers_among_peers() {
+            allowed_roles.push("peer");
+        }
         !names_another_member
             && certificate
                 .role()

@@ -196,10 +196,11 @@ impl Stores {
         }
         if is_first_run || !self.additions.is_empty() {
             lock.orgs = preview_lock.orgs;
-            // The next render must still notice a new MSP ID.
+            // The next render must still notice a new MSP ID, and may give new nodes other roles.
             for (dir, org) in &mut lock.orgs {
                 if let Some(old_org) = self.old_lock.orgs.get(dir) {
                     org.msp_id.clone_from(&old_org.msp_id);
+                    org.roles.clone_from(&old_org.roles);
                 }
             }
             lock.node_ports = preview_lock.node_ports;

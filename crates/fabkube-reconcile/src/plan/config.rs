@@ -190,11 +190,11 @@ impl<'a> Planner<'a> {
             match group {
                 UpdateGroup::Revocations | UpdateGroup::OwnSettings => {
                     draft.awaits_config_update = true;
-                    steps.push(self.update_step_after_restarts(view, &differences));
+                    steps.extend(self.update_steps_around_restarts(view, &differences));
                 }
                 // These settings need the signatures of others, so chaincodes do not wait for them.
                 UpdateGroup::SharedSettings => {
-                    steps.push(self.update_step_after_restarts(view, &differences));
+                    steps.extend(self.update_steps_around_restarts(view, &differences));
                 }
                 UpdateGroup::Consensus if view.is_migrating() => {
                     draft.awaits_config_update = true;
@@ -214,15 +214,28 @@ impl<'a> Planner<'a> {
         steps
     }
 
-    fn update_step_after_restarts(
+    /// The update with these differences, which waits for the restarts if one of them does. If only
+    /// `BlockValidation` does, it gets its own update: the others may have to admit the new
+    /// certificates of orderers before these restart.
+    fn update_steps_around_restarts(
         &self,
         view: &ChannelView<'a>,
         differences: &[&Difference<'a>],
-    ) -> Step {
-        let must_wait = differences
+    ) -> Vec<Step> {
+        let (waiting, ready): (Vec<&Difference<'a>>, Vec<_>) = differences
             .iter()
-            .any(|difference| self.awaits_restarts(view, difference));
-        self.update_step(view, differences).deferred_if(must_wait)
+            .partition(|difference| self.awaits_restarts(view, difference));
+        if let [difference] = waiting[..]
+            && difference.key.is_block_validation()
+            && !ready.is_empty()
+        {
+            let later_step = self.update_step(view, &waiting).deferred();
+            return vec![self.update_step(view, &ready), later_step];
+        }
+        vec![
+            self.update_step(view, differences)
+                .deferred_if(!waiting.is_empty()),
+        ]
     }
 
     /// The settings that differ, without those inside a group that is added or removed.

@@ -128,7 +128,8 @@ impl SignerCheck<'_> {
                 .shared_orgs
                 .iter()
                 .any(|shared| shared.msp_id == org.msp_id);
-            if is_shared && !has_role {
+            // The role of another company's orderers is only assumed.
+            if is_shared && (!has_role || org.local_org_id().is_none()) {
                 orgs_without_role.push(org);
             }
             // The orderers of another company may have any role, unless they need their own.

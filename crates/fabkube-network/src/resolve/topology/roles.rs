@@ -5,16 +5,26 @@ use super::drafts::{NodeDraft, OrgDraft};
 use crate::addresses::normalize_host;
 use crate::resolve::context::Context;
 use crate::resolve::pod::settings::parse_choice;
-use crate::{OrgKind, Role};
+use crate::{OrgKind, Role, previous_nodes};
 use fabkube_diagnostics::{Code, Place, ValuesFile, advice, help_with_new_network_hint};
 use fabkube_project::configtx::OrdererSection;
 use fabkube_yaml::Spanned;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+/// The namespaces and names of the rendered orderers, by which a node gets their volumes.
+type OrdererVolumes = BTreeSet<(String, String)>;
+
 /// Sets the roles of the nodes under `PeerOrgs`, and the folders of the orderers among them. Reports
 /// roles that contradict the lock file or crypto-config.yaml.
 pub(super) fn assign(cx: &Context<'_>, orgs: &mut [OrgDraft]) {
+    let mut orderer_volumes = OrdererVolumes::new();
+    for node in previous_nodes(cx.lock) {
+        if node.is_orderer() {
+            orderer_volumes.insert((node.namespace.to_owned(), node.name));
+        }
+    }
+
     let mut taken_hosts = BTreeSet::new();
     // Ordering orgs come first. One of them can share its Domain with an org under `PeerOrgs`.
     for org in orgs {
@@ -35,7 +45,7 @@ pub(super) fn assign(cx: &Context<'_>, orgs: &mut [OrgDraft]) {
             .collect();
         for index in 0..org.nodes.len() {
             let node = &org.nodes[index];
-            match known_role(cx, org, node, &named_hosts) {
+            match known_role(cx, org, node, &named_hosts, &orderer_volumes) {
                 Some(Role::Orderer) => {
                     org.nodes[index].parent_folder = orderer_folder(cx, org, node, &sections);
                     org.nodes[index].role = Role::Orderer;
@@ -79,12 +89,18 @@ fn known_role(
     org: &OrgDraft,
     node: &NodeDraft,
     named_hosts: &BTreeSet<String>,
+    orderer_volumes: &OrdererVolumes,
 ) -> Option<Role> {
     let named_role = named_hosts
         .contains(&normalize_host(&node.common_name))
         .then(|| Spanned::new(Role::Orderer, node.place.clone()));
     let wanted_role = configured_role(cx, org, node).or(named_role);
-    let locked_role = locked_role(cx, org, node);
+    // A node keeps its volume even if its common name or the folder of its org changes.
+    let locked_role = if orderer_volumes.contains(&(node.namespace.clone(), node.name.clone())) {
+        Some(Role::Orderer)
+    } else {
+        locked_role(cx, org, node)
+    };
     let Some(wanted_role) = wanted_role else {
         // An orderer that has left the consenters stays an orderer.
         return locked_role.filter(|role| *role == Role::Orderer);
