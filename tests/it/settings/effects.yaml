@@ -80,6 +80,7 @@ exceptions:
   namespaces.partners: It is a permission, which only imported nodes of other companies need.
   orgs.Org1.users.alice.role: It goes into the user's certificate, which manifests have only with a `secretNamespace`.
   orgs.Org1.users.alice.attributes: The same as for `role`.
+  orgs.Org1.nodes.peer0.role: A rendered node cannot change its role, so `render::roles` tries it with new nodes.
   chaincode.runtime in dind: The other runtimes need an image.
   chaincode.runtime in shared dind: The other runtimes need an image.
   chaincode.runtime in docker-socket: The other runtimes need an image.
