@@ -24,7 +24,6 @@ const LITERAL: &[(&str, &str)] = &[
     ("consortium/src/first_blocks.rs", "fabkube export"),
     ("consortium/src/party_file.rs", "fabkube export"),
     ("consortium/src/organization.rs", "fabkube export`"),
-    ("consortium/src/trust.rs", "fabkube export"),
     // These are in files, in manifests or in the Job's log, which no option may change.
     ("cli/live/agent.rs", ""),
     ("inspect/summary/update.rs", "fabkube plan --proposal"),

@@ -23,6 +23,24 @@ impl Diagnosis<'_> {
             && chaincode.definition.version != committed.version
             && chaincode.definition.sequence > committed.content.sequence;
 
+        // A new member that starts with the next version endorses nothing until that is committed.
+        let unapproving_node = self.desired.nodes_of(channel).find(|node| {
+            chaincode.orgs.contains(&node.msp_id)
+                && committed.approvals.get(&node.msp_id) == Some(&false)
+        });
+        if awaits_partners && let Some(node) = unapproving_node {
+            let message = format!(
+                "your peers cannot endorse {version}, which {} has not approved",
+                node.msp_id
+            );
+            let help = advice!(
+                "write the committed definition, which {} prints, and run {}; then upgrade again",
+                command::on_cluster("chaincode approvals"),
+                command::apply()
+            );
+            self.report(&node.key, Cause::NotApproved.finding(message, help));
+        }
+
         for node in self.desired.nodes_of(channel) {
             let lacks_package = chaincode.orgs.contains(&node.msp_id)
                 && committed.approvals.get(&node.msp_id) == Some(&true)

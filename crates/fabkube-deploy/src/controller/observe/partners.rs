@@ -90,7 +90,12 @@ async fn absent_at(
         Err(Error::NoEndorsers(_)) => Vec::new(),
         answer => answer?,
     };
-    let absent = partners - &peer.present_orgs(channel).await?;
+    let absent = match peer.present_orgs(channel).await {
+        Ok(present) => partners - &present,
+        // The lack of endorsers is certain, even if their names are not.
+        Err(_) if layouts.is_empty() => BTreeSet::new(),
+        Err(error) => return Err(error),
+    };
     Ok((!can_endorse_without(&layouts, &absent)).then_some(absent))
 }
 

@@ -108,6 +108,14 @@ fn the_committed_version_needs_a_working_server_until_it_is_replaced() {
 }
 
 #[test]
+fn an_upgrade_is_not_only_waiting_if_we_have_not_approved_the_committed_version() {
+    let mut case = upgrading();
+    let committed = case.chaincode().committed.as_mut().unwrap();
+    committed.approvals.insert("a".into(), false);
+    case.expect("Unhealthy; NotApproved a; NotApproved assets");
+}
+
+#[test]
 fn an_absent_partner_is_an_outage_also_while_an_upgrade_waits() {
     for (mut case, wait) in [(shared(), ""), (upgrading(), "; NotApproved assets")] {
         let chaincode = ("trade".to_owned(), "assets".to_owned());
