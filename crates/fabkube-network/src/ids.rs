@@ -33,7 +33,7 @@ impl NodeId {
         self.org
     }
 
-    /// Its index in [`crate::Org::nodes`]. Key material has the same order.
+    /// Its index among the nodes of its org. Key material has the same order.
     pub fn index(self) -> usize {
         self.index
     }

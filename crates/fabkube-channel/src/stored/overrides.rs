@@ -61,7 +61,7 @@ pub(crate) type Endpoints = BTreeMap<String, TlsRoots>;
 pub struct OrdererSet {
     /// The `host:port` of each orderer.
     pub addresses: BTreeSet<String>,
-    /// The [`TlsRoots::id`] of each orderer's TLS CAs.
+    /// One ID for the TLS CAs of each orderer.
     pub tls_cas: BTreeSet<String>,
 }
 

@@ -45,7 +45,7 @@ pub fn slug(text: &str) -> String {
         .collect()
 }
 
-/// The name of a node's objects: [`full_node`], or if that is too long for a StatefulSet, its start
+/// The name of a node's objects: its full name, or if that is too long for a StatefulSet, its start
 /// and a digest. Volumes have this name, so the rule must never change.
 pub fn node(org: &str, hostname: &str, common_name: &str) -> String {
     const DIGEST_LENGTH: usize = 6;
