@@ -159,6 +159,7 @@ pub fn stops_deployments(options: DeployOptions, problems: &mut Problems) -> Res
     };
     fabkube_project::version::check(&options.project, problems)?;
     let network = fabkube_pipeline::load_network(&options.project, problems)?;
+    problems.extend(network.source_warnings());
     fabkube_pipeline::build_without_deploy_checks(
         options.build_options(),
         network,

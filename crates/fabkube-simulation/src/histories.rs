@@ -59,6 +59,8 @@ enum Verdict {
     TooFewForNewKey,
     /// The files drop a channel that the other company still uses.
     SharedChannelDropped,
+    /// The committed chaincode has lost its server, and the files' version waits for the partner.
+    CommittedServerGone,
 }
 
 /// Makes a random edit of the files, or reverts them. `checkouts` has the files before each edit.
@@ -281,6 +283,14 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
             Code::ChangeNotPermitted => (
                 Verdict::SharedChannelDropped,
                 world.records["two"].is_shared,
+            ),
+            Code::CommittedVersionDown => (
+                Verdict::CommittedServerGone,
+                channels
+                    .clone()
+                    .flat_map(|(_, channel)| ["a", "b"].map(|org| channel.package(org)))
+                    .flatten()
+                    .any(|server| !world.workloads.contains_key(server)),
             ),
             _ => (Verdict::Converged, false),
         };
