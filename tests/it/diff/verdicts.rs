@@ -276,7 +276,7 @@ fn a_followed_channel_agrees_with_jq() {
         let pair = Pair::of(Project::copy_of(base.path()));
         pair.head.replace(file, old, new);
         let diff = pair.json();
-        // The Job fails for a new chaincode only later, when nobody has committed it.
+        // The record accepts a new chaincode, but the Job fails later if no member commits it.
         let is_judged_by_record = !new.contains("name: new");
         let is_accepted = job_accepts(&pair, &before);
         assert_eq!(

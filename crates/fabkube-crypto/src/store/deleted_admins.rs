@@ -41,9 +41,18 @@ pub fn check_deleted_admins(
         }
 
         let users_dir = org.dir().join(USERS_DIR);
-        for dir in unused_dirs.iter().filter(|dir| dir.starts_with(&users_dir)) {
+        let unused_user_dirs: Vec<_> = unused_dirs
+            .iter()
+            .filter(|dir| dir.starts_with(&users_dir))
+            .collect();
+        let issued_certs = if unused_user_dirs.is_empty() {
+            IssuedCerts::default()
+        } else {
+            IssuedCerts::read(store, org)?
+        };
+        for dir in unused_user_dirs {
             let name = dir.file_name().unwrap_or_default().to_string_lossy();
-            let certificates = IssuedCerts::read(store, org)?.for_holder(&name);
+            let certificates = issued_certs.for_holder(&name);
             if certificates
                 .iter()
                 .any(|certificate| is_valid_admin(certificate, certs))

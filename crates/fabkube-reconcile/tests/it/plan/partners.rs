@@ -143,7 +143,7 @@ fn removing_an_org_together_with_its_shared_channel_is_a_hazard() {
     assert!(case.hazards().iter().any(|id| id.starts_with("desert-")));
 }
 
-/// Like [`waiting`], for a new version. The server of the old one is no longer in the files.
+/// A network whose upgrade waits for a partner. The files no longer have the old version's server.
 fn upgrading() -> (Case, NamespacedName) {
     let mut world = World::default();
     world.converge();
