@@ -3,9 +3,9 @@
 use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, pair, peer};
 use crate::support::{Project, indented};
+use fabkube_desired::Desired;
 use fabkube_diagnostics::{NoProgress, Problems};
 use fabkube_explorer::ledger::{ApprovalReport, LedgerBrowser, LedgerIndex, Suggestion};
-use fabkube_pipeline::desired::Desired;
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::Definition;
 use prost::Message;

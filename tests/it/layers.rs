@@ -5,7 +5,7 @@ use std::path::Path;
 
 /// The modules that declare their children in the order in which these may use one another.
 const LAYERED: &[&str] = &[
-    "crates/fabkube-network/src/resolve/mod.rs",
+    "crates/fabkube-resolve/src/lib.rs",
     "crates/fabkube-channel/src/lib.rs",
     "crates/fabkube-crypto/src/lib.rs",
     "crates/fabkube-crypto/src/x509/mod.rs",

@@ -4,9 +4,9 @@
 use crate::transfer::{BackupStore, Error, RepairOutcome, VolumeRun};
 use fabkube_deploy::controller::observe::{AfterSearch, PeerVolume};
 use fabkube_deploy::{CommandState, DeployTarget, Message, Question, UserInterface, run_until};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::damage::{self, Cure, Damage, NodeFault};
 use fabkube_reconcile::history::RunKind;

@@ -11,11 +11,11 @@ use fabkube_deploy::{
     AppliedBy, CommandState, DeployTarget, Message, Prepared, Question, UserInterface,
     discarding_warnings, prepare_despite_faults, read_retired_keys, run_until,
 };
+use fabkube_desired::{CouchDbLocation, Desired, NamespacedName};
 use fabkube_diagnostics::words::{list_all, list_at_most};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Manifests;
 use fabkube_network::names;
-use fabkube_pipeline::desired::{CouchDbLocation, Desired, NamespacedName};
 use fabkube_reconcile::history::RunKind;
 use fabkube_reconcile::progress::Ending;
 use fabkube_reconcile::{Observed, PlanInput};

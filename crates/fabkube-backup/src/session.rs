@@ -11,11 +11,11 @@ use fabkube_deploy::{
     DeployOptions, Message, Prepared, Question, UserInterface, discarding_warnings,
     prepare_despite_faults, read_retired_keys,
 };
+use fabkube_desired::{NamespacedName, digest};
 use fabkube_diagnostics::words::{list_at_most, timestamp};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Cluster;
 use fabkube_network::{Network, backup as settings};
-use fabkube_pipeline::desired::{NamespacedName, digest};
 use fabkube_pipeline::{Generated, commands};
 use fabkube_reconcile::{PlanInput, RunScope};
 use indicatif::HumanBytes;

@@ -3,11 +3,11 @@
 use crate::controller::ApplyInputs;
 use fabkube_channel::KeptBlock;
 use fabkube_crypto::{Credentials, RetiredKeys, Wallet};
+use fabkube_desired::{Desired, ManifestChecksums, ProjectFacts};
 use fabkube_diagnostics::{Code, Problem, Problems, Stop};
 use fabkube_fs::FileMode;
 use fabkube_kubernetes::Manifests;
 use fabkube_network::{CreatedBy, Network, Org};
-use fabkube_pipeline::desired::{Desired, ManifestChecksums, ProjectFacts};
 use fabkube_pipeline::{Build, DraftPolicy, Generated};
 use fabkube_project::lock::{Lock, RemovedOrderers, Replacements};
 use fabkube_project::store::Store;

@@ -6,8 +6,8 @@
 use crate::prepare::prepare_despite_faults;
 use crate::target::DeployTarget;
 use crate::{Error, UserInterface, discarding_warnings};
+use fabkube_desired::DesiredOrg;
 use fabkube_diagnostics::words::list_at_most;
-use fabkube_pipeline::desired::DesiredOrg;
 use fabkube_project::lock::{self, Replacements, RotationStage};
 
 /// The orgs that this run may change, each with its key in [`Replacements`].

@@ -5,7 +5,7 @@ use crate::labels::array_items;
 use crate::manifests::resource_api;
 use crate::quota::{QUOTA_EXCEEDED, Rollout};
 use crate::{Cluster, Error, Manifests, run_concurrently};
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
+use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::ObjectState;
 use kube::api::PostParams;
 use serde_json::{Value, json};

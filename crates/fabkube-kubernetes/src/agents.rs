@@ -2,8 +2,8 @@
 
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects};
+use fabkube_desired::{NamespacedName, digest};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{NamespacedName, digest};
 use kube::api::{GetParams, PostParams};
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};

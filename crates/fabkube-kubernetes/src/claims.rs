@@ -4,10 +4,8 @@ use crate::labels::{CLAIM_OWNER_LABEL, array_items, name_of};
 use crate::manifests::{Manifests, resource_api};
 use crate::write::WriteMode;
 use crate::{Backoff, Cluster, Error, objects, unexpected_error};
+use fabkube_desired::{DesiredVolume, NamespacedName, ObjectKey, VolumeMark, protection_patch};
 use fabkube_network::{names, parse_quantity};
-use fabkube_pipeline::desired::{
-    DesiredVolume, NamespacedName, ObjectKey, VolumeMark, protection_patch,
-};
 use fabkube_reconcile::observed::Claim;
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use kube::api::{ListParams, Patch, PatchParams};

@@ -3,8 +3,8 @@
 use crate::manifests::resource_api;
 use crate::pod_status::status_message;
 use crate::{Cluster, Error, objects};
+use fabkube_desired::NamespacedName;
 use fabkube_network::names;
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::{JobState, ObservedJob};
 use kube::api::ListParams;
 

@@ -1,7 +1,7 @@
 //! Finds out whether the cluster's DNS knows the domain in the addresses of nodes.
 
 use crate::{Cluster, Error, Script};
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 
 /// A script that prints the cluster domain from the resolv.conf at `$2`, if that domain resolves
 /// and the domain `$1` does not. It asks twice for `$1`, because a cluster can serve several

@@ -1,7 +1,7 @@
 //! Runs programs in containers: for backups, and for the few tasks that Fabric has no call for.
 
 use crate::{Cluster, Error, REQUEST_TIMEOUT};
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use k8s_openapi::api::core::v1::Pod;

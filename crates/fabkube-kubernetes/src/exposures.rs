@@ -3,7 +3,7 @@
 use crate::labels::array_items;
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, tools};
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
+use fabkube_desired::{NamespacedName, ObjectKey};
 use kube::api::{DeleteParams, Preconditions};
 use serde_json::Value;
 

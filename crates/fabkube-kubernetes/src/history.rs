@@ -4,8 +4,8 @@
 use crate::labels::MANAGER_NAME;
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects, unexpected_error};
+use fabkube_desired::NamespacedName;
 use fabkube_network::names;
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::history::{HistoryEntry, RunOutcome};
 use kube::api::{Patch, PatchParams};
 use serde::de::IgnoredAny;

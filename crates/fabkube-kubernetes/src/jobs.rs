@@ -4,8 +4,8 @@
 use crate::labels::{array_items, name_of};
 use crate::manifests::resource_api;
 use crate::{Backoff, Cluster, Error, objects};
+use fabkube_desired::NamespacedName;
 use fabkube_network::names;
-use fabkube_pipeline::desired::NamespacedName;
 use kube::api::{DeleteParams, ListParams};
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -4,8 +4,8 @@
 use crate::labels::{any_network_selector, array_items, label_value, name_of, network_selector};
 use crate::manifests::{PRUNED_KINDS, api_path, resource_api};
 use crate::{Cluster, Error, objects, tools};
+use fabkube_desired::ObjectKey;
 use fabkube_network::names;
-use fabkube_pipeline::desired::ObjectKey;
 use kube::api::ListParams;
 use kube::core::Request;
 use serde_json::Value;

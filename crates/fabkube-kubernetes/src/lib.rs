@@ -52,9 +52,9 @@ pub use write::WriteMode;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{ValuesFile, advice, command};
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use futures_util::{StreamExt, stream};
 use kube::api::{GetParams, ListParams};

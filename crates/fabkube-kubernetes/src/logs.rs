@@ -2,8 +2,8 @@
 
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects};
+use fabkube_desired::NamespacedName;
 use fabkube_network::{Labels, names};
-use fabkube_pipeline::desired::NamespacedName;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{AsyncBufReadExt, StreamExt};
 use kube::api::{ListParams, LogParams};

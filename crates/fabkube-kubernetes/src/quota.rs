@@ -4,8 +4,8 @@
 use crate::labels::array_items;
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, Manifests};
+use fabkube_desired::ObjectKey;
 use fabkube_network::parse_quantity;
-use fabkube_pipeline::desired::ObjectKey;
 use kube::api::ListParams;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};

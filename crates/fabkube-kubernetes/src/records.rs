@@ -4,8 +4,8 @@
 use crate::labels::{BOOKKEEPING_COMPONENT, MANAGED_BY_LABEL, MANAGER_NAME, NETWORK_LABEL};
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects, unexpected_error};
+use fabkube_desired::{Desired, Digests, NamespacedName};
 use fabkube_network::{check_channel_name, names};
-use fabkube_pipeline::desired::{Desired, Digests, NamespacedName};
 use fabkube_reconcile::observed::{Claim, Revision};
 use fabkube_reconcile::record::{PublishedSignature, Record};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};

@@ -3,8 +3,8 @@
 use crate::current_job::last_termination_message;
 use crate::manifests::resource_api;
 use crate::{Cluster, Error, objects};
+use fabkube_desired::NamespacedName;
 use fabkube_network::names;
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::{ObservedCronJob, ObservedJob, ScheduledBackups};
 use kube::api::ListParams;
 use std::cmp::Reverse;

@@ -5,7 +5,7 @@ use crate::labels::array_items;
 use crate::manifests::{Manifests, resource_api};
 use crate::{Cluster, Error};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
+use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::{Controller, ObjectState, StaleSecret};
 use serde_json::Value;
 use std::collections::BTreeMap;

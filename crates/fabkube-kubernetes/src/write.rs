@@ -7,8 +7,8 @@ use crate::labels::{
 use crate::manifests::{Manifests, resource_api, with_last_applied_annotation};
 use crate::tools::with_autoscaled_replicas;
 use crate::{Backoff, Cluster, Error, REQUEST_TIMEOUT, objects, secrets};
+use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::core::Request;
 use serde::de::IgnoredAny;

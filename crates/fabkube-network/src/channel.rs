@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 pub const SYSTEM_BLOCK_FILE: &str = "genesis.block";
 
 /// The length of the longest channel name that Fabric accepts.
-pub(crate) const MAX_CHANNEL_NAME_LENGTH: usize = 249;
+pub const MAX_CHANNEL_NAME_LENGTH: usize = 249;
 
 /// A channel of the network.
 #[derive(Clone, Debug, Serialize)]
@@ -365,7 +365,7 @@ pub struct AnchorPeer {
 }
 
 impl AnchorPeer {
-    pub(crate) fn for_peer(peer: &Node) -> Option<Self> {
+    pub fn for_peer(peer: &Node) -> Option<Self> {
         let cluster_address: HostPort = peer.address.parse().ok()?;
         let exposure = peer.exposure.as_ref();
         let address = Address {
@@ -402,7 +402,7 @@ pub fn check_channel_name(name: &str) -> Result<(), String> {
     Ok(())
 }
 
-pub(crate) fn is_channel_name_char(c: char) -> bool {
+pub fn is_channel_name_char(c: char) -> bool {
     c.is_ascii_lowercase() || c.is_ascii_digit() || c == '.' || c == '-'
 }
 

@@ -19,7 +19,7 @@ impl HostPort {
     }
 
     /// Parses `host:port`, and also requires that the host is a DNS name or an IP address.
-    pub(crate) fn parse_dialable(text: &str) -> Result<Self, String> {
+    pub fn parse_dialable(text: &str) -> Result<Self, String> {
         let address: Self = text.parse()?;
         check_host(&address.host)?;
         Ok(address)

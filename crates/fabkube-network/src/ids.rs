@@ -7,7 +7,7 @@ use serde::Serialize;
 pub struct OrgId(usize);
 
 impl OrgId {
-    pub(crate) fn new(index: usize) -> Self {
+    pub fn new(index: usize) -> Self {
         Self(index)
     }
 
@@ -25,7 +25,7 @@ pub struct NodeId {
 }
 
 impl NodeId {
-    pub(crate) fn new(org: OrgId, index: usize) -> Self {
+    pub fn new(org: OrgId, index: usize) -> Self {
         Self { org, index }
     }
 

@@ -1,7 +1,7 @@
 //! The network model: every name, address, port, label, image and setting, decided once. It
 //! contains no secrets and is always valid.
 //!
-//! Start reading at [`Network`], and then at [`resolve()`], the only function that creates one.
+//! Start reading at [`Network`]. Only `fabkube-resolve` creates one.
 
 pub mod agent;
 mod allotted_port;
@@ -19,16 +19,16 @@ mod docker;
 mod exposure;
 mod external_node;
 mod external_secrets;
-mod fabric;
+pub mod fabric;
 mod fabric_ca;
 mod forward;
 mod host_port;
 mod ids;
 mod kafka;
 mod key_algorithm;
-mod kubernetes;
-mod managed;
-pub(crate) mod monitoring;
+pub mod kubernetes;
+pub mod managed;
+pub mod monitoring;
 mod namespace;
 mod network_policy;
 mod node;
@@ -38,91 +38,74 @@ mod org;
 mod overrides;
 mod patch;
 mod period;
-pub(crate) mod pod;
+pub mod pod;
 mod ports;
-mod resolve;
 mod roots;
-#[doc(hidden)]
-pub mod sample;
 mod stage;
 mod state_database;
 mod workload;
 mod write_access;
 pub mod scaffold;
 
-pub(crate) use allotted_port::PortAllocation;
-pub(crate) use chaincode::ChaincodePlugins;
+pub use allotted_port::PortAllocation;
 pub use chaincode::{
-    Chaincode, ChaincodeChannel, ChaincodeInChannel, ChaincodeServer, ChaincodeTls, Collection,
-    Endorsement, ImageBuild, Install, Lifecycle, PackageContent, ServerTls,
+    Chaincode, ChaincodeChannel, ChaincodeInChannel, ChaincodePlugins, ChaincodeServer,
+    ChaincodeTls, Collection, Endorsement, ImageBuild, Install, Lifecycle, PackageContent,
+    ServerTls,
 };
-pub(crate) use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
+pub use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
-    Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
-    MspSource, OrdererConfig, SYSTEM_BLOCK_FILE, StandaloneOrg, check_channel_name,
-    enables_v2_lifecycle,
+    Acl, AnchorPeer, ApplicationConfig, BatchSize, Capabilities, Channel, ChannelConfig,
+    Consortium, CreatedBy, MAX_CHANNEL_NAME_LENGTH, MemberOrg, MspSource, OrdererConfig,
+    SYSTEM_BLOCK_FILE, StandaloneOrg, check_channel_name, enables_v2_lifecycle,
+    is_channel_name_char,
 };
-pub(crate) use channel::{AnchorPeer, BatchSize};
 pub use channel_address::Address;
 pub use channel_item::ChannelItem;
-pub(crate) use cli::CliPaths;
-pub use cli::CliPod;
-pub(crate) use consensus::LeaderRotation;
+pub use cli::{CliPaths, CliPod};
 pub use consensus::{
-    BftConsenter, BftOptions, CertificateSource, Consensus, Consenter, RaftOptions,
+    BftConsenter, BftOptions, CertificateSource, Consensus, Consenter, LeaderRotation, RaftOptions,
 };
-pub use container::{EnvVar, Storage};
-pub(crate) use container::{Image, Resources, Toleration, VolumeClaim};
-pub(crate) use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
-pub(crate) use exposure::{Backend, ExposedPort, RouteParent, SelectedPods};
-pub use exposure::{ExposedBy, Exposure};
-pub use external_node::{ExternalNode, is_cluster_internal};
-pub(crate) use external_node::{ExternalService, Redirect};
+pub use container::{EnvVar, Image, Resources, Storage, Toleration, VolumeClaim};
+pub use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
+pub use exposure::{Backend, ExposedBy, ExposedPort, Exposure, RouteParent, SelectedPods};
+pub use external_node::{ExternalNode, ExternalService, Redirect, is_cluster_internal};
 pub use external_secrets::ExternalSecrets;
 pub use fabkube_project::choices::{Addressing, JoinBy, Language, Role};
-pub(crate) use fabric::features::Features;
+pub use fabric::features::Features;
 pub use fabric::node_ous::{MspVersion, NodeOus};
 pub use fabric::policy::{ImplicitRule, Policy, Principal, PrincipalRole, Rule, format_n_out_of};
 pub use fabric::units::parse_go_duration;
-pub use fabric::versions::FabricVersion;
-pub(crate) use fabric::versions::{DEFAULT_FABRIC_3_VERSION, DEFAULT_VERSION};
-pub use fabric_ca::FabricCa;
-pub(crate) use fabric_ca::{FabricCaPaths, FabricCaSecrets};
+pub use fabric::versions::{
+    DEFAULT_FABRIC_3_VERSION, DEFAULT_VERSION, FabricVersion, parse_fabric_version,
+};
+pub use fabric_ca::{FabricCa, FabricCaPaths, FabricCaSecrets};
 pub use forward::{LOCALHOST, PortForward, Upstream};
 pub use host_port::HostPort;
 pub use ids::{NodeId, OrgId};
-pub use kafka::Kafka;
-pub(crate) use kafka::{BrokerService, DataPaths, PodSet, ZooKeeper, ZooKeeperPorts};
+pub use kafka::{BrokerService, DataPaths, Kafka, PodSet, ZooKeeper, ZooKeeperPorts};
 pub use key_algorithm::KeyAlgorithm;
-pub(crate) use kubernetes::pod_security;
 pub use kubernetes::quantity::parse_quantity;
-pub use kubernetes::{addresses, names};
-pub(crate) use monitoring::{Monitoring, OrgMonitoring};
+pub use kubernetes::{addresses, names, pod_security};
+pub use monitoring::{Monitoring, OrgMonitoring};
 pub use namespace::{GenesisSecret, LimitRange, Namespace};
-pub(crate) use network_policy::{AllowedClients, Ingress, NetworkPolicy, PodSource};
-pub use node::{Node, Paths};
-pub(crate) use node::{NodeSecrets, Probe, Probes};
+pub use network_policy::{AllowedClients, Ingress, NetworkPolicy, PodSource};
+pub use node::{Node, NodeSecrets, Paths, Probe, Probes};
 pub use node_changes::{PreviousNode, previous_nodes};
-pub use operations::OperationsTls;
-pub(crate) use operations::{MetricsConfig, OperationsPort};
-pub(crate) use org::{
-    AdminSecrets, CertificateAuthority, DisruptionBudget, OrgSecrets, SharedService, Subject,
+pub use operations::{MetricsConfig, OperationsPort, OperationsTls};
+pub use org::{
+    AdminSecrets, CertificateAuthority, DisruptionBudget, NamedUser, Org, OrgKind, OrgSecrets,
+    SharedService, Subject, User,
 };
-pub use org::{NamedUser, Org, OrgKind, User};
-pub(crate) use overrides::Overrides;
+pub use overrides::Overrides;
 pub use patch::Patch;
 pub use period::Period;
-pub use pod::PodSecurity;
-pub(crate) use pod::{AffinityNamespaces, AntiAffinity, HostAlias, PodOptions};
-pub(crate) use ports::SessionAffinity;
-pub use ports::{Listener, Port, ServicePort};
-pub use resolve::{cluster_domain, parse_fabric_version, resolve, resolve_standalone_org};
+pub use pod::{AffinityNamespaces, AntiAffinity, HostAlias, PodOptions, PodSecurity};
+pub use ports::{Listener, Port, ServicePort, SessionAffinity};
 pub use roots::OrgRoot;
 pub use stage::Stage;
-pub use state_database::StateDatabase;
-pub(crate) use state_database::{CouchDb, ExternalCouchDb};
-pub(crate) use workload::PodTemplate;
-pub use workload::Workload;
+pub use state_database::{CouchDb, ExternalCouchDb, StateDatabase};
+pub use workload::{PodTemplate, Workload};
 pub use write_access::{APPROVALS_RESOURCE, ReadOnlyMembers};
 
 use fabkube_diagnostics::words::list_names_or_fallback;

@@ -94,7 +94,7 @@ const OVERRIDABLE: &[&str] = &[
 
 /// Why the user cannot set a variable or its key in `config`, and what to do; `None` if it can be
 /// set. `managed_env` has the variables that fabkube sets for this node.
-pub(crate) fn remedy_for_variable(variable: &str, managed_env: &[EnvVar]) -> Option<String> {
+pub fn remedy_for_variable(variable: &str, managed_env: &[EnvVar]) -> Option<String> {
     if let Some(&(_, help)) = SET_ELSEWHERE.iter().find(|(name, _)| *name == variable) {
         return Some(help.to_owned());
     }
@@ -109,7 +109,7 @@ pub(crate) fn remedy_for_variable(variable: &str, managed_env: &[EnvVar]) -> Opt
 
 /// The help for a variable that holds a secret, which must not be in a ConfigMap or in plain text
 /// in a pod; `None` for other variables.
-pub(crate) fn remedy_for_secret(variable: &str) -> Option<String> {
+pub fn remedy_for_secret(variable: &str) -> Option<String> {
     (variable == "ORDERER_KAFKA_SASLPLAIN_PASSWORD").then(|| {
         format!(
             "it is a secret: use `extraEnv: [{{name: {variable}, valueFrom: {{secretKeyRef: …}}}}]`"
@@ -118,6 +118,6 @@ pub(crate) fn remedy_for_secret(variable: &str) -> Option<String> {
 }
 
 /// Whether the user's `config` may override this variable, although fabkube sets it.
-pub(crate) fn is_overridable(variable: &str) -> bool {
+pub fn is_overridable(variable: &str) -> bool {
     OVERRIDABLE.contains(&variable)
 }

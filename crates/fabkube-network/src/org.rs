@@ -58,10 +58,10 @@ pub struct Org {
     /// The org's peers and orderers. They are not serialized, because templates get each node
     /// separately.
     #[serde(skip)]
-    pub(crate) nodes: Vec<Node>,
+    pub nodes: Vec<Node>,
     /// The peer from which gossip starts, or an orderer if the org has no peers.
     #[serde(skip)]
-    pub(crate) bootstrap_node: Option<NodeId>,
+    pub bootstrap_node: Option<NodeId>,
     pub namespace: String,
     pub secrets: OrgSecrets,
     pub admin_secrets: AdminSecrets,
@@ -362,7 +362,7 @@ impl DisruptionBudget {
     /// A budget for `pod_count` pods that keep working without `tolerated_failures` of them. It
     /// always allows one eviction, because a drain, and the automatic upgrade of a machine, would
     /// never end.
-    pub(crate) fn new(
+    pub fn new(
         name: String,
         labels: Labels,
         selector: Labels,

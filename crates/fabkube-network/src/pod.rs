@@ -8,13 +8,12 @@ use std::collections::BTreeMap;
 
 /// Names of containers in templates. They are reserved in every pod, even if it does not have the
 /// container.
-pub(crate) const RESERVED_CONTAINERS: &[&str] =
+pub const RESERVED_CONTAINERS: &[&str] =
     &["couchdb", "dind", "hosts", "k8s-builder", "orderer", "peer"];
 /// Names of volumes that every pod has.
-pub(crate) const COMMON_VOLUMES: &[&str] =
-    &["config", "data", "fabkube-scripts", "msp", "tls", "tmp"];
+pub const COMMON_VOLUMES: &[&str] = &["config", "data", "fabkube-scripts", "msp", "tls", "tmp"];
 /// Names of volumes that only some pods have.
-pub(crate) const OPTIONAL_VOLUMES: &[&str] = &[
+pub const OPTIONAL_VOLUMES: &[&str] = &[
     "couchdb",
     "couchdb-local",
     "dind",
@@ -27,7 +26,7 @@ pub(crate) const OPTIONAL_VOLUMES: &[&str] = &[
     "operations",
 ];
 /// Annotations of pods in templates.
-pub(crate) const RESERVED_ANNOTATIONS: &[&str] = &[
+pub const RESERVED_ANNOTATIONS: &[&str] = &[
     "checksum/config",
     "checksum/material",
     "config/orderer.yaml",

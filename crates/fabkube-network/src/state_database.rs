@@ -31,7 +31,7 @@ impl Node {
 
 impl Network {
     /// The project's peers in a channel, each with the engine of its state database.
-    pub(crate) fn peers_with_engines(&self, channel: &Channel) -> Vec<(&Node, DatabaseEngine)> {
+    pub fn peers_with_engines(&self, channel: &Channel) -> Vec<(&Node, DatabaseEngine)> {
         channel
             .members
             .iter()

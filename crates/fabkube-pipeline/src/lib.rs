@@ -45,7 +45,6 @@ pub(crate) mod load;
 pub(crate) mod generate;
 pub(crate) mod assemble;
 pub(crate) mod save;
-pub mod desired;
 pub mod commands;
 mod threads;
 

@@ -4,9 +4,9 @@
 use crate::Observed;
 use crate::record::ABSENT_DIGEST;
 use fabkube_channel::ForeignRight;
+use fabkube_desired::Desired;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Desired;
 use std::collections::BTreeMap;
 
 /// The most rights that one problem lists. A hostile definition can have any number of them.

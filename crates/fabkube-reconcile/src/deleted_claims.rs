@@ -4,10 +4,10 @@
 
 use crate::Observed;
 use crate::observed::PodState;
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeMap;
 
 /// The claims that are being deleted, and that only pods or fabkube's finalizer still keep.

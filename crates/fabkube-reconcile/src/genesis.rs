@@ -3,8 +3,8 @@
 
 use crate::{Observed, PlanInput};
 use fabkube_channel::KeptBlock;
+use fabkube_desired::{DesiredNode, NamespacedName, VolumeMark};
 use fabkube_network::CreatedBy;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName, VolumeMark};
 
 /// A mark that has another genesis block for a channel than the files.
 pub(crate) struct MarkConflict<'a> {

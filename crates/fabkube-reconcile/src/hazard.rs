@@ -1,8 +1,8 @@
 //! The reasons why a step needs consent.
 
 use fabkube_channel::SettingHazard;
+use fabkube_desired::digest;
 use fabkube_diagnostics::words::{count, list_at_most};
-use fabkube_pipeline::desired::digest;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt;

@@ -1,7 +1,7 @@
 //! Everything that a plan needs to know about the files and the run.
 
 use crate::{Deployer, RunLimits, RunMode, RunScope};
-use fabkube_pipeline::desired::{
+use fabkube_desired::{
     AgentBundle, Bundle, ChannelFacts, Desired, ManifestChecksums, NamespacedName, PlanFacts,
     ProjectFacts,
 };

@@ -5,9 +5,9 @@ use crate::observed::Inventory;
 use crate::record::Retirement;
 use crate::{Observed, PlanInput};
 use fabkube_crypto::Revocations;
+use fabkube_desired::{Desired, DesiredNode, DesiredOrg, NamespacedName};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::{Desired, DesiredNode, DesiredOrg, NamespacedName};
 use fabkube_project::lock::{CaRotation, RotationStage};
 use std::collections::BTreeSet;
 

@@ -3,10 +3,10 @@
 use crate::Observed;
 use crate::record::Record;
 use fabkube_channel::{OrdererSet, newest_block_file};
+use fabkube_desired::ProjectFacts;
 use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::HostPort;
-use fabkube_pipeline::desired::ProjectFacts;
 use std::collections::BTreeSet;
 
 impl Record {

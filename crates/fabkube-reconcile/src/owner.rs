@@ -4,10 +4,10 @@
 
 use crate::observed::ObservedLedger;
 use crate::{Observed, PlanInput};
+use fabkube_desired::{Desired, DesiredChannel, DesiredNode, NamespacedName, VolumeMark};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::{CreatedBy, SYSTEM_BLOCK_FILE};
-use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, NamespacedName, VolumeMark};
 use fabric_client::Error;
 
 /// The network that the volumes belong to, according to their marks.

@@ -10,7 +10,7 @@ use crate::consent::channels_being_created;
 use crate::retry::RETRY_TIME_LIMIT;
 use crate::status::{Cause, Finding};
 use crate::{Observed, Plan, RunScope};
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

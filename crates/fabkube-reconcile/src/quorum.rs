@@ -3,8 +3,8 @@
 use crate::observed::{ObservedLedger, PodState};
 use crate::{Observed, RunScope};
 use fabkube_channel::Membership;
+use fabkube_desired::{DesiredChannel, DesiredNode};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredChannel, DesiredNode};
 use fabric_client::Error;
 
 /// What is known about one consenter.

@@ -2,7 +2,7 @@
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
 use fabkube_channel::{DesiredConfig, Edit, RunningConfig};
-use fabkube_pipeline::desired::{
+use fabkube_desired::{
     DIGEST_FORMAT, Desired, DesiredNode, DesiredOrg, Digests, PlanFacts, digest,
 };
 use fabric_proto::configtx::ConfigSignature;

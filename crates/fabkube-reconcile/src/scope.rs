@@ -1,9 +1,9 @@
 //! What one run may change, and which part of the network that is.
 
-use fabkube_diagnostics::Problem;
-use fabkube_pipeline::desired::{
+use fabkube_desired::{
     Desired, DesiredNode, DesiredOrg, DesiredWorkload, NamespacedName, ObjectKey,
 };
+use fabkube_diagnostics::Problem;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What one run may change, and by which means. By default: the whole network, without signatures.

@@ -3,11 +3,9 @@
 
 use crate::Observed;
 use crate::observed::{ObservedDefinition, ObservedWorkload};
+use fabkube_desired::{Desired, DesiredChaincode, DesiredChannel, DesiredNode, NamespacedName};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
-use fabkube_pipeline::desired::{
-    Desired, DesiredChaincode, DesiredChannel, DesiredNode, NamespacedName,
-};
 
 /// The server that a peer calls for the committed version of a chaincode.
 pub(crate) struct CommittedServer<'a> {

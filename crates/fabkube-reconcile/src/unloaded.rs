@@ -3,7 +3,7 @@
 
 use crate::Observed;
 use crate::observed::PodState;
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 use fabric_client::symptom::is_machine_failure;
 
 /// An undamaged ledger that a running peer has failed to load.

@@ -2,10 +2,10 @@
 
 use crate::observed::Inventory;
 use crate::owner::fetch_genesis_command;
+use fabkube_desired::Desired;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::Desired;
 
 /// Whether a channel is missing from the files, the records and the digests of Jobs.
 pub(crate) fn is_unrecorded(channel: &str, desired: &Desired, inventory: &Inventory) -> bool {

@@ -10,9 +10,9 @@ use fabkube_channel::DesiredConfig;
 use fabkube_deploy::controller::{
     ApplyInputs, Executor, LoadedAgent, NetworkClient, NodeFailure, Nodes, StepError,
 };
+use fabkube_desired::{NamespacedName, ObjectKey, Payload};
 use fabkube_kubernetes::{Cluster, REQUEST_TIMEOUT};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey, Payload};
 use fabkube_reconcile::action::{Action, Step};
 use fabkube_reconcile::observed::{PodState, PrivateStore, StoreError};
 use fabkube_reconcile::{Observed, RunMode};

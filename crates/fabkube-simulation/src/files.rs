@@ -4,13 +4,14 @@ use fabkube_channel::{
     ChannelSettings, Comparison, ConsensusState, ConsenterEntry, Membership, MspContent,
     OrdererType, Setting, SettingContent, SettingKey, SettingPart,
 };
+use fabkube_desired::{
+    ChannelFacts, Desired, DesiredChaincode, DesiredChannel, DesiredNode, DesiredOrg,
+    DesiredVolume, DesiredWorkload, GenesisFacts, ManifestChecksums, NamespacedName, ObjectKey,
+    PlanFacts, ProjectFacts, digest,
+};
 use fabkube_diagnostics::Place;
 use fabkube_network::{
     CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule, Storage,
-};
-use fabkube_pipeline::desired::{
-    self, ChannelFacts, Desired, GenesisFacts, ManifestChecksums, NamespacedName, ObjectKey,
-    PlanFacts, ProjectFacts, digest,
 };
 use fabkube_reconcile::{PlanInput, RunLimits, RunMode};
 use fabric_proto::msp::MspPrincipal;
@@ -210,8 +211,8 @@ impl Files {
         }
     }
 
-    pub fn node(&self, name: &str) -> desired::DesiredNode {
-        desired::DesiredNode {
+    pub fn node(&self, name: &str) -> DesiredNode {
+        DesiredNode {
             key: key(name),
             role: if org(name) == "o" {
                 Role::Orderer
@@ -230,9 +231,9 @@ impl Files {
         }
     }
 
-    fn chaincode(&self, channel: &str) -> desired::DesiredChaincode {
+    fn chaincode(&self, channel: &str) -> DesiredChaincode {
         let orgs = self.peers.keys().copied();
-        desired::DesiredChaincode {
+        DesiredChaincode {
             name: "cc".into(),
             definition: Definition {
                 sequence: self.sequences.get(channel).copied().unwrap_or(0),
@@ -249,9 +250,9 @@ impl Files {
         }
     }
 
-    fn channel(&self, name: &str) -> desired::DesiredChannel {
+    fn channel(&self, name: &str) -> DesiredChannel {
         let consenters = &self.nodes()[..self.orderers];
-        desired::DesiredChannel {
+        DesiredChannel {
             name: name.to_string(),
             consenters: consenters.iter().map(|name| key(name)).collect(),
             chaincodes: vec![self.chaincode(name)],
@@ -269,8 +270,8 @@ impl Files {
         }
     }
 
-    fn workload(name: &str) -> desired::DesiredWorkload {
-        desired::DesiredWorkload {
+    fn workload(name: &str) -> DesiredWorkload {
+        DesiredWorkload {
             key: key(name),
             org: org(name).into(),
             component: Self::component(name).into(),
@@ -280,11 +281,11 @@ impl Files {
     }
 
     /// The desired volume of each node. Empty if the files set no StorageClass.
-    fn volumes(&self) -> Vec<desired::DesiredVolume> {
+    fn volumes(&self) -> Vec<DesiredVolume> {
         let Some(class) = self.class else {
             return Vec::new();
         };
-        let volume = |node: &String| desired::DesiredVolume {
+        let volume = |node: &String| DesiredVolume {
             workload: key(node),
             name: "data",
             storage: Storage {
@@ -300,7 +301,7 @@ impl Files {
         Desired {
             name: "fabric".into(),
             version: FabricVersion::new(2, 5, 16),
-            orgs: vec![desired::DesiredOrg {
+            orgs: vec![DesiredOrg {
                 msp_secret: key("msp"),
                 ca_fingerprints: ["ca".into()].into(),
                 current_revocations: self.revoked(),
@@ -332,7 +333,7 @@ impl Files {
                 );
                 let secret = (
                     format!("{name}-tls"),
-                    fabkube_pipeline::desired::SecretFiles([file].into()),
+                    fabkube_desired::SecretFiles([file].into()),
                 );
                 facts.secret_files.insert(key(name), [secret].into());
             } else {

@@ -5,7 +5,7 @@ use crate::cluster::{Fake, manifests, path};
 use crate::faults::{back_up, deployed};
 use crate::files::object;
 use fabkube_deploy::controller::LoadedAgent;
-use fabkube_pipeline::desired::ObjectKey;
+use fabkube_desired::ObjectKey;
 use fabkube_reconcile::observed::Inventory;
 use fabkube_reconcile::{Plan, RunMode};
 use std::future::pending;

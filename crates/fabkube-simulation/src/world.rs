@@ -2,7 +2,7 @@
 
 use crate::files::{Config, Files, key, object, org};
 use fabkube_channel::{OrdererType, RunningConfig};
-use fabkube_pipeline::desired::{Desired, NamespacedName, ObjectKey};
+use fabkube_desired::{Desired, NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::{
     self, ComparedConfig, ObjectChange, ObjectState, OrgApprovals, PackageUse, PodState,
     QueryResult, Runnable,

@@ -82,7 +82,7 @@ impl Kind {
     ) -> Result<String, Stop> {
         const ROUND_ROBIN: &str = "rr";
         let values = fabkube_project::load_values(&project_args.project(), problems)?;
-        let domain = fabkube_network::cluster_domain(&values, problems);
+        let domain = fabkube_resolve::cluster_domain(&values, problems);
 
         let scheduler_value = self
             .scheduler

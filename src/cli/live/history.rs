@@ -7,9 +7,9 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
+use fabkube_desired::Desired;
 use fabkube_diagnostics::words::format_minute;
 use fabkube_kubernetes::Cluster;
-use fabkube_pipeline::desired::Desired;
 use fabkube_reconcile::history::HistoryEntry;
 
 #[derive(Debug, clap::Args)]

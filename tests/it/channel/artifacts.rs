@@ -2,8 +2,8 @@
 //! which Fabric version. The tests in `crates/fabkube-channel` cover block contents.
 
 use crate::support::{Project, block};
+use fabkube_desired::org_joins_channel;
 use fabkube_diagnostics::Problems;
-use fabkube_pipeline::desired;
 use indoc::indoc;
 
 const SYSTEM_CHANNEL: &str = indoc! {"
@@ -220,7 +220,7 @@ fn peers_do_not_join_a_channel_because_their_org_is_listed_under_orderer() {
         network
             .orgs
             .iter()
-            .filter(|org| desired::org_joins_channel(&network, org.id, channel.unwrap()))
+            .filter(|org| org_joins_channel(&network, org.id, channel.unwrap()))
             .map(|org| org.msp_id.as_str())
             .collect()
     };

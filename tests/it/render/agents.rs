@@ -154,7 +154,7 @@ fn checksum_changes_with_node_settings() {
         let set = format!("peer.resources.limits.memory={memory}");
         let cluster = printed(&project, OPERATOR, &["--set", &set]);
         let operator = cluster.of_kind("Deployment").next().unwrap();
-        let own_checksum = fabkube_pipeline::desired::digest(bundle(&cluster).as_bytes());
+        let own_checksum = fabkube_desired::digest(bundle(&cluster).as_bytes());
         assert!(
             operator["spec"]["template"]
                 .to_string()

@@ -3,7 +3,7 @@
 use crate::support::cluster::{Cluster, entries};
 use crate::support::{OWN_IMAGE, Project};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_pipeline::desired::{AgentBundle, NamespacedName};
+use fabkube_desired::{AgentBundle, NamespacedName};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,9 +3,9 @@
 use crate::support::{Project, read, root};
 use fabkube_channel::DesiredConfig;
 use fabkube_crypto::Wallet;
+use fabkube_desired::{AgentBundle, ManifestChecksums};
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::JoinBy;
-use fabkube_pipeline::desired::{AgentBundle, ManifestChecksums};
 use fabkube_pipeline::{Build, BuildMode, BuildOptions};
 use fabkube_project::test_sampling;
 use fabkube_render::{Manifest, SecretsMode, Templates};

@@ -2,8 +2,8 @@
 
 use crate::support::{Project, Ran, blessing, compare_with_file, files, has_extension, root};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_desired::digest;
 use fabkube_fs::key_detection::contains_private_key;
-use fabkube_pipeline::desired::digest;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -2,8 +2,8 @@
 //! deployed would look like a foreign one.
 
 use super::{BackupIndex, SavedDigests};
+use fabkube_desired::{Desired, Digests, NamespacedName};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, Digests, NamespacedName};
 use std::collections::BTreeMap;
 
 impl BackupIndex {

@@ -3,11 +3,9 @@
 use super::BackupIndex;
 use fabkube_channel::Membership;
 use fabkube_crypto::RetiredKeys;
+use fabkube_desired::{Desired, DesiredChannel, DesiredNode, DesiredOrg, PlanFacts, digest};
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_network::FabricVersion;
-use fabkube_pipeline::desired::{
-    Desired, DesiredChannel, DesiredNode, DesiredOrg, PlanFacts, digest,
-};
 use fabkube_reconcile::PlanInput;
 use std::collections::BTreeSet;
 

@@ -48,7 +48,7 @@ pub struct BackupIndex {
     /// When the backup began, in seconds since 1970.
     pub created: i64,
     /// Fingerprints of the keys of each org's CAs, by
-    /// [`fabkube_pipeline::desired::DesiredOrg::name`].
+    /// [`fabkube_desired::DesiredOrg::name`].
     #[serde(rename = "authorities")]
     pub ca_fingerprints_by_org: BTreeMap<String, BTreeSet<String>>,
     /// The data hash of each channel's genesis block, in hex, by channel name.
@@ -128,7 +128,7 @@ pub struct SavedChannel {
 /// One volume in a backup. The default is an empty one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedVolume {
-    /// The pod that had the volume, as [`fabkube_pipeline::desired::DesiredWorkload::backup_owner`]
+    /// The pod that had the volume, as [`fabkube_desired::DesiredWorkload::backup_owner`]
     /// identifies it.
     pub owner: String,
     /// The name of the volume's claim template: `data` or `couchdb`.

@@ -2,7 +2,7 @@
 //! them.
 
 use fabkube_crypto::BackupKey;
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;

@@ -23,12 +23,10 @@ pub(crate) use series::{Expiry, Verdict};
 pub use series::{SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
 pub(crate) use stops::{NextStop, StopSequence};
 
+use fabkube_desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode, DesiredWorkload};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{
-    CouchDbLocation, Desired, DesiredChannel, DesiredNode, DesiredWorkload,
-};
 use fabkube_reconcile::{Observed, PlanInput, RunScope};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,8 +2,8 @@
 
 use super::{Flaw, FlawKind, Heights, consenters_of_all_channels};
 use fabkube_channel::bft_quorum;
+use fabkube_desired::{DesiredChannel, DesiredNode, DesiredWorkload, NamespacedName};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredChannel, DesiredNode, DesiredWorkload, NamespacedName};
 use fabkube_reconcile::observed::{ObservedPod, PodState, Runnable};
 use fabkube_reconcile::quorum::{Quorum, Vote};
 use fabkube_reconcile::{Observed, RunScope};

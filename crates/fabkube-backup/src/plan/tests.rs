@@ -1,7 +1,7 @@
 //! Tests of the decisions of backups and restores.
 
 use super::*;
-use fabkube_pipeline::desired::Desired;
+use fabkube_desired::Desired;
 use fabkube_reconcile::observed::{ObservedLedger, PodState, Runnable};
 use fabkube_reconcile::record::Record;
 use fabkube_simulation::World;

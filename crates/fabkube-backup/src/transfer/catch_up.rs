@@ -6,11 +6,11 @@
 
 use super::{Error, RestorableSubset, VolumeRun};
 use crate::plan;
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{advice, command};
 use fabkube_kubernetes::{Backoff, Script};
 use fabkube_network::{Paths, Role};
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use std::collections::BTreeMap;
 use tokio::time::Instant;

@@ -2,8 +2,8 @@
 
 use super::retries::is_transient_in_pod;
 use super::{Error, helper_script, store_error};
+use fabkube_desired::NamespacedName;
 use fabkube_kubernetes::{Backoff, Cluster, StatefulSet};
-use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::Mutex;

@@ -1,9 +1,9 @@
 //! Finds the credentials of a store in S3 or Azure: in variables, or else in its Secret.
 
 use super::Error;
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Cluster;
-use fabkube_pipeline::desired::NamespacedName;
 use object_store::aws::AwsCredential;
 use std::collections::BTreeMap;
 use std::env;

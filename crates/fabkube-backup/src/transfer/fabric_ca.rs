@@ -3,8 +3,8 @@
 
 use super::{Error, VolumeRun, helper_script};
 use crate::plan::{BackupIndex, Entry, SavedVolume};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::words::list_all;
-use fabkube_pipeline::desired::NamespacedName;
 use rusqlite::{Connection, MAIN_DB, OptionalExtension as _};
 use std::collections::{BTreeMap, BTreeSet};
 

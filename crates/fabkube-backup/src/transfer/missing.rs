@@ -1,9 +1,9 @@
 //! Deploys the nodes that a restore needs, such as in a new cluster.
 
 use super::{Error, VolumeRun};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::Manifests;
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::observed::PodState;
 use std::collections::BTreeSet;

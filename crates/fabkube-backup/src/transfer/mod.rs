@@ -48,12 +48,12 @@ pub use store::BackupStore;
 
 use fabkube_deploy::CopyProgress;
 use fabkube_deploy::controller::NetworkClient;
+use fabkube_desired::{CouchDbLocation, DesiredWorkload, NamespacedName};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Stop, advice, command};
 use fabkube_kubernetes::{Backoff, Cluster, Script, StatefulSet, VOLUME_HELPER};
 use fabkube_network::Paths;
-use fabkube_pipeline::desired::{CouchDbLocation, DesiredWorkload, NamespacedName};
 use fabkube_reconcile::retry::RETRY_TIME_LIMIT;
 use fabkube_reconcile::{Observed, other_network_problem};
 use std::cell::RefCell;

@@ -4,7 +4,7 @@ use super::parts::internal_error;
 use super::{BackupStore, Error};
 use crate::plan::KeyedHash;
 use fabkube_deploy::controller::NetworkClient;
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

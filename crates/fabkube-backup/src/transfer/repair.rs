@@ -4,10 +4,10 @@ use super::{Error, VolumeRun, helper_script};
 use crate::plan::PART_SIZE;
 use fabkube_deploy::controller::Journal;
 use fabkube_deploy::controller::observe::{AfterSearch, PeerVolume};
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_kubernetes::{StatefulSet, VOLUME_HELPER};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::damage::{Cure, QuorumRecovery};
 use fabric_proto::block::last_stored_block;
 

@@ -10,11 +10,11 @@ use super::{
 use crate::plan;
 use crate::plan::{BackupIndex, RestoreTarget, SavedVolume};
 use fabkube_deploy::controller::{Journal, observe};
+use fabkube_desired::{GenesisFacts, NamespacedName, VolumeMark};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_kubernetes::{Backoff, Manifests, RestoreMarker, StatefulSet};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{GenesisFacts, NamespacedName, VolumeMark};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunOutcome;
 use futures_util::StreamExt;

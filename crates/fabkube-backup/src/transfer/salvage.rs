@@ -5,9 +5,9 @@ use super::pool::pool_folder;
 use super::verify::VolumeVerifier;
 use super::{BackupStore, Error, ProgressRef};
 use crate::plan::{BackupIndex, FlawKind, RestoreTarget, SavedVolume};
+use fabkube_desired::DesiredWorkload;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::DesiredWorkload;
 use std::collections::BTreeSet;
 
 /// What a restore does if the copy of a peer or a Fabric CA is damaged, or was skipped.

@@ -4,9 +4,9 @@ use super::parts::CONCURRENT_PARTS;
 use super::pool::{StoredPart, part_path, pool_folder};
 use super::{BackupStore, Error, ProgressRef};
 use crate::plan::{BackupIndex, Entry, KeyedHash, SavedVolume};
+use fabkube_desired::DesiredWorkload;
 use fabkube_diagnostics::words::count;
 use fabkube_diagnostics::{Problem, advice, command};
-use fabkube_pipeline::desired::DesiredWorkload;
 use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,7 +6,7 @@ use super::pool::Pool;
 use super::shell::{Connection, FilePart, ListedEntry, NodeState, Shell};
 use super::{Error, ProgressRef};
 use crate::plan::{Entry, EntryKind, KeyedHash, PART_SIZE, VolumeContent};
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use futures_util::{TryStreamExt, stream};
 use rand_core::{OsRng, RngCore};
 use std::cell::Cell;

@@ -373,7 +373,7 @@ mod tests {
     use super::*;
     use crate::AddressForm;
     use crate::testing::group;
-    use fabkube_network::sample::raft_two_orgs;
+    use fabkube_resolve::sample::raft_two_orgs;
 
     fn described(rule: &SignaturePolicy) -> String {
         let Some(NOutOf { n, rules }) = &rule.n_out_of else {

@@ -104,7 +104,7 @@ fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_network::sample::by_kafka;
+    use fabkube_resolve::sample::by_kafka;
     use fabric_proto::configtx::ConfigGroup;
     use fabric_proto::orderer::ConsensusType;
 

@@ -4,10 +4,10 @@ use crate::testing::{block_of, codes, group, public, raft_consenters, reference_
 use crate::*;
 use fabkube_diagnostics::{Code, Problems};
 use fabkube_fs::testing::plain_path;
-use fabkube_network::sample::{raft_two_orgs, raft_two_orgs_by_domain};
 use fabkube_network::{CertificateSource, Network};
 use fabkube_project::lock::Lock;
 use fabkube_project::store::Store;
+use fabkube_resolve::sample::{raft_two_orgs, raft_two_orgs_by_domain};
 
 /// The problems reported for a stored file.
 fn validated(network: &Network, block: &[u8]) -> Problems {

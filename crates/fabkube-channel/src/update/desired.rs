@@ -529,8 +529,8 @@ mod tests {
     use crate::testing::{application, codes, group, public};
     use crate::update::tests::{printed, running};
     use crate::{AddressForm, UpdateFormat};
-    use fabkube_network::sample::raft_two_orgs;
     use fabkube_network::{MspSource, Network};
+    use fabkube_resolve::sample::raft_two_orgs;
 
     /// The update that a pod computes from the file, without the other files and keys.
     fn lines(network: &Network, current: &RunningConfig) -> Result<Vec<String>, Vec<Code>> {

@@ -238,7 +238,7 @@ mod tests {
     use crate::update::changes::union_of_keys;
     use crate::update::settings::{ChannelSettings, flatten_settings};
     use crate::update::tests::change;
-    use fabkube_network::sample::raft_two_orgs;
+    use fabkube_resolve::sample::raft_two_orgs;
     use fabric_proto::orderer::BatchTimeout;
 
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {

@@ -313,7 +313,7 @@ mod tests {
     use crate::testing::{edit_consenters, group};
     use crate::update::tests::{at, change, running};
     use fabkube_diagnostics::Place;
-    use fabkube_network::sample::raft_two_orgs;
+    use fabkube_resolve::sample::raft_two_orgs;
     use fabric_proto::configtx::ConfigUpdate;
     use fabric_proto::orderer::BatchTimeout;
     use prost::Message;

@@ -408,7 +408,7 @@ mod tests {
     use crate::AddressForm;
     use crate::config::orgs::{all_orgs, msp_of, to_msp_value};
     use crate::testing::group;
-    use fabkube_network::sample::raft_two_orgs;
+    use fabkube_resolve::sample::raft_two_orgs;
     use fabric_proto::msp::FabricMspConfig;
     use prost::Message;
 

@@ -89,7 +89,7 @@ fn pinned_key_can_belong_to_a_removed_orderer() {
         consenter_address: "o:7050 in b.block".into(),
         place: Place::default(),
     }];
-    fabkube_network::sample::nodes_mut(&mut case.network.orgs[0]).remove(0);
+    fabkube_resolve::sample::nodes_mut(&mut case.network.orgs[0]).remove(0);
     case.network.channels.clear();
     case.generate();
 }

@@ -34,7 +34,8 @@ mod tests {
     use crate::x509::issue;
     use crate::x509::key::signer;
     use crate::x509::profile::{CertProfile, Usage};
-    use fabkube_network::{KeyAlgorithm, sample};
+    use fabkube_network::KeyAlgorithm;
+    use fabkube_resolve::sample;
 
     fn certificate() -> String {
         let key = signer::new_key(KeyAlgorithm::Ecdsa).unwrap();

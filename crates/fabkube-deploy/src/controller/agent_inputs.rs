@@ -2,11 +2,11 @@
 
 use super::{ApplyInputs, NetworkClient, Route};
 use fabkube_crypto::{Credentials, SigningIdentity, Wallet};
+use fabkube_desired::{AgentBundle, DesiredOrg, NamespacedName, OrgCertificates, digest};
 use fabkube_diagnostics::Problems;
 use fabkube_fs::UserPath;
 use fabkube_kubernetes::{Cluster, Manifests};
 use fabkube_network::agent::KEYS_MOUNT_PATH;
-use fabkube_pipeline::desired::{AgentBundle, DesiredOrg, NamespacedName, OrgCertificates, digest};
 use fabkube_project::store::Store;
 use fabkube_reconcile::{AgentRun, AgentTask, PlanInput};
 use std::collections::BTreeSet;

@@ -4,7 +4,7 @@ use super::driver::{Driver, ObjectStates};
 use super::execute::{self, Executor};
 use super::journal::Journal;
 use super::{ApplyInputs, NetworkClient};
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
+use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::{Deployer, Observed, PlanInput, UnusedServer};
 use std::cell::Cell;

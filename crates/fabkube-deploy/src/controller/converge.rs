@@ -6,7 +6,7 @@
 
 use super::driver::{Driver, ObjectStates};
 use super::running::{EndedStep, RunningSteps};
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use fabkube_project::clock;
 use fabkube_reconcile::action::{Action, Effect, Step};
 use fabkube_reconcile::observed::ObjectState;

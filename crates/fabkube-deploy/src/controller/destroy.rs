@@ -1,11 +1,11 @@
 //! Removes a network from the cluster.
 
 use super::NetworkClient;
+use fabkube_desired::{Desired, NamespacedName, ObjectKey};
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_kubernetes::{
     ComponentLabel, Error, FoundObjects, SearchedNamespaces, run_concurrently,
 };
-use fabkube_pipeline::desired::{Desired, NamespacedName, ObjectKey};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::deleted_claims::DeletedClaims;
 use fabkube_reconcile::observed::Inventory;

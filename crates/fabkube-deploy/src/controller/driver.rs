@@ -1,7 +1,7 @@
 //! The interface through which the loop observes and changes a network.
 
 use super::execute;
-use fabkube_pipeline::desired::ObjectKey;
+use fabkube_desired::ObjectKey;
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::observed::ObjectState;
 use fabkube_reconcile::{Observed, PlanInput, UnusedServer};

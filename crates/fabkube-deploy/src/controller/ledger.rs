@@ -3,9 +3,9 @@
 use super::NetworkClient;
 use crate::controller::NodeFailure;
 use fabkube_crypto::Credentials;
+use fabkube_desired::DesiredNode;
 use fabkube_network::Role;
 use fabkube_pipeline::commands::SelectedCaller;
-use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::{BlockPosition, BlockStream};
 use fabric_client::peer::PeerClient;

@@ -1,9 +1,9 @@
 //! Names the objects of a user's templates that neither `apply` nor `destroy` deletes.
 
 use super::NetworkClient;
+use fabkube_desired::ObjectKey;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command};
 use fabkube_kubernetes::{Error, UnprunedObject, run_concurrently};
-use fabkube_pipeline::desired::ObjectKey;
 use std::collections::BTreeSet;
 
 impl NetworkClient {

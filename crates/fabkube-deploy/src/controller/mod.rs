@@ -35,12 +35,12 @@ pub use transactions::{DISCOVERY_TIMEOUT, Reply, TransactionOutcome, is_refusal}
 
 use fabkube_channel::DesiredConfig;
 use fabkube_crypto::{Credentials, SigningIdentity, Wallet};
+use fabkube_desired::{
+    Desired, DesiredNode, DesiredOrg, NamespacedName, Payload, ProjectFacts, Security,
+};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_kubernetes::{Cluster, Manifests, REQUEST_TIMEOUT};
 use fabkube_network::{Listener, Role, addresses};
-use fabkube_pipeline::desired::{
-    Desired, DesiredNode, DesiredOrg, NamespacedName, Payload, ProjectFacts, Security,
-};
 use fabkube_project::clock;
 use fabkube_reconcile::action::Step;
 use fabkube_reconcile::observed::{PrivateStore, StoreError};

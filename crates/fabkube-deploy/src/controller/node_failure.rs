@@ -1,6 +1,6 @@
 //! The error of a call to a peer or an orderer.
 
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 
 /// A failed call, with the node that was called.
 #[derive(Clone, Debug, thiserror::Error)]

@@ -2,8 +2,8 @@
 
 use super::ledger::{Caller, POLL_PERIOD, SourceNode, at_node};
 use crate::controller::NodeFailure;
+use fabkube_desired::DesiredNode;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::Commit;
 use fabric_client::peer::PeerClient;

@@ -2,10 +2,10 @@
 
 use super::Side;
 use fabkube_channel::{Membership, RunningConfig};
+use fabkube_desired::{DesiredChaincode, DesiredChannel, DesiredNode};
 use fabkube_diagnostics::Problems;
 use fabkube_kubernetes::offline;
 use fabkube_network::{CreatedBy, Lifecycle, Role};
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel, DesiredNode};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::action::Action;
 use fabkube_reconcile::observed::{

@@ -1,8 +1,8 @@
 //! What a change does beside the steps of its plan.
 
 use super::{Change, Forecast, Verdict};
+use fabkube_desired::ObjectKey;
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::ObjectKey;
 use fabkube_render::Templates;
 use std::collections::BTreeSet;
 

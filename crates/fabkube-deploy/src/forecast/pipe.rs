@@ -1,11 +1,11 @@
 //! Why `fabkube render | kubectl apply -f -` would not carry out a change.
 
 use super::Change;
+use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_diagnostics::Stop;
 use fabkube_kubernetes::offline;
 use fabkube_network::agent::AgentConfig;
 use fabkube_network::names;
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::action::{Action, JoinSource, Step};
 use fabkube_reconcile::observed::ObjectState;
 use fabkube_reconcile::{Observed, RunLimits, RunMode};

@@ -4,7 +4,7 @@
 use super::{Change, Side};
 use fabkube_channel::Edit;
 use fabkube_crypto::{Certificate, MspFolder, OrgCerts};
-use fabkube_pipeline::desired::ObjectKey;
+use fabkube_desired::ObjectKey;
 use fabkube_reconcile::action::{Action, Effect, Step};
 use fabkube_reconcile::observed::ObjectState;
 use fabkube_render::Manifest;

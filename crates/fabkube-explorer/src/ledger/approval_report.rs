@@ -3,7 +3,7 @@
 use super::index::Approval;
 use super::summary::Summary;
 use fabkube_channel::{DefinitionDifference, can_write_definition};
-use fabkube_pipeline::desired::{Desired, DesiredChaincode};
+use fabkube_desired::{Desired, DesiredChaincode};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
 

@@ -2,7 +2,7 @@
 
 use crate::ledger::{self, BlockSource};
 use fabkube_deploy::controller::{Caller, NodeFailure, at_node};
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::BlockPosition;
 use fabric_client::peer::PeerClient;

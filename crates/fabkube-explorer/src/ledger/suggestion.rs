@@ -2,7 +2,7 @@
 
 use super::approval_report::{ApprovalReport, listed_chaincode};
 use fabkube_channel::{OPTIONAL_DEFINITION_KEYS, default_definition, definition_yaml};
-use fabkube_pipeline::desired::Desired;
+use fabkube_desired::Desired;
 use fabkube_yaml::{Style, YamlContent, YamlNode};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;

@@ -27,7 +27,7 @@ const RELEASE_LINES: &[(u32, u32)] = &[
 ];
 
 /// The known keys of core.yaml or orderer.yaml in one Fabric version, each as a path.
-pub(crate) struct ConfigKeys(Vec<ConfigKey>);
+pub struct ConfigKeys(Vec<ConfigKey>);
 
 struct ConfigKey {
     path: Vec<&'static str>,
@@ -47,7 +47,7 @@ fn parse_key_line(line: &'static str, version: FabricVersion) -> Option<ConfigKe
 
 /// What a path names in core.yaml or orderer.yaml.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum KeyMatch {
+pub enum KeyMatch {
     /// A key, or something within its value.
     Key,
     /// A map of keys.
@@ -57,7 +57,7 @@ pub(crate) enum KeyMatch {
 
 impl ConfigKeys {
     /// The keys of a role's file; `None` if the version is not listed.
-    pub(crate) fn for_role(role: Role, version: FabricVersion) -> Option<Self> {
+    pub fn for_role(role: Role, version: FabricVersion) -> Option<Self> {
         if !RELEASE_LINES.contains(&(version.major, version.minor)) {
             return None;
         }
@@ -73,7 +73,7 @@ impl ConfigKeys {
     }
 
     /// Whether a path names a key, a section or nothing known. As in Fabric, case is ignored.
-    pub(crate) fn look_up(&self, path: &[&str]) -> KeyMatch {
+    pub fn look_up(&self, path: &[&str]) -> KeyMatch {
         let keys_along_path: Vec<_> = self
             .paths()
             .filter(|key| one_is_prefix_of_other(key, path))
@@ -89,7 +89,7 @@ impl ConfigKeys {
     }
 
     /// The paths of all keys.
-    pub(crate) fn paths(&self) -> impl Iterator<Item = &[&'static str]> {
+    pub fn paths(&self) -> impl Iterator<Item = &[&'static str]> {
         self.0.iter().map(|key| key.path.as_slice())
     }
 
@@ -103,7 +103,7 @@ impl ConfigKeys {
     }
 
     /// The type of the key at a path; `None` if its values are not checked.
-    pub(crate) fn value_type(&self, path: &[&str]) -> Option<ValueType> {
+    pub fn value_type(&self, path: &[&str]) -> Option<ValueType> {
         self.0
             .iter()
             .find(|key| key.path.len() == path.len() && one_is_prefix_of_other(&key.path, path))?
@@ -111,7 +111,7 @@ impl ConfigKeys {
     }
 
     /// The names directly below a section.
-    pub(crate) fn names_in_section(&self, section: &[&str]) -> Vec<&'static str> {
+    pub fn names_in_section(&self, section: &[&str]) -> Vec<&'static str> {
         let mut names: Vec<&str> = self
             .paths()
             .filter(|key| one_is_prefix_of_other(key, section))
@@ -122,7 +122,7 @@ impl ConfigKeys {
     }
 
     /// The first known path that ends with `name`, joined with dots; `None` if there is none.
-    pub(crate) fn path_ending_with(&self, name: &str) -> Option<String> {
+    pub fn path_ending_with(&self, name: &str) -> Option<String> {
         self.paths().find_map(|key| {
             let index = key
                 .iter()

@@ -21,7 +21,7 @@ const UNLISTED_VARIABLES: &[&str] = &[
 
 /// The type of a key of core.yaml or orderer.yaml.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ValueType {
+pub enum ValueType {
     Duration,
     Integer,
     Boolean,
@@ -40,7 +40,7 @@ impl ValueType {
 
     /// Whether Fabric reads a text as it is meant (Go's `time.ParseDuration`, `strconv.ParseInt`
     /// and `strconv.ParseBool`).
-    pub(crate) fn accepts(self, text: &str) -> bool {
+    pub fn accepts(self, text: &str) -> bool {
         match self {
             Self::Duration => parse_go_duration(text)
                 .is_ok_and(|nanoseconds| nanoseconds == 0 || text.ends_with(['s', 'm', 'h'])),
@@ -55,7 +55,7 @@ impl ValueType {
     }
 
     /// The problem of a setting or a variable with a value of another type. It omits that value.
-    pub(crate) fn problem(self, name: &str) -> Problem {
+    pub fn problem(self, name: &str) -> Problem {
         let (expected, help) = match self {
             Self::Duration => (
                 "a duration",
@@ -73,7 +73,7 @@ impl ValueType {
 }
 
 /// The variable for a key (the rule of viper and of Fabric itself).
-pub(crate) fn variable_name(role: Role, path: &[&str]) -> String {
+pub fn variable_name(role: Role, path: &[&str]) -> String {
     let prefix = match role {
         Role::Peer => "CORE",
         Role::Orderer => "ORDERER",
@@ -86,7 +86,7 @@ pub(crate) fn variable_name(role: Role, path: &[&str]) -> String {
 
 /// The problem of a node's variable that looks like a setting of Fabric, but is unknown or has a
 /// value of another type. `value` is `None` for `valueFrom`.
-pub(crate) fn variable_problem(
+pub fn variable_problem(
     role: Role,
     version: FabricVersion,
     name: &str,

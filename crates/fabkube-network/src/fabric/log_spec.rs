@@ -15,7 +15,7 @@ const LEVELS: [&str; 11] = [
 
 /// Reports a specification with which Fabric's programs panic when they start (flogging's
 /// `loggerlevels.go`, ActivateSpec).
-pub(crate) fn check(spec: &str, place: &Place, problems: &mut Problems) {
+pub fn check(spec: &str, place: &Place, problems: &mut Problems) {
     let help = "write `debug`, `info`, `warning`, `error` or `fatal`; single loggers can follow, \
                 as in `info:gossip=debug`";
     for part in spec.split(':').filter(|part| !part.is_empty()) {
@@ -49,7 +49,7 @@ fn is_valid_logger_name(name: &str) -> bool {
 
 /// Whether a logger prints messages of the level `debug`, by its own level or the default one
 /// (flogging's `loggerlevels.go`).
-pub(crate) fn prints_debug(spec: &str, logger: &str) -> bool {
+pub fn prints_debug(spec: &str, logger: &str) -> bool {
     let default_level = spec.split(':').rfind(|part| !part.contains('='));
     let level = own_level(spec, logger)
         .or(default_level)
@@ -60,7 +60,7 @@ pub(crate) fn prints_debug(spec: &str, logger: &str) -> bool {
 }
 
 /// The level that a specification names for a logger; `None` if it has the default one.
-pub(crate) fn own_level<'s>(spec: &'s str, logger: &str) -> Option<&'s str> {
+pub fn own_level<'s>(spec: &'s str, logger: &str) -> Option<&'s str> {
     spec.rsplit(':').find_map(|part| {
         let (names, level) = part.split_once('=')?;
         // A name with a dot at its end leaves out the loggers below it.
@@ -73,7 +73,7 @@ pub(crate) fn own_level<'s>(spec: &'s str, logger: &str) -> Option<&'s str> {
 /// it starts (`serve` in Fabric's `internal/peer/node/start.go`; in 2.2 since 2.2.11), and in 1.x
 /// the headers of every request to CouchDB (`handleRequest` in
 /// `core/ledger/util/couchdb/couchdb.go`). `None` if the version logs neither.
-pub(crate) fn password_leaking_logger(version: FabricVersion) -> Option<&'static str> {
+pub fn password_leaking_logger(version: FabricVersion) -> Option<&'static str> {
     match (version.major, version.minor) {
         (0 | 1, _) => Some("couchdb"),
         (2, 2) if version.patch >= 11 => Some("nodeCmd"),

@@ -1,10 +1,10 @@
 //! Knowledge about Fabric: its releases, and how it reads policies and settings.
 
-pub(crate) mod config_keys;
-pub(crate) mod config_values;
+pub mod config_keys;
+pub mod config_values;
 pub(crate) mod features;
-pub(crate) mod log_spec;
+pub mod log_spec;
 pub(crate) mod node_ous;
 pub(crate) mod policy;
-pub(crate) mod units;
-pub(crate) mod versions;
+pub mod units;
+pub mod versions;

@@ -15,7 +15,7 @@ const SIZE_UNITS: &[(&str, u64)] = &[
 
 /// Parses a number, or a size with a unit (`99 MB`, `512KB`), into bytes. Units are powers of 1024,
 /// and a leading 0 means octal, as in Go. Fails for invalid text, and from 4 GB.
-pub(crate) fn parse_size(text: &str) -> Result<u32, String> {
+pub fn parse_size(text: &str) -> Result<u32, String> {
     let invalid_size =
         || format!("invalid value `{text}`: write a whole number; sizes can end with KB, MB or GB");
 
@@ -38,7 +38,7 @@ pub(crate) fn parse_size(text: &str) -> Result<u32, String> {
 }
 
 /// A whole number as Go's YAML reads it: `010` is octal, `0x1f` hexadecimal, `10_000` ten thousand.
-pub(crate) fn parse_integer(text: &str) -> Option<u64> {
+pub fn parse_integer(text: &str) -> Option<u64> {
     let literal = text.replace('_', "");
     let (digits, radix) = match literal.as_bytes() {
         [b'0', b'x' | b'X', ..] => (&literal[2..], 16),
@@ -117,7 +117,7 @@ fn split_duration_term(text: &str) -> Option<(f64, &str)> {
 }
 
 /// A duration as Go prints it: `2s`, `2m0s`, `500ms`.
-pub(crate) fn format_go_duration(nanoseconds: i64) -> String {
+pub fn format_go_duration(nanoseconds: i64) -> String {
     const MICROSECOND: u64 = 1_000;
     const MILLISECOND: u64 = 1_000 * MICROSECOND;
     const SECOND: u64 = 1_000 * MILLISECOND;

@@ -1,6 +1,8 @@
-//! The capabilities, keys and defaults of each Fabric version, as data. `resolve` chooses the
-//! version of a network.
+//! The capabilities, keys and defaults of each Fabric version, as data. `fabkube-resolve` chooses
+//! the version of a network.
 
+use fabkube_diagnostics::{Code, Problems};
+use fabkube_yaml::Spanned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::str::FromStr;
@@ -138,7 +140,7 @@ fn newest_patch_release(major: u32, minor: u32) -> Option<FabricVersion> {
 }
 
 /// All release lines that can be deployed: `2.5`.
-pub(crate) fn deployable_release_lines() -> Vec<String> {
+pub fn deployable_release_lines() -> Vec<String> {
     let mut releases: Vec<&FabricVersion> = NEWEST_RELEASES
         .iter()
         .chain(SUPERSEDED_RELEASES)
@@ -153,7 +155,7 @@ pub(crate) fn deployable_release_lines() -> Vec<String> {
 
 /// The section of a channel's configuration that has a capability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CapabilityLevel {
+pub enum CapabilityLevel {
     Channel,
     Orderer,
     Application,
@@ -181,7 +183,7 @@ const CAPABILITIES: &[(CapabilityLevel, &str, (u32, u32))] = &[
 
 /// An inclusive range of Fabric release lines, each as `(major, minor)`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ReleaseRange {
+pub struct ReleaseRange {
     pub since: (u32, u32),
     /// The last release line in the range; `None` if the range has no end.
     pub until: Option<(u32, u32)>,
@@ -204,7 +206,7 @@ impl ReleaseRange {
 
     /// Parses a range: `2.2..2.5` includes both ends; `2.2..` and `..2.5` are open on one side.
     /// `None` if it is invalid.
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let (since, until) = text.split_once("..")?;
         let since = if since.is_empty() {
             (1, 0)
@@ -220,7 +222,7 @@ impl ReleaseRange {
     }
 
     /// Whether a release is in this range.
-    pub(crate) fn contains(self, version: FabricVersion) -> bool {
+    pub fn contains(self, version: FabricVersion) -> bool {
         let release_line = (version.major, version.minor);
         self.since <= release_line && self.until.is_none_or(|until| release_line <= until)
     }
@@ -312,23 +314,23 @@ impl FabricVersion {
 }
 
 /// The releases whose orderers know system channels.
-pub(crate) const SYSTEM_CHANNEL_RELEASES: ReleaseRange = ReleaseRange::until(2, 5);
+pub const SYSTEM_CHANNEL_RELEASES: ReleaseRange = ReleaseRange::until(2, 5);
 
 /// The releases whose orderers know the type `solo`, which configtxgen always takes.
-pub(crate) const SOLO_ORDERER_RELEASES: ReleaseRange = ReleaseRange::until(2, 5);
+pub const SOLO_ORDERER_RELEASES: ReleaseRange = ReleaseRange::until(2, 5);
 
 /// The releases whose configtxgen knows an `OrdererType`; `None` if it is unknown.
-pub(crate) fn releases_with_orderer_type(name: &str) -> Option<ReleaseRange> {
+pub fn releases_with_orderer_type(name: &str) -> Option<ReleaseRange> {
     look_up_releases(ORDERER_TYPES, name)
 }
 
 /// The releases whose configtxgen knows a key of configtx.yaml that not every release knows.
-pub(crate) fn releases_with_key(name: &str) -> Option<ReleaseRange> {
+pub fn releases_with_key(name: &str) -> Option<ReleaseRange> {
     look_up_releases(VERSION_SPECIFIC_KEYS, name)
 }
 
 /// The releases that have a capability; `None` if it is unknown.
-pub(crate) fn releases_with_capability(level: CapabilityLevel, name: &str) -> Option<ReleaseRange> {
+pub fn releases_with_capability(level: CapabilityLevel, name: &str) -> Option<ReleaseRange> {
     CAPABILITIES
         .iter()
         .find(|(entry_level, entry_name, _)| *entry_level == level && *entry_name == name)
@@ -356,7 +358,7 @@ fn look_up_releases(table: &[(&str, ReleaseRange)], name: &str) -> Option<Releas
 
 /// The release to recommend that is in all these ranges: the default if possible, else the newest.
 /// `None` if there is none.
-pub(crate) fn recommended_release(required_ranges: &[ReleaseRange]) -> Option<FabricVersion> {
+pub fn recommended_release(required_ranges: &[ReleaseRange]) -> Option<FabricVersion> {
     [DEFAULT_VERSION]
         .into_iter()
         .chain(NEWEST_RELEASES.iter().rev().copied())
@@ -364,20 +366,50 @@ pub(crate) fn recommended_release(required_ranges: &[ReleaseRange]) -> Option<Fa
 }
 
 /// The release for files that need Fabric 3.
-pub(crate) const DEFAULT_FABRIC_3_VERSION: FabricVersion = FabricVersion::new(3, 1, 5);
+pub const DEFAULT_FABRIC_3_VERSION: FabricVersion = FabricVersion::new(3, 1, 5);
 
 /// The release for files that have a system channel and need nothing newer than Fabric 1.4.
-pub(crate) const NEWEST_1_4_RELEASE: FabricVersion = FabricVersion::new(1, 4, 12);
+pub const NEWEST_1_4_RELEASE: FabricVersion = FabricVersion::new(1, 4, 12);
 
 /// The oldest release that can be deployed. Older orderers refuse keys in the orderer.yaml of
 /// 1.4.12, and older nodes do not serve `/version`.
-pub(crate) const OLDEST_DEPLOYABLE: FabricVersion = FabricVersion::new(1, 4, 5);
+pub const OLDEST_DEPLOYABLE: FabricVersion = FabricVersion::new(1, 4, 5);
 
 /// The oldest release whose images also run on ARM machines (fabric#3847).
-pub(crate) const OLDEST_ON_ARM: FabricVersion = FabricVersion::new(2, 5, 0);
+pub const OLDEST_ON_ARM: FabricVersion = FabricVersion::new(2, 5, 0);
 
 /// The default release, if the files need no other.
-pub(crate) const DEFAULT_VERSION: FabricVersion = FabricVersion::new(2, 5, 16);
+pub const DEFAULT_VERSION: FabricVersion = FabricVersion::new(2, 5, 16);
+
+/// Parses a Fabric version; `None`, and a problem, if it is invalid. A patch release that is newer
+/// than this fabkube is reported, but accepted.
+pub fn parse_fabric_version(
+    setting: &Spanned<String>,
+    problems: &mut Problems,
+) -> Option<FabricVersion> {
+    match setting.parse::<FabricVersion>() {
+        Ok(version) => {
+            if let Some(newest) = version.fallback_for_unknown_patch() {
+                let message = format!(
+                    "unknown Fabric release {version}: the newest that this fabkube knows is \
+                     {newest}"
+                );
+                let help =
+                    format!("make sure that {version} exists; fabkube treats it like {newest}");
+                problems.report_at(Code::UnknownPatchRelease, &setting.place, message, help);
+            }
+            Some(version)
+        }
+        Err(reason) => {
+            let release_lines = deployable_release_lines().join("`, `");
+            let help = format!(
+                "write a release such as `{DEFAULT_VERSION}`, or a release line: `{release_lines}`"
+            );
+            problems.report_at(Code::UnknownFabricVersion, &setting.place, reason, help);
+            None
+        }
+    }
+}
 
 #[cfg(test)]
 mod tests {

@@ -5,7 +5,7 @@ use fabkube_yaml::Spanned;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// Reports an address range that Kubernetes refuses, always or since version 1.36.
-pub(crate) fn check_cidr(range: &Spanned<String>, problems: &mut Problems) {
+pub fn check_cidr(range: &Spanned<String>, problems: &mut Problems) {
     let Some((ip, prefix_length)) = parse_cidr(range.trim()) else {
         let message = format!("invalid address range `{range}`");
         let help = "write a CIDR such as `192.0.2.0/24`";

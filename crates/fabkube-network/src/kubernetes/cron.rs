@@ -15,7 +15,7 @@ const WEEKDAY: Field = Field::new(0, 6, "sun mon tue wed thu fri sat");
 const SEARCHED_DAYS: usize = 29 * 366;
 
 /// Whether Kubernetes accepts a schedule.
-pub(crate) fn is_valid_schedule(text: &str) -> bool {
+pub fn is_valid_schedule(text: &str) -> bool {
     longest_pause(text).is_some()
 }
 

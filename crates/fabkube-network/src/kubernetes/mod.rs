@@ -1,10 +1,9 @@
-//! Knowledge about Kubernetes: names, addresses, images and the Pod Security Standards.
+//! Knowledge about Kubernetes: names, addresses and the Pod Security Standards.
 
 pub mod addresses;
-pub(crate) mod cidr;
-pub(crate) mod cron;
-pub(crate) mod image_reference;
+pub mod cidr;
+pub mod cron;
 pub mod names;
-pub(crate) mod pod_security;
+pub mod pod_security;
 pub(crate) mod quantity;
-pub(crate) mod structures;
+pub mod structures;

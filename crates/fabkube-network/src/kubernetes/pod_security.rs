@@ -42,8 +42,7 @@ const BASELINE_SELINUX_TYPES: &[&str] = &[
 ];
 /// The prefix of the pod annotations that set AppArmor profiles before Kubernetes 1.30. They still
 /// apply.
-pub(crate) const APPARMOR_ANNOTATION_PREFIX: &str =
-    "container.apparmor.security.beta.kubernetes.io/";
+pub const APPARMOR_ANNOTATION_PREFIX: &str = "container.apparmor.security.beta.kubernetes.io/";
 const MAY_ESCALATE: &str = "no `allowPrivilegeEscalation: false`";
 const KEEPS_CAPABILITIES: &str = "no `capabilities: {drop: [ALL]}`";
 /// The fields that `restricted` demands from a pod or from each of its containers, each with the
@@ -55,7 +54,7 @@ const REQUIRED_FIELDS: [(&str, &str); 2] = [
 const UNSET: &FreeForm = &FreeForm::Null;
 
 /// A help text with the volumes that `restricted` allows.
-pub(crate) fn allowed_volumes_help() -> String {
+pub fn allowed_volumes_help() -> String {
     format!(
         "use a volume type that the level `restricted` allows: `{}`",
         VOLUMES_ALLOWED_BY_RESTRICTED.join("`, `")
@@ -64,14 +63,14 @@ pub(crate) fn allowed_volumes_help() -> String {
 
 /// The parts of a pod that the Pod Security levels `baseline` and `restricted` do not allow.
 #[derive(Debug, Default)]
-pub(crate) struct PodSecurityViolations {
+pub struct PodSecurityViolations {
     beyond_baseline: Vec<&'static str>,
     beyond_restricted: Vec<&'static str>,
 }
 
 impl PodSecurityViolations {
     /// The strictest Pod Security level that allows the pod.
-    pub(crate) fn level(&self) -> PodSecurity {
+    pub fn level(&self) -> PodSecurity {
         if !self.beyond_baseline.is_empty() {
             PodSecurity::Privileged
         } else if !self.beyond_restricted.is_empty() {
@@ -82,7 +81,7 @@ impl PodSecurityViolations {
     }
 
     /// What the pod has that the next stricter level does not allow, as text for a message.
-    pub(crate) fn reasons(&self) -> String {
+    pub fn reasons(&self) -> String {
         let reasons = if self.beyond_baseline.is_empty() {
             &self.beyond_restricted
         } else {
@@ -167,7 +166,7 @@ fn annotated_apparmor_profiles(template: &FreeForm) -> Vec<&str> {
 
 /// Finds the Pod Security violation of a pod whose own `securityContext` lacks `field`. There is
 /// none if each container has that field.
-pub(crate) fn missing_field_violations(
+pub fn missing_field_violations(
     field: &str,
     security_contexts: &[&FreeForm],
 ) -> PodSecurityViolations {
@@ -189,7 +188,7 @@ pub(crate) fn missing_field_violations(
 }
 
 /// The `securityContext` of a container; null if it has none.
-pub(crate) fn security_context_of(container: &FreeMap) -> &FreeForm {
+pub fn security_context_of(container: &FreeMap) -> &FreeForm {
     container
         .get("securityContext")
         .map_or(UNSET, |context| &context.value)
@@ -197,13 +196,13 @@ pub(crate) fn security_context_of(container: &FreeMap) -> &FreeForm {
 
 /// Finds the Pod Security violations of a container, in a pod that itself meets the strictest
 /// level.
-pub(crate) fn container_violations(container: &FreeMap) -> PodSecurityViolations {
+pub fn container_violations(container: &FreeMap) -> PodSecurityViolations {
     violations_with_context(container, security_context_of(container))
 }
 
 /// Finds the Pod Security violations in fields that replace those of a `securityContext` that meets
 /// the strictest level. A null removes its field.
-pub(crate) fn context_override_violations(fields: &FreeMap) -> PodSecurityViolations {
+pub fn context_override_violations(fields: &FreeMap) -> PodSecurityViolations {
     let context = FreeForm::Map(fields.clone());
     let mut violations = violations_with_context(&FreeMap::default(), &context);
     violations.beyond_restricted.retain(|reason| match *reason {
@@ -222,7 +221,7 @@ fn violations_with_context(container: &FreeMap, context: &FreeForm) -> PodSecuri
 }
 
 /// The capabilities that a `securityContext` adds.
-pub(crate) fn added_capabilities(context: &FreeForm) -> impl Iterator<Item = &str> {
+pub fn added_capabilities(context: &FreeForm) -> impl Iterator<Item = &str> {
     context
         .get("capabilities")
         .get("add")
@@ -344,7 +343,7 @@ fn has_host_in_probe_or_hook(container: &FreeMap) -> bool {
 }
 
 /// Finds the Pod Security violations of an AppArmor profile from an annotation.
-pub(crate) fn apparmor_violations(profile: &str) -> PodSecurityViolations {
+pub fn apparmor_violations(profile: &str) -> PodSecurityViolations {
     let is_baseline =
         profile.is_empty() || profile == "runtime/default" || profile.starts_with("localhost/");
     let mut violations = PodSecurityViolations::default();
@@ -357,7 +356,7 @@ pub(crate) fn apparmor_violations(profile: &str) -> PodSecurityViolations {
 }
 
 /// Finds the Pod Security violations of a volume.
-pub(crate) fn volume_violations(volume: &FreeMap) -> PodSecurityViolations {
+pub fn volume_violations(volume: &FreeMap) -> PodSecurityViolations {
     let mut violations = PodSecurityViolations::default();
     for (key, settings) in volume.iter() {
         let key = key.as_str();
@@ -378,7 +377,7 @@ pub(crate) fn volume_violations(volume: &FreeMap) -> PodSecurityViolations {
 }
 
 /// The name of a container or a volume.
-pub(crate) fn name_field(fields: &FreeMap) -> &str {
+pub fn name_field(fields: &FreeMap) -> &str {
     fields
         .get("name")
         .and_then(|name| name.text())

@@ -17,7 +17,7 @@ const TOO_MANY_CORES: f64 = 200.0;
 const BRACKETS: [char; 4] = ['[', ']', '{', '}'];
 
 /// Reports misspelt fields and wrong types in a structure and in its nested structures.
-pub(crate) fn check_structure(problems: &mut Problems, type_name: &str, entries: &FreeMap) {
+pub fn check_structure(problems: &mut Problems, type_name: &str, entries: &FreeMap) {
     if entries.is_empty() {
         return;
     }
@@ -93,16 +93,12 @@ fn check_value(problems: &mut Problems, key: &str, field_type: &str, node: &Span
 
 /// Whether a resource is huge pages or has a domain in its name, as GPUs do. Machines cannot
 /// overcommit these.
-pub(crate) fn is_extended_resource(name: &str) -> bool {
+pub fn is_extended_resource(name: &str) -> bool {
     (name.contains('/') || name.starts_with("hugepages-")) && check_qualified_name(name).is_ok()
 }
 
 /// Reports an entry of `requests` or `limits` with an unknown resource or a wrong amount.
-pub(crate) fn check_resource(
-    name: &Spanned<String>,
-    amount: &Spanned<String>,
-    problems: &mut Problems,
-) {
+pub fn check_resource(name: &Spanned<String>, amount: &Spanned<String>, problems: &mut Problems) {
     if !is_extended_resource(name) && !RESOURCES.contains(&name.as_str()) {
         let message = format!("unknown resource `{name}`");
         let help = "write `cpu`, `memory` or `ephemeral-storage`";

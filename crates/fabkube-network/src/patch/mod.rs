@@ -45,7 +45,7 @@ enum Body {
 
 impl Patch {
     /// Parses an entry of `patches`. Fails for mistakes that do not depend on the patched object.
-    pub(crate) fn new(
+    pub fn new(
         settings: &Spanned<PatchSettings>,
         managed_variables: BTreeSet<String>,
         fabric_version: FabricVersion,

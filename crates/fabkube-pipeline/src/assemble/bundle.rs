@@ -2,15 +2,15 @@
 //! facts, and its channels and chaincodes in Fabric's formats.
 
 use crate::Generated;
-use crate::desired::{
-    AgentBundle, Bundle, Desired, Digests, ManifestChecksums, NamespacedName, OrgCertificates,
-    Payload, PlanFacts, VolumeProtection, digest,
-};
 use fabkube_chaincode::Package;
 use fabkube_channel::{
     AddressForm, ChannelBlock, DesiredConfig, EncodingInput, Faults, SignableUpdate,
 };
 use fabkube_crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
+use fabkube_desired::{
+    AgentBundle, Bundle, Desired, Digests, NamespacedName, OrgCertificates, Payload, PlanFacts,
+    VolumeProtection, digest,
+};
 use fabkube_diagnostics::{Problem, Problems, Severity, Stop};
 use fabkube_fs::key_detection;
 use fabkube_network::agent::{Agent, AgentKind};
@@ -132,7 +132,7 @@ impl BundleContent {
         }
         let mut agent_bundle = AgentBundle {
             bundle,
-            checksums: ManifestChecksums::new(objects),
+            checksums: super::object_facts::checksums(objects),
             certificates,
             files_checksum: String::new(),
             closed_services: Vec::new(),

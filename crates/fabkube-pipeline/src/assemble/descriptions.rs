@@ -2,8 +2,9 @@
 //! edit into the diff of the manifests.
 
 use super::bundle::{BundleContent, OrgPackage};
-use crate::{Generated, desired};
+use crate::Generated;
 use fabkube_channel::{ChannelBlock, read_genesis_block};
+use fabkube_desired::{DesiredChannel, org_joins_channel};
 use fabkube_diagnostics::Stop;
 use fabkube_network::{Chaincode, ChaincodeInChannel, Endorsement, Network, Role, names};
 use fabkube_project::choices::JoinBy;
@@ -138,17 +139,13 @@ impl BundleContent {
         let org = network.orgs.iter().min_by_key(|org| {
             described_channels
                 .iter()
-                .filter(|channel| !desired::org_joins_channel(network, org.id, channel))
+                .filter(|channel| !org_joins_channel(network, org.id, channel))
                 .count()
         });
         org.map_or("", |org| &org.namespace)
     }
 
-    fn describe_channel(
-        &self,
-        channel: &desired::DesiredChannel,
-        block: Option<&ChannelBlock>,
-    ) -> Mapping {
+    fn describe_channel(&self, channel: &DesiredChannel, block: Option<&ChannelBlock>) -> Mapping {
         let desired = &self.public_bundle.desired;
         // Peers are listed by org, so that adding a peer does not change the description.
         let mut joined_by: Vec<_> = desired

@@ -4,9 +4,9 @@
 
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
-use crate::desired::{digest, sanitize_subject};
 use crate::{Generated, Stores};
 use fabkube_channel::{Comparison, Faults, RunningConfig, Setting};
+use fabkube_desired::{digest, sanitize_subject};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command, help_with_new_network_hint};

@@ -6,6 +6,7 @@
 //! - `descriptions` describes channels and chaincodes in ConfigMaps, for the diffs of manifests.
 //! - `genesis_edits` notices edits since a genesis block that `kubectl apply` cannot deploy.
 //! - `jobs` renders the Jobs, with their scripts and files.
+//! - `object_facts` reads from the rendered objects what a plan needs.
 //! - `outages` notices the edits that would stop a running network, and that `apply` cannot make.
 //! - `removals` notices the nodes, channels and chaincodes that have left the files.
 
@@ -13,16 +14,17 @@ pub(crate) mod bundle;
 mod descriptions;
 mod genesis_edits;
 pub(crate) mod jobs;
+mod object_facts;
 mod outages;
 mod removals;
 
-use crate::desired::Desired;
-use crate::desired::{Bundle, ChannelFacts, ManifestChecksums, ObjectKey, secret_files};
 use crate::save::{ignored, input_files, lock_file};
 use crate::{BuildMode, BuildOptions, Generated, generate};
 use bundle::BundleContent;
 use fabkube_channel::Faults;
 use fabkube_crypto::Wallet;
+use fabkube_desired::Desired;
+use fabkube_desired::{Bundle, ChannelFacts, ManifestChecksums, ObjectKey};
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, ValuesFile, advice};
 use fabkube_network::Network;
 use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
@@ -154,7 +156,7 @@ pub fn build_without_deploy_checks(
     problems.append(template_problems);
     let (mut content, faults, description_objects) = content_result?;
     problems.stop_on_errors()?;
-    content.public_bundle.facts.secret_files = secret_files::of_nodes(network, &objects);
+    content.public_bundle.facts.secret_files = object_facts::node_secret_files(network, &objects);
     mark_secrets_for_jobs(network, &mut objects);
     objects.extend(description_objects);
 
@@ -313,7 +315,7 @@ impl Build {
 
     /// The checksums of all workloads, which show whether their manifests were applied.
     pub fn checksums(&self) -> ManifestChecksums {
-        ManifestChecksums::new(&self.objects)
+        object_facts::checksums(&self.objects)
     }
 
     /// The kind, namespace and name of each object that `apply` creates.

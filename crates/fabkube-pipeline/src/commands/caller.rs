@@ -1,9 +1,9 @@
 //! Prepares commands that talk to the running network. Generates nothing.
 
-use crate::desired::org_joins_channel;
 use crate::load_network;
 use crate::save::lock_file;
 use fabkube_crypto::{Credentials, Wallet};
+use fabkube_desired::org_joins_channel;
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
 use fabkube_network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};

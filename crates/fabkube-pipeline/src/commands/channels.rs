@@ -39,7 +39,7 @@ pub fn organization_json(
 
     // Keep addresses as written: without a channel, the org's deployed hosts cannot be inferred.
     inputs.address_form = AddressForm::AsWritten;
-    let org = fabkube_network::resolve_standalone_org(
+    let org = fabkube_resolve::resolve_standalone_org(
         &inputs,
         &lock,
         selector.name,

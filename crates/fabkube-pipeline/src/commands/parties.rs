@@ -7,9 +7,7 @@ use fabkube_consortium::{Export, ExportOptions, Import, LocalState, PartyFile};
 use fabkube_diagnostics::{
     Code, NoProgress, Place, Problem, Problems, Progress, Stop, advice, command,
 };
-use fabkube_network::{
-    CreatedBy, MemberOrg, Network, Stage, StandaloneOrg, resolve_standalone_org,
-};
+use fabkube_network::{CreatedBy, MemberOrg, Network, Stage, StandaloneOrg};
 use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
 use fabkube_project::{Inputs, Project};
@@ -122,7 +120,7 @@ pub fn import(
     let mut lock = lock_file::load(project, problems)?;
 
     let resolve_network = |candidate_lock: &Lock, problems: &mut Problems| {
-        fabkube_network::resolve(&inputs, candidate_lock, Stage::Keys, problems)
+        fabkube_resolve::resolve(&inputs, candidate_lock, Stage::Keys, problems)
     };
     // The known external nodes are left out, because the imported files may correct them.
     let lock_without_external_nodes = Lock {
@@ -259,9 +257,14 @@ fn resolve_local_configtx_orgs(inputs: &Inputs, lock: &Lock, network: &Network) 
         .filter_map(|org| {
             let no_profile = None;
             let ignored_problems = &mut Problems::new();
-            let definition =
-                resolve_standalone_org(inputs, lock, &org.msp_id, no_profile, ignored_problems)
-                    .ok()?;
+            let definition = fabkube_resolve::resolve_standalone_org(
+                inputs,
+                lock,
+                &org.msp_id,
+                no_profile,
+                ignored_problems,
+            )
+            .ok()?;
             match definition {
                 StandaloneOrg::Orderer(member) | StandaloneOrg::Application(member) => Some(member),
                 StandaloneOrg::Foreign => None,

@@ -183,7 +183,7 @@ impl Footprint {
         let lock = lock_file::load(project, &mut Problems::new()).unwrap_or_default();
         let ignored_problems = &mut Problems::new();
         let network = fabkube_project::load(project, ignored_problems).and_then(|inputs| {
-            fabkube_network::resolve(&inputs, &lock, Stage::Keys, ignored_problems)
+            fabkube_resolve::resolve(&inputs, &lock, Stage::Keys, ignored_problems)
         });
         let mut footprint = Self::new(project, network.ok().as_ref(), &lock);
         footprint

@@ -118,7 +118,7 @@ pub(crate) fn resolve(
 ) -> Result<Network, Stop> {
     let lock_records_network = !lock.orgs.is_empty();
     if lock_records_network {
-        return fabkube_network::resolve(inputs, lock, stage, problems);
+        return fabkube_resolve::resolve(inputs, lock, stage, problems);
     }
 
     // Without a lock file, the system channel and the addressing are inferred from the stored
@@ -126,7 +126,7 @@ pub(crate) fn resolve(
     let block_store = Store::open(&project.blocks_dir())?;
     lock.system_channel = fabkube_channel::stored_system_channel(&block_store)?.unwrap_or_default();
     let mut first_attempt_problems = Problems::new();
-    let first_attempt = fabkube_network::resolve(inputs, lock, stage, &mut first_attempt_problems);
+    let first_attempt = fabkube_resolve::resolve(inputs, lock, stage, &mut first_attempt_problems);
 
     let key_store = Store::open(&project.crypto_dir())?;
     if let Ok(network) = &first_attempt
@@ -135,7 +135,7 @@ pub(crate) fn resolve(
     {
         lock.addressing = "domain".into();
         // The second attempt finds the same problems again, so those of the first are dropped.
-        return fabkube_network::resolve(inputs, lock, stage, problems);
+        return fabkube_resolve::resolve(inputs, lock, stage, problems);
     }
 
     problems.append(first_attempt_problems);

@@ -6,7 +6,7 @@ pub use step::{Effect, Step, Wait};
 
 use crate::record::Record;
 use fabkube_channel::Edit;
-use fabkube_pipeline::desired::{Digests, NamespacedName, ObjectKey, VolumeMark};
+use fabkube_desired::{Digests, NamespacedName, ObjectKey, VolumeMark};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use super::{Action, StepId, UpdateDelivery};
 use crate::hazard::Hazard;
 use fabkube_channel::SettingKey;
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use serde::Serialize;
 
 /// An action with its reason and its preconditions. It is also the JSON of `fabkube plan`.

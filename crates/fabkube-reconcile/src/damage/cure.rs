@@ -6,10 +6,10 @@ use crate::hazard::Harm;
 use crate::quorum::Quorum;
 use crate::{Observed, RunScope};
 use fabkube_channel::Membership;
+use fabkube_desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
 
 /// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
 /// work, or still show damage.

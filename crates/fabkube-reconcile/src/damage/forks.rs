@@ -3,8 +3,8 @@
 use super::{Damage, NodeFault};
 use crate::Observed;
 use crate::observed::ObservedLedger;
+use fabkube_desired::{Desired, DesiredChannel, DesiredNode};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode};
 use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -12,11 +12,11 @@ pub use purges::purge_problem;
 use crate::observed::{ObservedLedger, PodState, QueryResult};
 use crate::quorum::Quorum;
 use crate::{Observed, RunScope};
+use fabkube_desired::{Desired, DesiredChannel, DesiredNode, NamespacedName};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{Desired, DesiredChannel, DesiredNode, NamespacedName};
 use fabric_client::symptom::Symptom;
 use std::collections::BTreeMap;
 

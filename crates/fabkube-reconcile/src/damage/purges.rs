@@ -3,8 +3,8 @@
 
 use crate::Observed;
 use crate::observed::ObservedPod;
+use fabkube_desired::{CouchDbLocation, Desired, DesiredNode, NamespacedName};
 use fabkube_diagnostics::{Code, Problem};
-use fabkube_pipeline::desired::{CouchDbLocation, Desired, DesiredNode, NamespacedName};
 
 /// The refusal to rebuild the databases of a peer whose `channel` has a purge. It has no help yet.
 pub fn purge_problem(peer: &NamespacedName, channel: &str) -> Problem {

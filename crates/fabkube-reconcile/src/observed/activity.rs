@@ -2,8 +2,8 @@
 
 use crate::history;
 use fabkube_crypto::Certificate;
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::advice::Advice;
-use fabkube_pipeline::desired::NamespacedName;
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 

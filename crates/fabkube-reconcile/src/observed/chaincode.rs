@@ -2,9 +2,9 @@
 
 use super::{Observed, QueryResult};
 use fabkube_channel::definition_yaml;
+use fabkube_desired::{DesiredChaincode, DesiredChannel};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
-use fabkube_pipeline::desired;
 use fabric_client::peer::Approvals;
 use fabric_proto::rpc::lifecycle;
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,8 +76,8 @@ impl ObservedChaincode {
     /// another company has approved that later sequence too.
     pub(crate) fn skipped_sequence(
         &self,
-        channel: &desired::DesiredChannel,
-        chaincode: &desired::DesiredChaincode,
+        channel: &DesiredChannel,
+        chaincode: &DesiredChaincode,
     ) -> Option<(String, Advice)> {
         let committed = self.committed.as_ref()?;
         let lacks_own_approval = chaincode
@@ -183,7 +183,7 @@ impl ObservedDefinition {
     }
 
     /// The keys of network.yaml in which this definition differs from the files.
-    pub(crate) fn differing_keys(&self, desired: &desired::DesiredChaincode) -> Vec<&'static str> {
+    pub(crate) fn differing_keys(&self, desired: &DesiredChaincode) -> Vec<&'static str> {
         let expected = &desired.definition;
         let actual = &self.content;
         let differences = [
@@ -219,16 +219,13 @@ impl ObservedDefinition {
 
     /// The first key of network.yaml in which this definition differs from the files. `None` if
     /// they match.
-    pub fn first_differing_field(
-        &self,
-        desired: &desired::DesiredChaincode,
-    ) -> Option<&'static str> {
+    pub fn first_differing_field(&self, desired: &DesiredChaincode) -> Option<&'static str> {
         self.differing_keys(desired).first().copied()
     }
 
     /// The last part of a help message, with the lines of network.yaml that give this definition
     /// to the channel of `desired`, and to no other.
-    pub fn how_to_accept(&self, desired: &desired::DesiredChaincode) -> String {
+    pub fn how_to_accept(&self, desired: &DesiredChaincode) -> String {
         let mut keys = self.differing_keys(desired);
         let has_outdated_sequence =
             (1..self.content.sequence).contains(&desired.definition.sequence);
@@ -258,12 +255,12 @@ impl ObservedDefinition {
     }
 
     /// Whether this definition matches the one in the files.
-    pub fn matches(&self, desired: &desired::DesiredChaincode) -> bool {
+    pub fn matches(&self, desired: &DesiredChaincode) -> bool {
         self.first_differing_field(desired).is_none()
     }
 
     /// Whether this definition matches the one in the files, apart from a lower sequence.
-    pub fn has_content_of(&self, desired: &desired::DesiredChaincode) -> bool {
+    pub fn has_content_of(&self, desired: &DesiredChaincode) -> bool {
         matches!(self.first_differing_field(desired), None | Some("sequence"))
     }
 }

@@ -18,9 +18,12 @@ pub use workload::{ObservedPod, ObservedWorkload, PodState, Revision};
 use crate::RunScope;
 use crate::record::{PublishedSignature, Record};
 use fabkube_channel::{Comparison, ForeignRight, Membership, RunningConfig};
+use fabkube_desired::{
+    Desired, DesiredNode, DesiredOrg, DesiredVolume, Digests, NamespacedName, ObjectKey,
+    ProjectFacts, VolumeMark,
+};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::{FabricVersion, names, parse_quantity};
-use fabkube_pipeline::desired::{self, NamespacedName, ObjectKey, ProjectFacts};
 use fabric_client::symptom::FailedDial;
 use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
@@ -77,7 +80,7 @@ pub struct Inventory {
     pub records: BTreeMap<String, Record>,
     /// The digests of the files that were last deployed to each channel, by the ConfigMap that
     /// stores them. Each namespace has its own.
-    pub channel_digests: BTreeMap<NamespacedName, desired::Digests>,
+    pub channel_digests: BTreeMap<NamespacedName, Digests>,
     /// The lines in the record of hosts, by namespace. A namespace without one has no entry.
     pub recorded_hosts: BTreeMap<String, Vec<String>>,
     /// The lines of the rendered list of hosts in the cluster, by namespace. They are read only if
@@ -203,7 +206,7 @@ pub struct Claim {
     pub network: String,
     /// The annotation that says which network the ledgers belong to. `None` if it is not set, or
     /// cannot be read.
-    pub mark: Option<desired::VolumeMark>,
+    pub mark: Option<VolumeMark>,
     /// Whether that annotation is damaged, or from a newer fabkube.
     pub has_unreadable_mark: bool,
     /// Why a dry run could not enlarge the claim to the desired size. `None` if none has failed.
@@ -223,42 +226,42 @@ impl Observed {
     }
 
     /// The pod of a node. `None` if the node has no pod, or its workload was not seen.
-    pub fn pod(&self, node: &desired::DesiredNode) -> Option<&ObservedPod> {
+    pub fn pod(&self, node: &DesiredNode) -> Option<&ObservedPod> {
         self.workloads.get(&node.key)?.pods.first()
     }
 
     /// The version of Fabric that a node reports.
-    pub fn version(&self, node: &desired::DesiredNode) -> Option<FabricVersion> {
+    pub fn version(&self, node: &DesiredNode) -> Option<FabricVersion> {
         FabricVersion::parse_reported(self.nodes.get(&node.key)?.version.as_ref()?)
     }
 
     /// A node's ledgers by channel name, if it has listed them.
     pub fn ledgers(
         &self,
-        node: &desired::DesiredNode,
+        node: &DesiredNode,
     ) -> Option<&BTreeMap<String, QueryResult<ObservedLedger>>> {
         self.nodes.get(&node.key)?.ledgers.as_ref().ok()
     }
 
     /// A node's ledger of a channel, if it was seen.
-    pub fn ledger(&self, node: &desired::DesiredNode, channel: &str) -> Option<&ObservedLedger> {
+    pub fn ledger(&self, node: &DesiredNode, channel: &str) -> Option<&ObservedLedger> {
         self.ledgers(node)?.get(channel)?.as_ref().ok()
     }
 
     /// Whether a node has answered that it has no channel at all.
-    pub fn has_no_ledgers(&self, node: &desired::DesiredNode) -> bool {
+    pub fn has_no_ledgers(&self, node: &DesiredNode) -> bool {
         self.ledgers(node).is_some_and(BTreeMap::is_empty)
             && self.nodes[&node.key].unloaded_channels.is_empty()
     }
 
     /// Whether an orderer says that it does not order a channel.
-    pub fn is_passive(&self, node: &desired::DesiredNode, channel: &str) -> bool {
+    pub fn is_passive(&self, node: &DesiredNode, channel: &str) -> bool {
         self.ledger(node, channel)
             .is_some_and(|ledger| ledger.is_passive_orderer)
     }
 
     /// Whether an orderer says that it leads a channel.
-    pub fn is_leader_of(&self, node: &desired::DesiredNode, channel: &str) -> bool {
+    pub fn is_leader_of(&self, node: &DesiredNode, channel: &str) -> bool {
         self.ledger(node, channel)
             .is_some_and(|ledger| ledger.is_leader == Some(true))
     }
@@ -274,10 +277,7 @@ impl Observed {
     }
 
     /// The network's peers and orderers that the files lack.
-    pub fn removed_nodes(
-        &self,
-        desired: &desired::Desired,
-    ) -> impl Iterator<Item = &NamespacedName> {
+    pub fn removed_nodes(&self, desired: &Desired) -> impl Iterator<Item = &NamespacedName> {
         let desired_nodes: BTreeSet<_> = desired.nodes.iter().map(|node| &node.key).collect();
         self.workloads
             .iter()
@@ -290,7 +290,7 @@ impl Observed {
     pub fn changed_volumes<'a>(
         &'a self,
         project: &'a ProjectFacts,
-    ) -> impl Iterator<Item = &'a desired::DesiredVolume> {
+    ) -> impl Iterator<Item = &'a DesiredVolume> {
         project.volumes.iter().filter(|volume| {
             let storage = &volume.storage;
             let claim = self
@@ -307,7 +307,7 @@ impl Observed {
 
     /// A warning for each volume that is still smaller than its claim requests, with its workload.
     pub fn unfinished_growth(&self, project: &ProjectFacts) -> Vec<(NamespacedName, Problem)> {
-        let warning = |volume: &desired::DesiredVolume| {
+        let warning = |volume: &DesiredVolume| {
             let key = volume.workload.claim_for_template(volume.name);
             let claim = self.inventory.claims.get(&key)?;
             let capacity = claim.capacity.as_ref()?;
@@ -352,7 +352,7 @@ impl Observed {
     }
 
     /// Whether the Secret of an org has only CAs that the project has never had.
-    pub fn secret_has_only_unknown_cas(&self, org: &desired::DesiredOrg) -> bool {
+    pub fn secret_has_only_unknown_cas(&self, org: &DesiredOrg) -> bool {
         let Some(secret_cas) = self.ca_fingerprints_by_secret.get(&org.msp_secret) else {
             return false;
         };
@@ -365,7 +365,7 @@ impl Observed {
     }
 
     /// Whether a node has presented another TLS key than the one in the files.
-    pub fn has_outdated_key(&self, node: &desired::DesiredNode) -> bool {
+    pub fn has_outdated_key(&self, node: &DesiredNode) -> bool {
         self.nodes
             .get(&node.key)
             .is_some_and(|node| node.has_outdated_key)

@@ -1,6 +1,6 @@
 //! Which private data peers have. Fabric has no call for that, so it comes from their volumes.
 
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use fabric_proto::names::IMPLICIT_COLLECTION_PREFIX;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

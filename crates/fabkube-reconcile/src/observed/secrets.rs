@@ -1,7 +1,7 @@
 //! Secrets that differ from the files, and that fabkube does not write.
 
 use super::{ObjectState, Observed};
-use fabkube_pipeline::desired::NamespacedName;
+use fabkube_desired::NamespacedName;
 use std::collections::BTreeSet;
 use std::fmt;
 

@@ -7,9 +7,9 @@ use super::view::ChannelView;
 use crate::Observed;
 use crate::action::{Step, Wait};
 use crate::observed::collections_by_name;
+use fabkube_desired::{Desired, DesiredChaincode, DesiredChannel};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{Desired, DesiredChaincode, DesiredChannel};
 
 impl<'a> Planner<'a> {
     /// Refuses a new member while a collection is open, and defers it while that is unknown.

@@ -4,10 +4,10 @@ use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::{Observed, RunScope};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
 
 /// The problem to report if a bundle in the cluster was rendered from other files, or if an agent

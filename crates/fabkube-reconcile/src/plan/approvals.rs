@@ -10,10 +10,8 @@ use super::view::ChannelView;
 use crate::action::{Action, LifecycleCall, Step};
 use crate::hazard::{Harm, Hazard};
 use crate::record::RecordedApprovals;
+use fabkube_desired::{DesiredChaincode, DesiredNode, Digests, NO_PACKAGE, NamespacedName};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{
-    DesiredChaincode, DesiredNode, Digests, NO_PACKAGE, NamespacedName,
-};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::BTreeMap;
 

@@ -11,9 +11,9 @@ use crate::action::{LifecycleCall, Step, Wait};
 use crate::hazard::Hazard;
 use crate::observed::{self, Runnable};
 use fabkube_channel::definition_digest;
+use fabkube_desired::DesiredChaincode;
 use fabkube_diagnostics::{Code, Problem, advice};
 use fabkube_network::Lifecycle;
-use fabkube_pipeline::desired::DesiredChaincode;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 

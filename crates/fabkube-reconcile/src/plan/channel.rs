@@ -7,8 +7,8 @@ use super::view::ChannelView;
 use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::observed::{ObjectState, ObservedLedger};
 use crate::record::Record;
+use fabkube_desired::{DIGEST_FORMAT, DesiredNode, NamespacedName};
 use fabkube_network::{CreatedBy, Role};
-use fabkube_pipeline::desired::{DIGEST_FORMAT, DesiredNode, NamespacedName};
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
 

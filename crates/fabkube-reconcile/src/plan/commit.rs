@@ -3,8 +3,8 @@
 use super::planner::Planner;
 use super::rollout::Rollout;
 use crate::action::{LifecycleCall, Step, Wait};
+use fabkube_desired::DesiredNode;
 use fabkube_network::Rule;
-use fabkube_pipeline::desired::DesiredNode;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::BTreeSet;
 

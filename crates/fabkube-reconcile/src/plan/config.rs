@@ -10,9 +10,9 @@ use crate::control::foreign_rights;
 use crate::hazard::{Harm, Hazard};
 use crate::record::{DifferenceOrigin, Record};
 use fabkube_channel::{Comparison, ConsensusState, Edit, SettingKey, SettingPart, UpdateGroup};
+use fabkube_desired::DesiredNode;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 /// A setting that differs between a channel and the files. A digest is `None` if the setting does

@@ -18,9 +18,9 @@ use crate::quorum::Vote;
 use fabkube_channel::{
     ChannelSettings, ConsenterEntry, Operation, Setting, SettingContent, SettingKey, SettingPart,
 };
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem};
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::BTreeSet;
 
 /// When the update of a consenter runs, compared with the others of its channel.

@@ -7,9 +7,9 @@ use crate::hazard::{Harm, Hazard};
 use crate::observed::{self, ObservedDefinition, collections_by_name};
 use crate::record::DifferenceOrigin;
 use fabkube_channel::{definition_digest, msp_ids};
+use fabkube_desired::{DesiredChaincode, DesiredOrg};
 use fabkube_diagnostics::{Code, Problem, advice};
 use fabkube_network::Lifecycle;
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredOrg};
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 

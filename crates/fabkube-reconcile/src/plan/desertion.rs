@@ -3,8 +3,8 @@
 
 use super::planner::Planner;
 use crate::hazard::{Harm, Hazard};
+use fabkube_desired::NamespacedName;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::NamespacedName;
 use fabric_client::Error;
 use std::collections::BTreeSet;
 

@@ -3,9 +3,9 @@
 use crate::hazard::{Harm, Hazard};
 use crate::record::DifferenceOrigin;
 use fabkube_channel::{MspPart, Operation, Setting, SettingHazard, SettingKey, SettingPart};
+use fabkube_desired::{DesiredNode, DesiredOrg, NamespacedName};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_network::Rule;
-use fabkube_pipeline::desired::{DesiredNode, DesiredOrg, NamespacedName};
 use std::collections::BTreeSet;
 
 /// A setting that differs between a channel's running configuration and the files.

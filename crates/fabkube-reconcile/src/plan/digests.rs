@@ -4,8 +4,8 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, ActionKind, Effect, LifecycleCall, Step, Wait};
+use fabkube_desired::{DesiredChannel, Digests, NamespacedName};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{DesiredChannel, Digests, NamespacedName};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,8 +5,8 @@ use crate::action::{ActionKind, Effect, Step, Wait};
 use crate::damage::Damage;
 use crate::hazard::HazardId;
 use crate::record::Record;
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::Problem;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps that bring the network in line with the files, and the problems that are in the way.

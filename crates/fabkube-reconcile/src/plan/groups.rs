@@ -4,7 +4,7 @@ use super::difference::Difference;
 use super::planner::Planner;
 use super::view::ChannelView;
 use fabkube_channel::{UpdateGroup, UpdateOrder};
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 use std::collections::BTreeMap;
 
 /// The differences in each update group. A group without differences has no entry.

@@ -5,9 +5,9 @@ use crate::observed::ObjectState;
 use crate::owner::{LedgerVerdict, VolumeOwner, fetch_genesis_help, other_network_help};
 use crate::{Observed, PlanInput};
 use fabkube_channel::Membership;
+use fabkube_desired::{Desired, DesiredNode};
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::{FabricVersion, Role};
-use fabkube_pipeline::desired::{Desired, DesiredNode};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 

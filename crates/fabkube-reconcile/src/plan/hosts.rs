@@ -10,9 +10,9 @@ use super::draft::Plan;
 use super::planner::Planner;
 use super::view::ChannelView;
 use crate::action::{Action, Effect, Step, Wait};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::addresses::normalize_host;
-use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

@@ -8,9 +8,9 @@ use crate::hazard::Harm;
 use crate::owner::recreate_network_help;
 use crate::unrecorded::{is_unrecorded, unrecorded_channel_problem};
 use fabkube_channel::{Comparison, Setting, SettingPart};
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::{CreatedBy, JoinBy, Role};
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps by which orderers leave channels, and the channels that each peer has to leave.

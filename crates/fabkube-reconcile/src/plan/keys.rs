@@ -13,8 +13,8 @@ use crate::hazard::Harm;
 use crate::observed::ObjectState;
 use crate::record::{Record, Retirement, key_digest};
 use fabkube_channel::Setting;
+use fabkube_desired::{DesiredNode, ObjectKey};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, ObjectKey};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 

@@ -7,7 +7,7 @@ use crate::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::genesis::MarkConflict;
 use crate::hazard::Harm;
 use crate::owner::LedgerVerdict;
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

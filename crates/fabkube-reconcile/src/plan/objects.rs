@@ -7,9 +7,9 @@ use super::view::ChannelView;
 use crate::action::{Action, Effect, Step};
 use crate::hazard::Harm;
 use crate::observed::{ObjectChange, ObjectState, PackageUse};
+use fabkube_desired::{CouchDbLocation, NamespacedName, ObjectKey};
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
 use fabkube_network::{JoinBy, Role, names, parse_quantity};
-use fabkube_pipeline::desired::{CouchDbLocation, NamespacedName, ObjectKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The steps for objects that differ from their manifests.

@@ -3,7 +3,7 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, Effect, Step, Wait};
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

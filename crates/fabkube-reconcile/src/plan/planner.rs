@@ -4,7 +4,7 @@ use crate::damage::{Damage, diagnose};
 use crate::deleted_claims::DeletedClaims;
 use crate::observed::{ObjectChange, ObjectState, ObservedLedger, ObservedPod, PodState};
 use crate::{Observed, PlanInput, RunScope};
-use fabkube_pipeline::desired::{
+use fabkube_desired::{
     Desired, DesiredNode, DesiredWorkload, NamespacedName, ObjectKey, PlanFacts,
 };
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,7 +4,7 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, Effect, Step};
-use fabkube_pipeline::desired::DesiredWorkload;
+use fabkube_desired::DesiredWorkload;
 
 impl Planner<'_> {
     pub(super) fn plan_volume_protection(&self) -> Plan {

@@ -3,8 +3,8 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::{Action, Effect, Step};
+use fabkube_desired::NamespacedName;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

@@ -9,9 +9,9 @@ use crate::hazard::{Harm, Hazard};
 use crate::observed::{ObservedLedger, PodState, Runnable};
 use crate::quorum::Vote;
 use fabkube_channel::Edit;
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,7 +5,7 @@ use super::view::ChannelView;
 use crate::action::{Action, Effect, LifecycleCall, Step};
 use crate::observed::{self, Runnable};
 use fabkube_channel::definition_diff_lines;
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredNode};
+use fabkube_desired::{DesiredChaincode, DesiredNode};
 use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition};
 use std::collections::BTreeMap;
 

@@ -5,11 +5,11 @@ use super::draft::Plan;
 use super::planner::Planner;
 use crate::action::Step;
 use crate::observed::Controller;
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::NamespacedName;
 use std::collections::BTreeMap;
 
 impl Planner<'_> {

@@ -5,8 +5,8 @@ use super::planner::Planner;
 use crate::action::{Action, Effect, Step};
 use crate::observed::PodState;
 use crate::serving::{self, CommittedServer};
+use fabkube_desired::{DesiredChaincode, DesiredChannel, ObjectKey};
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel, ObjectKey};
 use std::collections::BTreeSet;
 
 impl Planner<'_> {

@@ -8,8 +8,8 @@ use super::view::ChannelView;
 use crate::action::{Action, Effect, Step, UpdateDelivery, Wait};
 use crate::record::{AwaitedUpdate, DifferenceOrigin, PublishedSignature, files_digest};
 use fabkube_channel::{Edit, SettingKey, SettingPart};
+use fabkube_desired::DesiredNode;
 use fabkube_network::Rule;
-use fabkube_pipeline::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {

@@ -2,7 +2,7 @@
 
 use super::planner::Planner;
 use super::view::ChannelView;
-use fabkube_pipeline::desired::DesiredNode;
+use fabkube_desired::DesiredNode;
 use fabric_client::Error;
 
 impl ChannelView<'_> {

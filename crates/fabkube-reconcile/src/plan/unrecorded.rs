@@ -5,8 +5,8 @@ use super::definitions::key_in_record;
 use super::view::ChannelView;
 use crate::record::{DifferenceOrigin, Record};
 use fabkube_channel::SettingKey;
+use fabkube_desired::DesiredChaincode;
 use fabkube_network::CreatedBy;
-use fabkube_pipeline::desired::DesiredChaincode;
 
 impl<'a> ChannelView<'a> {
     /// The record in the cluster, unless it is [provisional](Record::is_provisional), or is that of

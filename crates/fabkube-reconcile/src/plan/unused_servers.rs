@@ -3,8 +3,8 @@
 
 use super::planner::Planner;
 use crate::observed::ObservedWorkload;
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 
 /// A chaincode server that is not in the files, and that no peer would call.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use crate::observed::{self, ObservedLedger, PodState};
 use crate::quorum::{Quorum, is_consenter};
 use crate::record::{DifferenceOrigin, Record};
 use fabkube_channel::{ChannelSettings, Comparison, Membership, Setting};
+use fabkube_desired::{DesiredChannel, DesiredNode, Digests, GenesisFacts};
 use fabkube_network::{CreatedBy, Role};
-use fabkube_pipeline::desired::{DesiredChannel, DesiredNode, Digests, GenesisFacts};
 use std::collections::BTreeSet;
 
 /// One channel as a plan sees it: in the files, at the nodes, and in the records.

@@ -6,10 +6,10 @@ use crate::Observed;
 use crate::history::{HistoryEntry, RunOutcome};
 use crate::observed::{JobState, ObservedJob};
 use crate::owner::{VolumeOwner, recreate_network_help};
+use fabkube_desired::{Desired, DesiredNode, Digests, NamespacedName};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Code, ValuesFile, advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, DesiredNode, Digests, NamespacedName};
 use std::slice;
 
 pub(super) const MAX_REASON_CHARS: usize = 400;

@@ -1,9 +1,9 @@
 //! External hosts of orderers that pods cannot reach.
 
 use super::{Diagnosis, Finding};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::{Role, addresses};
-use fabkube_pipeline::desired::NamespacedName;
 use fabric_client::symptom::FailedDial;
 use std::slice;
 

@@ -3,10 +3,10 @@
 use super::activity::MAX_REASON_CHARS;
 use super::{Cause, Diagnosis, Finding};
 use crate::observed::{JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_network::backup::overdue_after;
-use fabkube_pipeline::desired::NamespacedName;
 use std::slice;
 use time::OffsetDateTime;
 

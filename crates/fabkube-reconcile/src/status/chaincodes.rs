@@ -3,11 +3,11 @@
 use super::{Cause, Diagnosis, Finding, FindingSeverity};
 use crate::approval_hint;
 use crate::observed::{self, ObservedDefinition, ObservedWorkload, Runnable};
+use fabkube_desired::{DesiredChaincode, DesiredChannel, DesiredNode};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::{Role, names};
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel, DesiredNode};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,10 +4,10 @@ use super::{Cause, Diagnosis};
 use crate::control;
 use crate::quorum::{self, Vote};
 use fabkube_channel::Membership;
+use fabkube_desired::{DesiredChannel, DesiredNode};
 use fabkube_diagnostics::words::{count, list_at_most};
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredChannel, DesiredNode};
 use fabric_client::Error;
 use serde::Serialize;
 

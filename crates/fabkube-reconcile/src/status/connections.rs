@@ -4,10 +4,10 @@
 use super::{Cause, Finding, FindingSeverity, Health, Status};
 use crate::Observed;
 use crate::observed::{ObservedWorkload, PodState};
+use fabkube_desired::{Desired, DesiredChannel, NamespacedName, ProjectFacts};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::parse_go_duration;
-use fabkube_pipeline::desired::{Desired, DesiredChannel, NamespacedName, ProjectFacts};
 use fabric_client::symptom::logged_channel;
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;

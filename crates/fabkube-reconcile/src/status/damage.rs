@@ -2,8 +2,8 @@
 
 use super::{Cause, Diagnosis, Finding, FindingSeverity};
 use crate::damage::{self, Damage};
+use fabkube_desired::DesiredChannel;
 use fabkube_diagnostics::{advice, command};
-use fabkube_pipeline::desired::DesiredChannel;
 
 impl Diagnosis<'_> {
     /// Reports the claims that are being deleted, also those of nodes that the files lack.

@@ -27,8 +27,8 @@ pub use nodes::NodeStatus;
 pub use rendered::RenderedFiles;
 
 use crate::{Observed, RunScope};
+use fabkube_desired::{Desired, DesiredNode, ObjectKey, ProjectFacts};
 use fabkube_diagnostics::{advice, command};
-use fabkube_pipeline::desired::{Desired, DesiredNode, ObjectKey, ProjectFacts};
 use findings::Findings;
 use serde::Serialize;
 use std::collections::BTreeMap;

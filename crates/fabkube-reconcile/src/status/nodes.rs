@@ -4,11 +4,11 @@ use super::{Cause, Diagnosis, Finding};
 use crate::history::RunOutcome;
 use crate::observed::{JobState, ObservedWorkload, PodState};
 use crate::unrecorded::{adoption_help, is_unrecorded};
+use fabkube_desired::DesiredNode;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::Error;
 use serde::Serialize;
 

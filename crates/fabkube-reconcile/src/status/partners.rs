@@ -5,10 +5,10 @@ use crate::Observed;
 use crate::observed::ObservedDefinition;
 use crate::record::AwaitedUpdate;
 use crate::serving;
+use fabkube_desired::{DesiredChaincode, DesiredChannel};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel};
 
 const MAX_LISTED_ORGS: usize = 5;
 

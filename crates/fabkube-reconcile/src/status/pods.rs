@@ -2,10 +2,10 @@
 
 use super::{Cause, Diagnosis, Finding};
 use crate::observed::{ObservedPod, PodState};
+use fabkube_desired::{DesiredWorkload, NamespacedName};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{ValuesFile, advice, command};
 use fabkube_network::ImageBuild;
-use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName};
 use fabkube_project::sources::PORT;
 use std::collections::BTreeMap;
 use time::{Duration, OffsetDateTime};

@@ -6,12 +6,12 @@ use super::{Cause, Finding, Health, Status};
 use crate::Observed;
 use crate::observed::JobState;
 use crate::record::files_digest;
+use fabkube_desired::{
+    Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName, NodeSecretFiles, ObjectKey,
+};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{advice, command};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{
-    Desired, DesiredChannel, Digests, ManifestChecksums, NamespacedName, NodeSecretFiles, ObjectKey,
-};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,8 +2,8 @@
 
 use super::{Cause, Diagnosis};
 use crate::observed::SecretFault;
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{advice, command};
-use fabkube_pipeline::desired::NamespacedName;
 
 impl Diagnosis<'_> {
     pub(super) fn check_secrets(&mut self) {

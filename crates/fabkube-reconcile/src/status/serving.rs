@@ -4,8 +4,8 @@ use super::chaincodes::shared_channel_definition_help;
 use super::{Cause, Diagnosis, Finding};
 use crate::observed::{ObservedDefinition, ObservedWorkload};
 use crate::serving::{self, CommittedServer};
+use fabkube_desired::{DesiredChaincode, DesiredChannel, NamespacedName};
 use fabkube_diagnostics::{advice, command};
-use fabkube_pipeline::desired::{DesiredChaincode, DesiredChannel, NamespacedName};
 
 impl Diagnosis<'_> {
     /// Reports peers that lack the package or a working server of the `committed` definition.

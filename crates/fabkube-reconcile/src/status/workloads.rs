@@ -3,9 +3,9 @@
 use super::{Cause, Diagnosis, Finding};
 use crate::observed::{JobState, PodState};
 use crate::owner::{ForeignVolume, VolumeOwner, other_network_help};
+use fabkube_desired::{DesiredWorkload, NamespacedName};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{ValuesFile, advice, command};
-use fabkube_pipeline::desired;
 use fabric_client::Error;
 use std::slice;
 
@@ -257,7 +257,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn workload_findings(&self, desired_workload: &desired::DesiredWorkload) -> Vec<Finding> {
+    fn workload_findings(&self, desired_workload: &DesiredWorkload) -> Vec<Finding> {
         let key = &desired_workload.key;
         let Some(observed_workload) = self.observed.workloads.get(key) else {
             if self
@@ -317,7 +317,7 @@ impl Diagnosis<'_> {
         findings
     }
 
-    fn scaled_to_zero_finding(&self, key: &desired::NamespacedName) -> Finding {
+    fn scaled_to_zero_finding(&self, key: &NamespacedName) -> Finding {
         let apply_help = advice!("run {}", command::apply());
         if !self.observed.is_stopped_by_backup(key) {
             return Cause::NotRunning.finding("scaled to 0 pods", apply_help);
@@ -339,7 +339,7 @@ impl Diagnosis<'_> {
 
     /// Reports running pods that are not ready, unless another finding says why.
     pub(super) fn check_unready_pods(&mut self) {
-        for desired::DesiredWorkload { key, .. } in &self.desired.workloads {
+        for DesiredWorkload { key, .. } in &self.desired.workloads {
             let Some(workload) = self.observed.workloads.get(key) else {
                 continue;
             };

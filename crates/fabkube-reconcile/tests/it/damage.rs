@@ -1,8 +1,8 @@
 //! Tests of how damaged ledgers are found.
 
 use crate::plan::Case;
+use fabkube_desired::CouchDbLocation;
 use fabkube_diagnostics::Problem;
-use fabkube_pipeline::desired::CouchDbLocation;
 use fabkube_reconcile::damage::*;
 use fabkube_reconcile::observed::{ObservedLedger, PodState};
 use fabkube_reconcile::status::{Health, Status};

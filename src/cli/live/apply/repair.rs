@@ -7,9 +7,9 @@ use crate::cli::live::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use fabkube_deploy::DeployTarget;
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::words::list_names_or_fallback;
 use fabkube_diagnostics::{Code, Place, Problem, Stop};
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::RunScope;
 use std::time::Duration;
 

@@ -3,7 +3,7 @@
 use super::{Fixture, add_volume};
 use crate::plan::{BackupIndex, Flaw, FlawKind, RestoreTarget, SavedVolume};
 use crate::transfer::UnusableCopies::{self, Accept, Refuse};
-use fabkube_pipeline::desired::{DesiredWorkload, NamespacedName};
+use fabkube_desired::{DesiredWorkload, NamespacedName};
 use std::fs;
 
 const ALL_NODES: &str = "orderer0 peer0 peer1 ca0";

@@ -7,9 +7,9 @@ use crate::testing::{application, fixture, group, orderer, public, raft_consente
 use crate::*;
 use fabkube_diagnostics::Problems;
 use fabkube_fs::testing::plain_path;
-use fabkube_network::sample::{org_id, raft_two_orgs};
 use fabkube_network::{CertificateSource, MspSource, Network};
 use fabkube_project::store::Store;
+use fabkube_resolve::sample::{org_id, raft_two_orgs};
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::Capabilities;

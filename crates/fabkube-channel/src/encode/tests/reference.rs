@@ -6,9 +6,10 @@ use crate::testing::public_in;
 use crate::*;
 use fabkube_diagnostics::Problems;
 use fabkube_fs::testing::plain_path;
-use fabkube_network::{Stage, resolve};
+use fabkube_network::Stage;
 use fabkube_project::store::Store;
 use fabkube_project::{ChannelChoice, Project};
+use fabkube_resolve::resolve;
 use fabric_proto::common::{Block, ChannelHeader, Envelope, Payload, SignatureHeader, Timestamp};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope};
 use prost::Message;
@@ -76,7 +77,7 @@ impl Reference {
             .and_then(|inputs| {
                 resolve(
                     &inputs,
-                    fabkube_network::sample::NO_LOCK,
+                    fabkube_resolve::sample::NO_LOCK,
                     Stage::Channels,
                     &mut problems,
                 )

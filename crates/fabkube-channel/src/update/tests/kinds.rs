@@ -8,8 +8,8 @@ use crate::testing::{
 };
 use crate::*;
 use fabkube_diagnostics::{Code, Place};
-use fabkube_network::sample::{network_with_channel, raft_two_orgs};
 use fabkube_network::{CertificateSource, Consensus, Consortium, CreatedBy, MspSource, Network};
+use fabkube_resolve::sample::{network_with_channel, raft_two_orgs};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::policies::Policy;
 use fabric_proto::smartbft::{Consenter, Orderers};

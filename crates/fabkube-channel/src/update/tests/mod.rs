@@ -15,7 +15,7 @@ use fabkube_crypto::PublicMaterial;
 use fabkube_diagnostics::{Code, Place, Problems, Stop};
 use fabkube_fs::testing::plain_path;
 use fabkube_network::Network;
-use fabkube_network::sample::raft_two_orgs;
+use fabkube_resolve::sample::raft_two_orgs;
 use fabric_proto::configtx::{ConfigGroup, ConfigUpdate, ConfigUpdateEnvelope, ConfigValue};
 use fabric_proto::configuration::Consortium;
 use fabric_proto::orderer::{BatchTimeout, ConsensusType};

@@ -3,7 +3,8 @@
 use super::*;
 use crate::x509::key::signer::new_key;
 use crate::x509::profile::{Member, Usage};
-use fabkube_network::{KeyAlgorithm, Org, sample};
+use fabkube_network::{KeyAlgorithm, Org};
+use fabkube_resolve::sample;
 use p256::ecdsa::Signature;
 use p256::pkcs8::DecodePrivateKey;
 use time::Duration;

@@ -4,7 +4,8 @@ use super::*;
 use crate::x509::issue;
 use crate::x509::key::signer::new_key;
 use crate::x509::profile::{Member, Usage};
-use fabkube_network::{KeyAlgorithm, Org, sample};
+use fabkube_network::{KeyAlgorithm, Org};
+use fabkube_resolve::sample;
 
 fn org() -> Org {
     let mut org = sample::two_orgs().orgs.remove(1);

@@ -3,9 +3,9 @@
 use super::{Error, Executor, ignore_already_exists};
 use crate::controller::NodeFailure;
 use crate::controller::ledger::{POLL_PERIOD, at_node};
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_kubernetes::REQUEST_TIMEOUT;
 use fabkube_network::{Listener, Role};
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::action::JoinSource;
 use fabric_client::deliver::BlockPosition;
 use fabric_client::participation::Participation;

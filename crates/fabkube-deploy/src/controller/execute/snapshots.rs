@@ -3,8 +3,8 @@
 use super::{Error, Executor, ignore_already_exists, peer_script};
 use crate::controller::NodeFailure;
 use crate::controller::ledger::{POLL_PERIOD, at_node};
+use fabkube_desired::DesiredNode;
 use fabkube_network::Paths;
-use fabkube_pipeline::desired::DesiredNode;
 use fabric_client::peer::PeerClient;
 
 // Each script gets a folder as `$1`.

@@ -3,9 +3,9 @@
 use super::node::{Client, NodeProbe};
 use crate::controller::NetworkClient;
 use fabkube_channel::{DesiredConfig, ForeignRight, Membership, RunningConfig};
+use fabkube_desired::{DesiredChaincode, DesiredChannel, NamespacedName};
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::{Lifecycle, Role};
-use fabkube_pipeline::desired;
 use fabkube_reconcile::observed::{
     ComparedConfig, ObservedChaincode, ObservedChannel, ObservedDefinition, OrgApprovals,
     QueryResult,
@@ -36,7 +36,7 @@ struct QueriedPeers<'a> {
 /// `height` is that of the highest ledger. With `wanted`, it also compares the configurations.
 pub(super) async fn observe(
     probes: &[NodeProbe<'_>],
-    desired_channel: &desired::DesiredChannel,
+    desired_channel: &DesiredChannel,
     desired_config: Option<&DesiredConfig>,
     height: u64,
 ) -> ObservedChannel {
@@ -112,7 +112,7 @@ async fn peers_with_current_orderer<'a>(
     nodes: impl Iterator<Item = &'a NodeProbe<'a>>,
     channel: &str,
     newest_config: &Config,
-) -> BTreeSet<desired::NamespacedName> {
+) -> BTreeSet<NamespacedName> {
     let addresses_in = |config: &Config| -> Vec<_> {
         let endpoints = Membership::from_config(config).orderer_endpoints;
         endpoints.into_values().flatten().collect()
@@ -138,7 +138,7 @@ async fn peers_with_current_orderer<'a>(
 /// The approvals of the committed chaincodes that the files lack, by name. Empty for a plan.
 async fn unlisted_chaincodes(
     nodes_highest_first: &[&NodeProbe<'_>],
-    desired: &desired::DesiredChannel,
+    desired: &DesiredChannel,
 ) -> QueryResult<BTreeMap<String, Approvals>> {
     let mut unlisted = BTreeMap::new();
     let is_for_plans = nodes_highest_first
@@ -175,7 +175,7 @@ async fn unlisted_chaincodes(
 /// Observes each chaincode of a channel, by name. Empty if no member is a connected peer.
 async fn observe_chaincodes(
     nodes_highest_first: &[&NodeProbe<'_>],
-    desired_channel: &desired::DesiredChannel,
+    desired_channel: &DesiredChannel,
     channel_height: u64,
 ) -> BTreeMap<String, QueryResult<ObservedChaincode>> {
     let channel = &desired_channel.name;
@@ -228,7 +228,7 @@ async fn observe_chaincodes(
 /// The rights over our organizations in a channel that other companies share.
 fn foreign_rights(
     live: &NetworkClient,
-    desired: &desired::DesiredChannel,
+    desired: &DesiredChannel,
     desired_config: Option<&DesiredConfig>,
     config: &Config,
 ) -> Vec<ForeignRight> {
@@ -277,7 +277,7 @@ async fn fetch_config(
 async fn instantiated_definition(
     peer: &PeerClient,
     channel: &str,
-    desired: &desired::DesiredChaincode,
+    desired: &DesiredChaincode,
 ) -> QueryResult<Option<ObservedDefinition>> {
     let desired_definition = &desired.definition;
     let mut instantiated = match peer.instantiated_definition(channel, &desired.name).await {
@@ -303,7 +303,7 @@ async fn instantiated_definition(
 /// is initialized.
 async fn observe_chaincode(
     queried_peers: &QueriedPeers<'_>,
-    desired: &desired::DesiredChaincode,
+    desired: &DesiredChaincode,
 ) -> QueryResult<ObservedChaincode> {
     let channel = queried_peers.channel;
     let peer = queried_peers.highest_peer;
@@ -406,7 +406,7 @@ async fn fetch_current_approvals(
 /// Adds the approvals of the definition in the files, which would get `next_sequence`.
 async fn add_pending_approvals(
     queried_peers: &QueriedPeers<'_>,
-    desired: &desired::DesiredChaincode,
+    desired: &DesiredChaincode,
     next_sequence: i64,
     observed: &mut ObservedChaincode,
 ) {

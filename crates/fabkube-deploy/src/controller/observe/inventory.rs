@@ -2,9 +2,9 @@
 
 use crate::controller::{ApplyInputs, NetworkClient, ObjectStates};
 use fabkube_crypto::key_fingerprint;
+use fabkube_desired::{Desired, NamespacedName, ObjectKey, ProjectFacts};
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Desired, NamespacedName, ObjectKey, ProjectFacts};
 use fabkube_reconcile::observed::{Inventory, ObjectState, ObservedChannel};
 use fabkube_reconcile::record::Record;
 use fabkube_reconcile::{Observed, RunScope};

@@ -2,8 +2,8 @@
 //! does not show their loss.
 
 use crate::controller::NetworkClient;
+use fabkube_desired::NamespacedName;
 use fabkube_kubernetes::Error;
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::Observed;
 use std::collections::BTreeSet;
 

@@ -4,9 +4,9 @@ use super::operations::query_operations;
 use super::packages::{installed_packages, query_runnable};
 use crate::controller::{NetworkClient, Session};
 use fabkube_crypto::key_fingerprint;
+use fabkube_desired::DesiredNode;
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::{FabricVersion, Listener, Role};
-use fabkube_pipeline::desired;
 use fabkube_reconcile::observed::{
     ObservedLedger, ObservedNode, ObservedPod, PodState, QueryResult,
 };
@@ -30,7 +30,7 @@ type Ledgers = BTreeMap<String, QueryResult<ObservedLedger>>;
 /// A running node, with its open connections and its answers so far.
 pub(super) struct NodeProbe<'a> {
     pub live: &'a NetworkClient,
-    pub node: &'a desired::DesiredNode,
+    pub node: &'a DesiredNode,
     /// The client that asks the node, or why none could be created.
     pub client: QueryResult<Client>,
     /// The node's answers so far.
@@ -54,7 +54,7 @@ impl<'a> NodeProbe<'a> {
     /// Asks for the node's version, health and ledgers.
     pub(super) async fn new(
         live: &'a NetworkClient,
-        node: &'a desired::DesiredNode,
+        node: &'a DesiredNode,
         pod: &ObservedPod,
     ) -> Self {
         let pod_uid_and_restarts = (pod.uid.clone(), pod.restarts);
@@ -148,7 +148,7 @@ impl<'a> NodeProbe<'a> {
     /// notice when all its own peers lag.
     pub(super) async fn for_partner(
         live: &'a NetworkClient,
-        node: &'a desired::DesiredNode,
+        node: &'a DesiredNode,
         managed_channels: &BTreeSet<&String>,
     ) -> Self {
         let mut client = Err(Error::NotFound("it has none of these channels".to_owned()));
@@ -415,7 +415,7 @@ impl<'a> NodeProbe<'a> {
 }
 
 impl Client {
-    async fn new(live: &NetworkClient, node: &desired::DesiredNode) -> QueryResult<Self> {
+    async fn new(live: &NetworkClient, node: &DesiredNode) -> QueryResult<Self> {
         Ok(match (live.admin(&node.org), node.role) {
             (Ok(_), Role::Peer) => Self::Peer(live.peer_as_admin(node)?),
             (Ok(admin), Role::Orderer) => {
@@ -500,7 +500,7 @@ impl Client {
 /// out.
 async fn presents_outdated_key(
     live: &NetworkClient,
-    node: &desired::DesiredNode,
+    node: &DesiredNode,
     pod: &ObservedPod,
 ) -> bool {
     if !pod.may_have_outdated_secrets() || node.tls_key_fingerprint.is_none() {

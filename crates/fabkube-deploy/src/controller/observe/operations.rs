@@ -1,8 +1,8 @@
 //! Queries a node's operations service.
 
 use crate::controller::NetworkClient;
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_network::{Listener, Role, names};
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::observed::{ObservedPod, PodState};
 use fabric_client::Error;
 use fabric_client::endpoint::ClientTls;

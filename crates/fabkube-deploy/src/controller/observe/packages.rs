@@ -1,6 +1,6 @@
 //! Asks a peer which chaincode packages it has, and whether it can run them.
 
-use fabkube_pipeline::desired::{self, Desired};
+use fabkube_desired::{Desired, DesiredChaincode, DesiredChannel};
 use fabkube_reconcile::observed::{PackageUse, Packages, QueryResult, Runnable};
 use fabric_client::Error;
 use fabric_client::peer::PeerClient;
@@ -43,8 +43,8 @@ pub(super) async fn installed_packages(
 pub(super) async fn query_runnable(
     peer: &PeerClient,
     packages: &QueryResult<Packages>,
-    channel: &desired::DesiredChannel,
-    chaincode: &desired::DesiredChaincode,
+    channel: &DesiredChannel,
+    chaincode: &DesiredChaincode,
     msp_id: &str,
 ) -> QueryResult<Runnable> {
     let packages = packages.as_ref().map_err(Error::clone)?;

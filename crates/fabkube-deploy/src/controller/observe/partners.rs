@@ -4,9 +4,9 @@
 //! its only connection to that peer, and aborts the transactions of all its clients there.
 
 use crate::controller::NetworkClient;
+use fabkube_desired::DesiredChannel;
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::DesiredChannel;
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::observed::ObservedDefinition;
 use fabric_client::Error;

@@ -2,8 +2,8 @@
 
 use super::volume::{AfterSearch, ArrivedTables, PeerVolume};
 use crate::controller::NetworkClient;
+use fabkube_desired::NamespacedName;
 use fabkube_kubernetes::Error;
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::{PrivateStore, StoreError};
 use fabkube_reconcile::{Observed, PlanInput, plan};
 use std::collections::BTreeMap;

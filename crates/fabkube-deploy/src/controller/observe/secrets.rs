@@ -2,8 +2,8 @@
 //! them later than the node's StatefulSet.
 
 use crate::controller::NetworkClient;
+use fabkube_desired::{DesiredNode, NamespacedName, NodeSecretFiles, PlanFacts};
 use fabkube_kubernetes::Error;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName, NodeSecretFiles, PlanFacts};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::observed::{JobState, ObservedPod, SecretFault, StaleSecret};
 use fabkube_reconcile::status::RenderedFiles;

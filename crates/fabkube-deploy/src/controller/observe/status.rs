@@ -2,9 +2,9 @@
 
 use crate::controller::{NetworkClient, is_unanswered};
 use fabkube_crypto::Certificate;
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_kubernetes::run_concurrently;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabkube_reconcile::Observed;
 use fabkube_reconcile::history::RunKind;
 use fabkube_reconcile::observed::ObservedWorkload;

@@ -180,7 +180,7 @@ impl Principal {
     }
 
     /// Whether Fabric's grammar of rules accepts this MSP ID. An MSP itself can have any.
-    pub(crate) fn can_name(msp_id: &str) -> bool {
+    pub fn can_name(msp_id: &str) -> bool {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
         !msp_id.is_empty() && msp_id.chars().all(is_allowed)
     }

@@ -67,7 +67,7 @@ pub fn node(org: &str, hostname: &str, common_name: &str) -> String {
 }
 
 /// `<org>-<hostname>`. A node without a hostname uses the first label of its common name.
-pub(crate) fn full_node(org: &str, hostname: &str, common_name: &str) -> String {
+pub fn full_node(org: &str, hostname: &str, common_name: &str) -> String {
     let label = if hostname.is_empty() {
         common_name.split('.').next().unwrap_or_default()
     } else {
@@ -514,7 +514,7 @@ pub const POD_SECURITY_LABELS: [&str; 3] = [
 
 /// The keys of the labels by which fabkube finds objects. Users must not set them, even on an
 /// object that lacks one.
-pub(crate) const RESERVED_LABELS: &[&str] = &[
+pub const RESERVED_LABELS: &[&str] = &[
     COMPONENT_LABEL,
     NODE_LABEL,
     "app.kubernetes.io/instance",
@@ -525,7 +525,7 @@ pub(crate) const RESERVED_LABELS: &[&str] = &[
 ];
 
 /// Whether the key of a label or an annotation begins as only those of fabkube do.
-pub(crate) fn has_reserved_prefix(key: &str) -> bool {
+pub fn has_reserved_prefix(key: &str) -> bool {
     key.starts_with("fabkube/") || key.starts_with("checksum/")
 }
 

@@ -3,8 +3,8 @@
 use super::config_maps::Files;
 use super::endorsers::{JobEndpoint, endorser_groups, orgs_with_peers};
 use crate::assemble::bundle::OrgPackage;
-use crate::desired::{self, version_subject};
 use fabkube_channel::definition_json;
+use fabkube_desired::{DesiredChaincode, DesiredChannel, PlanFacts, version_subject};
 use fabkube_network::{
     Chaincode, ChaincodeInChannel, Channel, Endorsement, Lifecycle, Network, Org, addresses,
 };
@@ -73,16 +73,16 @@ pub(super) struct JobChaincode<'a> {
 /// A channel in the files, with the facts that name the packages of its chaincodes.
 #[derive(Clone, Copy)]
 struct WantedChannel<'a> {
-    desired: &'a desired::DesiredChannel,
-    facts: &'a desired::PlanFacts,
+    desired: &'a DesiredChannel,
+    facts: &'a PlanFacts,
 }
 
 /// The chaincodes of a channel, in the order of the files.
 pub(super) fn entries<'a>(
     network: &'a Network,
     channel: &'a Channel,
-    desired: &'a desired::DesiredChannel,
-    facts: &'a desired::PlanFacts,
+    desired: &'a DesiredChannel,
+    facts: &'a PlanFacts,
     namespace: &str,
 ) -> Vec<JobChaincode<'a>> {
     let wanted = WantedChannel { desired, facts };
@@ -202,7 +202,7 @@ fn args_json(arguments: &[String]) -> String {
 
 fn peer_cli_options(
     chaincode_in_channel: ChaincodeInChannel<'_>,
-    desired_chaincode: &desired::DesiredChaincode,
+    desired_chaincode: &DesiredChaincode,
 ) -> Vec<String> {
     let chaincode = chaincode_in_channel.chaincode;
     let endorsement = &chaincode_in_channel.channel_settings.endorsement;

@@ -6,10 +6,12 @@ use super::edits::{JobEdits, has_ledger, own_members, role_has_ledger};
 use super::endorsers::{JobEndpoint, external_root_file, orgs_with_peers};
 use crate::Generated;
 use crate::assemble::bundle::BundleContent;
-use crate::desired::{self, Digests, role_joins_channel, sanitize_subject};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_channel::{
     ChannelStart, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart,
+};
+use fabkube_desired::{
+    DesiredChannel, Digests, NamespacedName, PlanFacts, role_joins_channel, sanitize_subject,
 };
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::{
@@ -122,8 +124,8 @@ pub(in crate::assemble) struct PreparedChannel<'a> {
     /// private data collections, and the TLS roots of imported orderers, by file name.
     pub files: Files,
     network: &'a Network,
-    desired: &'a desired::DesiredChannel,
-    facts: &'a desired::PlanFacts,
+    desired: &'a DesiredChannel,
+    facts: &'a PlanFacts,
     pub digests: &'a Digests,
     genesis_header: Option<String>,
     pub edits: JobEdits<'a>,
@@ -384,7 +386,7 @@ impl<'a> PreparedChannel<'a> {
                 let is_consenter = self
                     .desired
                     .consenters
-                    .contains(&desired::NamespacedName::from(&node.workload));
+                    .contains(&NamespacedName::from(&node.workload));
                 // Skip followers, which deliver no blocks. A channel that uses Solo or Kafka, or
                 // inherits its consenters, lists none.
                 if is_consenter || self.desired.consenters.is_empty() {

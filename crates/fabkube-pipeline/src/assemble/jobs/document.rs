@@ -4,8 +4,8 @@ use super::chaincodes::package_file;
 use super::channels::JobChannel;
 use crate::Generated;
 use crate::assemble::bundle::{BundleContent, closed_services};
-use crate::desired::{Desired, protection_patch};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_desired::{Desired, protection_patch};
 use fabkube_network::agent::{Agent, admin_folder};
 use fabkube_network::{
     JoinBy, Labels, Lifecycle, Listener, Network, Org, OrgRoot, Role, ServicePort, Tls, names,
@@ -57,7 +57,7 @@ pub(super) struct Document<'a> {
     genesis_fingerprints: BTreeSet<&'a str>,
     /// The fingerprint of the genesis block of each present channel that has one, by channel name.
     channel_blocks: BTreeMap<&'a str, &'a str>,
-    /// The [`crate::desired::VolumeMark::ca_fingerprints`] of each node in this namespace, by the
+    /// The [`fabkube_desired::VolumeMark::ca_fingerprints`] of each node in this namespace, by the
     /// name of its volume claim.
     #[serde(rename = "claims")]
     ca_fingerprints_by_claim: BTreeMap<String, BTreeSet<String>>,

@@ -1,8 +1,8 @@
 //! Which differences between a channel and the files the scripts of a Job can deploy.
 
 use super::chaincodes::SHARED_CHANNEL_REASON;
-use crate::desired::{Digests, org_joins_channel, role_joins_channel, sanitize_subject};
 use fabkube_channel::{ChannelStart, DesiredConfig, EditablePart, Faults, RunningConfig};
+use fabkube_desired::{Digests, org_joins_channel, role_joins_channel, sanitize_subject};
 use fabkube_diagnostics::Problems;
 use fabkube_network::{Channel, Consensus, Network, Org, Role, Rule};
 use std::collections::BTreeMap;

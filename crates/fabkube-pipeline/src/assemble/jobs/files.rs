@@ -6,7 +6,7 @@ use super::endorsers::external_root_file;
 use super::{JobRenderer, chaincodes, document};
 use crate::Generated;
 use crate::assemble::bundle::{BundleContent, OrgPackage};
-use crate::desired::secret_files;
+use crate::assemble::object_facts;
 use fabkube_crypto::{KeyKind, MspFolder};
 use fabkube_diagnostics::{Place, Problem, Problems, Stop};
 use fabkube_fs::key_detection;
@@ -183,7 +183,7 @@ fn certificate_mounts_and_checksum(
     namespace: &str,
     objects: &[Object],
 ) -> (BTreeMap<String, BTreeMap<String, String>>, String) {
-    let secrets = secret_files::node_secrets(network, objects)
+    let secrets = object_facts::node_secrets(network, objects)
         .into_iter()
         .filter(|(node, _)| node.namespace == namespace)
         .flat_map(|(_, secrets)| secrets);

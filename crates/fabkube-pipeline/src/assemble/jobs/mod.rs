@@ -13,7 +13,7 @@ pub(super) use channels::PreparedChannel;
 
 use super::bundle::{BundleContent, agent_files};
 use crate::Generated;
-use crate::desired::AgentBundle;
+use fabkube_desired::AgentBundle;
 use fabkube_diagnostics::{Problems, Stop};
 use fabkube_network::agent::Agent;
 use fabkube_network::names;

@@ -3,7 +3,7 @@
 use super::PreparedChannel;
 use super::edits::{NO_SIGNERS_REASON, has_ledger, own_members};
 use crate::Build;
-use crate::desired::Digests;
+use fabkube_desired::Digests;
 use fabkube_diagnostics::Stop;
 use fabkube_network::Network;
 use std::collections::BTreeSet;

@@ -5,9 +5,9 @@ use crate::hazard::{Harm, Hazard};
 use crate::observed::{CollectionId, PrivateLedger, StoreError, TransactionPlace, Writes};
 use crate::plan::planner::Planner;
 use crate::plan::view::ChannelView;
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::words::{count, list_all};
 use fabkube_diagnostics::{Code, Problem, advice, command};
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use std::collections::{BTreeMap, BTreeSet};
 

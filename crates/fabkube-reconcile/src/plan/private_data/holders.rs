@@ -6,9 +6,9 @@ use crate::observed::{CollectionId, PodState, collections_by_name};
 use crate::plan::planner::Planner;
 use crate::plan::view::ChannelView;
 use fabkube_channel::{SettingHazard, msp_ids};
+use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::Place;
 use fabkube_network::Role;
-use fabkube_pipeline::desired::{DesiredNode, NamespacedName};
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -17,9 +17,9 @@ use crate::hazard::Hazard;
 use crate::observed::{CollectionId, ObservedPrivateData};
 use crate::record::PrivateDataWait;
 use check::{Change, Check, PeerWait};
+use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::CreatedBy;
-use fabkube_pipeline::desired::NamespacedName;
 use holders::{Collection, may_narrow, removes_member};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,8 +2,8 @@
 
 use crate::damage::purge_problem;
 use crate::plan::planner::Planner;
+use fabkube_desired::DesiredNode;
 use fabkube_diagnostics::{Code, Problem, ValuesFile, advice, command};
-use fabkube_pipeline::desired::DesiredNode;
 
 impl Planner<'_> {
     /// The refusals for the peers that would rebuild their state in another database, although

@@ -3,8 +3,8 @@
 use super::lessons::{approve, upgrade};
 use super::policies::two_of;
 use super::*;
+use fabkube_desired::{DesiredOrg, NamespacedName};
 use fabkube_network::Rule;
-use fabkube_pipeline::desired::{DesiredOrg, NamespacedName};
 use fabkube_reconcile::action::UpdateDelivery;
 use fabkube_reconcile::record::PublishedSignature;
 

@@ -1,8 +1,8 @@
 //! Approvals of packages that the files have never had.
 
 use super::*;
+use fabkube_desired::{Digests, digest};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{Digests, digest};
 use fabkube_reconcile::action::ActionKind;
 
 /// Both orgs run packages that others have approved, and fabkube has no record.

@@ -60,7 +60,7 @@ fn only_claims_that_nobody_has_deleted_get_or_lose_the_finalizer() {
         }
         let keys: Vec<_> = claims.keys().take(2).cloned().collect();
         claims.get_mut(&keys[0]).unwrap().is_being_deleted = true;
-        case.input.facts.protection = Some(fabkube_pipeline::desired::VolumeProtection {
+        case.input.facts.protection = Some(fabkube_desired::VolumeProtection {
             is_on,
             claims: keys.iter().cloned().collect(),
         });

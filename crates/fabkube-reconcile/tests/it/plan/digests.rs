@@ -1,8 +1,8 @@
 //! The digests that the loop shares with the scripts of Jobs.
 
 use super::*;
+use fabkube_desired::{DIGEST_FORMAT, Digests, digest};
 use fabkube_network::names;
-use fabkube_pipeline::desired::{DIGEST_FORMAT, Digests, digest};
 
 fn digests(version: &str) -> Digests {
     Digests::parse(&format!("{version} a setting"))

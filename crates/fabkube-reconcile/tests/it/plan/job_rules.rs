@@ -3,8 +3,8 @@
 
 use super::*;
 use fabkube_channel::{definition_digest, definition_json};
+use fabkube_desired::{Bundle, Digests, Payload};
 use fabkube_network::Lifecycle;
-use fabkube_pipeline::desired::{Bundle, Digests, Payload};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde_json::{Value, json};
 use std::process::Command;

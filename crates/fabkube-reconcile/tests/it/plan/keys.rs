@@ -1,7 +1,7 @@
 //! The order of revocations and new keys.
 
 use super::*;
-use fabkube_pipeline::desired::RetiredCaFacts;
+use fabkube_desired::RetiredCaFacts;
 use fabkube_project::lock::{CaRotation, RotationStage};
 use fabkube_reconcile::observed::{PodState, Runnable};
 

@@ -1,7 +1,7 @@
 //! The marks that tie volumes to their network.
 
 use super::*;
-use fabkube_pipeline::desired::{DesiredOrg, VolumeMark};
+use fabkube_desired::{DesiredOrg, VolumeMark};
 use fabkube_reconcile::status::{Cause, Finding, Status};
 use time::OffsetDateTime;
 

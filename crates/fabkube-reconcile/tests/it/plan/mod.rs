@@ -28,9 +28,9 @@ use fabkube_channel::{
     ChannelSettings, Comparison, ConsensusState, Edit, MspContent, MspPart, OrdererType,
     SettingContent, SettingKey, SettingPart,
 };
+use fabkube_desired::{DesiredVolume, ObjectKey};
 use fabkube_diagnostics::Code;
 use fabkube_network::{FabricVersion, JoinBy, Storage};
-use fabkube_pipeline::desired::{DesiredVolume, ObjectKey};
 use fabkube_reconcile::action::{Action, JoinSource, Step, Wait};
 use fabkube_reconcile::observed::{self, Claim};
 use fabkube_reconcile::plan::{Plan, plan};

@@ -1,7 +1,7 @@
 //! Objects that may be somebody else's.
 
 use super::*;
-use fabkube_pipeline::desired::{NamespacedName, ObjectKey};
+use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_reconcile::observed::{ObjectChange, ObjectState};
 
 fn service(namespace: &str) -> ObjectKey {

@@ -1,8 +1,8 @@
 //! Channels with other companies: waiting in one of them, and leaving one.
 
 use super::*;
+use fabkube_desired::{DesiredOrg, Digests, NamespacedName};
 use fabkube_network::{Rule, names};
-use fabkube_pipeline::desired::{DesiredOrg, Digests, NamespacedName};
 use std::collections::BTreeMap;
 
 const OLD: &str = "old chaincode cc\nold value of chaincode cc package of a\nran version 0 of cc";
@@ -130,10 +130,7 @@ fn an_old_peer_goes_although_a_commit_waits() {
 fn removing_an_org_together_with_its_shared_channel_is_a_hazard() {
     let mut case = Case::new(|world| _ = world.files.peers.remove("b"));
     case.input.desired.channels.clear();
-    let digests = Digests::parse(&format!(
-        "{} peers of b",
-        fabkube_pipeline::desired::digest(b"")
-    ));
+    let digests = Digests::parse(&format!("{} peers of b", fabkube_desired::digest(b"")));
     assert!(digests.has_peers_of("b"));
     let key = key(&names::digests_config_map(&case.input.desired.name, "one"));
     let inventory = &mut case.observed.inventory;

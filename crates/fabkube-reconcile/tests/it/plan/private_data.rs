@@ -1,7 +1,7 @@
 //! No step takes away the last copy of private data, and none starts a rebuild that a purge breaks.
 
 use super::*;
-use fabkube_pipeline::desired::CouchDbLocation;
+use fabkube_desired::CouchDbLocation;
 use fabkube_reconcile::observed::{
     CollectionId, PrivateLedger, StoreError, TransactionPlace, Writes,
 };

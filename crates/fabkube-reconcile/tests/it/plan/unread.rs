@@ -1,8 +1,8 @@
 //! Plans for channels that they cannot read, or have no record of.
 
 use super::*;
+use fabkube_desired::Digests;
 use fabkube_network::names;
-use fabkube_pipeline::desired::Digests;
 use fabkube_reconcile::progress::{Consent, Ending, RunState};
 use std::time::Duration;
 

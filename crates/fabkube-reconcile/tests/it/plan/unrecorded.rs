@@ -1,7 +1,7 @@
 //! Channels that fabkube has no record of.
 
 use super::*;
-use fabkube_pipeline::desired::{Digests, digest};
+use fabkube_desired::{Digests, digest};
 
 /// What a plan does about a difference between a channel and the files.
 #[derive(Debug, PartialEq)]

@@ -1,7 +1,7 @@
 //! Chaincodes that the files have only in some channels, or in another version than a channel.
 
 use super::*;
-use fabkube_pipeline::desired::Digests;
+use fabkube_desired::Digests;
 
 #[test]
 fn an_unlisted_chaincode_with_our_approval_is_named_until_its_removal_is_confirmed() {

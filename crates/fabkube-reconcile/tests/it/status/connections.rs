@@ -82,7 +82,7 @@ fn only_repeated_failures_while_the_target_was_ready_are_a_warning() {
 fn leftover_objects_are_one_warning() {
     let mut status = status_of(&healthy());
     status.warn_of_leftovers(
-        &["Service", "Ingress"].map(|kind| desired::ObjectKey::new(kind, "fabric", "old")),
+        &["Service", "Ingress"].map(|kind| fabkube_desired::ObjectKey::new(kind, "fabric", "old")),
     );
     assert_eq!(status.problems[0].details, ["Service/old, Ingress/old"]);
     assert_eq!(status.problems[0].severity, FindingSeverity::Warning);
@@ -91,7 +91,11 @@ fn leftover_objects_are_one_warning() {
 #[test]
 fn a_dropped_exposure_fails_the_status_and_names_apply() {
     let mut status = status_of(&healthy());
-    status.report_open_exposures(&[desired::ObjectKey::new("Ingress", "fabric", "a-external")]);
+    status.report_open_exposures(&[fabkube_desired::ObjectKey::new(
+        "Ingress",
+        "fabric",
+        "a-external",
+    )]);
     assert_eq!(status.health, Health::Unhealthy);
     assert_eq!(status.problems[0].details, ["Ingress/a-external"]);
     assert!(
@@ -107,7 +111,8 @@ fn a_dropped_exposure_fails_the_status_and_names_apply() {
 fn leftover_objects_in_a_former_namespace_name_it() {
     let mut status = status_of(&healthy());
     status.warn_of_leftovers(
-        &["fabric", "former"].map(|namespace| desired::ObjectKey::new("Service", namespace, "old")),
+        &["fabric", "former"]
+            .map(|namespace| fabkube_desired::ObjectKey::new("Service", namespace, "old")),
     );
     assert_eq!(
         status.problems[0].details,

@@ -11,11 +11,12 @@ mod waiting;
 
 use fabkube_channel::{Membership, OrdererType};
 use fabkube_crypto::EntryRole;
+use fabkube_desired::{
+    CertificateValidity, ChannelFacts, Desired, DesiredChaincode, DesiredChannel, DesiredNode,
+    DesiredOrg, DesiredWorkload, ManifestChecksums, PlanFacts, ProjectFacts,
+};
 use fabkube_diagnostics::{ACT_AFTER_REFUSAL, Place};
 use fabkube_network::{CreatedBy, FabricVersion, Lifecycle};
-use fabkube_pipeline::desired::{
-    self, ChannelFacts, Desired, ManifestChecksums, PlanFacts, ProjectFacts,
-};
 use fabkube_reconcile::observed::{
     self, JobState, ObservedDefinition, ObservedLedger, ObservedPod, PodState, Runnable,
 };
@@ -48,14 +49,14 @@ fn definition() -> lifecycle::Definition {
 }
 
 fn desired() -> Desired {
-    let node = |name: &str| desired::DesiredNode {
+    let node = |name: &str| DesiredNode {
         org: name.into(),
         msp_id: name.into(),
         common_name: format!("{name}.example.com"),
         channels: vec!["trade".into()],
         ..Files::default().node(name)
     };
-    let chaincode = desired::DesiredChaincode {
+    let chaincode = DesiredChaincode {
         name: "assets".into(),
         definition: definition(),
         lifecycle: Lifecycle::Definition,
@@ -68,21 +69,21 @@ fn desired() -> Desired {
         place: Place::default(),
     };
     let nodes = || ORDERERS.into_iter().chain(PEERS);
-    let workload = |name| desired::DesiredWorkload {
+    let workload = |name| DesiredWorkload {
         key: key(name),
         ..Default::default()
     };
     Desired {
         hosts: Vec::new(),
         name: "sample".into(),
-        orgs: vec![desired::DesiredOrg {
+        orgs: vec![DesiredOrg {
             msp_secret: key("msp"),
             ca_fingerprints: ["ours".into()].into(),
             ..Default::default()
         }],
         workloads: nodes().chain(["server"]).map(workload).collect(),
         nodes: nodes().map(node).collect(),
-        channels: vec![desired::DesiredChannel {
+        channels: vec![DesiredChannel {
             name: "trade".into(),
             consenters: ORDERERS.map(key).into(),
             chaincodes: vec![chaincode],
@@ -393,16 +394,13 @@ fn unreadable_records_are_a_warning() {
 fn an_expired_certificate_is_reported_once() {
     let mut case = healthy();
     let expires = NOW + time::Duration::DAY;
-    case.input
-        .project
-        .certificates
-        .push(desired::CertificateValidity {
-            not_before: NOW - time::Duration::days(89),
-            holder: "a.example.com".into(),
-            role: EntryRole::Peer,
-            not_after: expires,
-            is_self_signed: false,
-        });
+    case.input.project.certificates.push(CertificateValidity {
+        not_before: NOW - time::Duration::days(89),
+        holder: "a.example.com".into(),
+        role: EntryRole::Peer,
+        not_after: expires,
+        is_self_signed: false,
+    });
     case.expect("Healthy; CertificateExpiring a.example.com");
 
     case.input.project.certificates[0].not_after = NOW;

@@ -2,7 +2,7 @@
 
 use super::*;
 use fabkube_channel::{OrdererSet, RunningConfig};
-use fabkube_pipeline::desired::Digests;
+use fabkube_desired::Digests;
 use fabkube_reconcile::record::{AwaitedUpdate, Record, files_digest};
 use fabric_proto::configtx::Config;
 use time::format_description::well_known::Rfc3339;
@@ -75,7 +75,7 @@ fn an_upgrade_that_lacks_only_a_partners_approval_is_waiting() {
     );
     assert!(status.chaincodes[0].committed_servers["old"]);
     assert!(status.problem_worth_waiting_for().is_none());
-    status.warn_of_leftovers(&[desired::ObjectKey {
+    status.warn_of_leftovers(&[fabkube_desired::ObjectKey {
         kind: "Service".into(),
         key: key("old"),
     }]);

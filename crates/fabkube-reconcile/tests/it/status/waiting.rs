@@ -15,20 +15,20 @@ fn waiting_lasts_until_the_network_has_the_files() {
     let record = key(&fabkube_network::names::digests_config_map(
         "sample", "trade",
     ));
-    let digests = desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
+    let digests = fabkube_desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
     case.observed
         .inventory
         .channel_digests
         .insert(record, digests);
-    case.input
-        .channels
-        .digests
-        .insert("trade".into(), desired::Digests::parse("1 BatchTimeout"));
+    case.input.channels.digests.insert(
+        "trade".into(),
+        fabkube_desired::Digests::parse("1 BatchTimeout"),
+    );
     assert_eq!(awaited(&case), None);
-    case.input
-        .channels
-        .digests
-        .insert("trade".into(), desired::Digests::parse("7 BatchTimeout"));
+    case.input.channels.digests.insert(
+        "trade".into(),
+        fabkube_desired::Digests::parse("7 BatchTimeout"),
+    );
     assert_eq!(awaited(&case).as_deref(), Some("trade"));
     let workload = case.input.desired.workloads[0].key.clone();
     case.input
@@ -70,10 +70,10 @@ fn only_the_job_of_these_files_ends_the_wait() {
 #[test]
 fn pruned_records_end_the_wait() {
     let mut case = healthy();
-    case.input
-        .channels
-        .digests
-        .insert("trade".into(), desired::Digests::parse("1 BatchTimeout"));
+    case.input.channels.digests.insert(
+        "trade".into(),
+        fabkube_desired::Digests::parse("1 BatchTimeout"),
+    );
     let mut status = case.expect("Healthy");
     status.check_files_are_deployed(&case.rendered(), &case.observed);
     assert!(status.is_stuck());
@@ -91,11 +91,11 @@ fn pruned_records_end_the_wait() {
 #[test]
 fn an_unfinished_change_ends_the_wait_and_needs_apply() {
     let mut case = healthy();
-    case.input
-        .channels
-        .digests
-        .insert("trade".into(), desired::Digests::parse("2 BatchTimeout"));
-    let recorded = desired::Digests::parse("1 BatchTimeout").with_unfinished_mark();
+    case.input.channels.digests.insert(
+        "trade".into(),
+        fabkube_desired::Digests::parse("2 BatchTimeout"),
+    );
+    let recorded = fabkube_desired::Digests::parse("1 BatchTimeout").with_unfinished_mark();
     let name = fabkube_network::names::digests_config_map(&case.input.desired.name, "trade");
     case.observed.inventory.channel_digests = [(key(&name), recorded)].into();
     let mut status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
@@ -111,7 +111,7 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
 fn a_removed_channel_is_not_an_unfinished_change() {
     let mut case = healthy();
     let name = fabkube_network::names::digests_config_map("sample", "removed");
-    let digests = desired::Digests::default().with_unfinished_mark();
+    let digests = fabkube_desired::Digests::default().with_unfinished_mark();
     case.observed.inventory.channel_digests = [(key(&name), digests)].into();
     case.expect("Healthy");
 }
@@ -120,8 +120,8 @@ fn a_removed_channel_is_not_an_unfinished_change() {
 fn a_mark_in_the_namespace_of_a_former_member_is_not_an_unfinished_change() {
     let mut case = healthy();
     let name = fabkube_network::names::digests_config_map(&case.input.desired.name, "trade");
-    let key = desired::NamespacedName::new("leaver", &name);
-    let digests = desired::Digests::default().with_unfinished_mark();
+    let key = fabkube_desired::NamespacedName::new("leaver", &name);
+    let digests = fabkube_desired::Digests::default().with_unfinished_mark();
     case.observed.inventory.channel_digests = [(key, digests)].into();
     case.expect("Healthy");
 }

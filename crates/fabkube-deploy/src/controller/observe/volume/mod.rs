@@ -7,9 +7,9 @@ mod leveldb;
 mod tests;
 
 use crate::controller::NetworkClient;
+use fabkube_desired::NamespacedName;
 use fabkube_kubernetes::{Cluster, Error, Script, Stream};
 use fabkube_network::{Paths, Role};
-use fabkube_pipeline::desired::NamespacedName;
 use fabkube_reconcile::observed::{PrivateLedger, PrivateStore, StoreError};
 use tokio::io::AsyncRead;
 
