@@ -1,5 +1,6 @@
 //! Compares a channel's configuration with the files, value by value, and plans its updates.
 
+use super::config_messages::{default_anchors_reason, drift_problem, maintenance_mode_problem};
 use super::difference::{Difference, is_consenter_entry_for};
 use super::draft::Draft;
 use super::groups::DifferencesByGroup;
@@ -11,8 +12,7 @@ use crate::hazard::{Harm, Hazard};
 use crate::record::{DifferenceOrigin, Record};
 use fabkube_channel::{Comparison, ConsensusState, Edit, SettingKey, SettingPart, UpdateGroup};
 use fabkube_desired::DesiredNode;
-use fabkube_diagnostics::words::list_at_most;
-use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_diagnostics::Problem;
 use std::collections::BTreeSet;
 
 /// A setting that differs between a channel and the files. A digest is `None` if the setting does
@@ -414,10 +414,11 @@ impl<'a> Planner<'a> {
             return nodes.any(|node| node.msp_id == msp_id && self.may_use_old_key(node, view));
         }
 
-        // Nodes must have their new version and certificates before the channel requires them.
-        let needs_up_to_date_nodes = difference.key.is_value_named("Capabilities") || difference.key.is_value_named("MSP")
-            // With BFT, this policy names the consenters, and changes with them.
-            || (difference.key.is_block_validation() && !view.desired.is_bft);
+        // With BFT, this policy names the consenters, and changes with them.
+        let changes_block_validation = difference.key.is_block_validation() && !view.desired.is_bft;
+        let needs_up_to_date_nodes = difference.key.is_value_named("Capabilities")
+            || difference.key.is_value_named("MSP")
+            || changes_block_validation;
         needs_up_to_date_nodes
             && nodes.any(|node| self.is_outdated(node) || self.may_use_old_key(node, view))
     }
@@ -526,44 +527,6 @@ fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> 
         .collect()
 }
 
-/// The problem that says how the files can follow the changes that somebody else has made.
-fn drift_problem(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> Problem {
-    let mut lines = Vec::new();
-    for &difference in differences {
-        // The help shows how the files have to change, not the channel.
-        let reversed = Difference {
-            running: difference.wanted,
-            wanted: difference.running,
-            ..*difference
-        };
-        lines.extend(reversed.diff_lines());
-    }
-
-    let name = view.name();
-    let message = format!("somebody else has changed `{name}`, and fabkube keeps that");
-    let changes_msp = differences
-        .iter()
-        .any(|difference| difference.key.is_value_named("MSP"));
-    let files = if changes_msp {
-        "configtx.yaml, and for an MSP in its folder (`fabkube explain FK0926`)"
-    } else {
-        "configtx.yaml"
-    };
-    let help = format!("make the same changes in {files}:\n{}", lines.join("\n"));
-    Problem::new(Code::ChannelDrift, message)
-        .at(&view.desired.place)
-        .help(help)
-}
-
-fn maintenance_mode_problem(channel: &str) -> Problem {
-    let message = format!("`{channel}` is in maintenance mode, and accepts no transactions");
-    let help = advice!(
-        "end it with {} (`fabkube explain FK0431`)",
-        command::fabkube("channel update --state normal")
-    );
-    Problem::new(Code::ChannelDrift, message).help(help)
-}
-
 fn edit_for(differences: &[&Difference<'_>]) -> Edit {
     if let [difference] = differences
         && let SettingPart::Consenter(tls_key) = &difference.key.part
@@ -577,28 +540,4 @@ fn edit_for(differences: &[&Difference<'_>]) -> Edit {
             .map(|difference| difference.key.clone())
             .collect(),
     )
-}
-
-/// The reason for an update that sets anchor peers which configtx.yaml does not name.
-fn default_anchors_reason(
-    view: &ChannelView<'_>,
-    differences: &[&Difference<'_>],
-) -> Option<String> {
-    const MAX_LISTED_ORGS: usize = 5;
-
-    let orgs_without_anchors: Vec<_> = differences
-        .iter()
-        .filter(|difference| difference.key.is_value_named("AnchorPeers"))
-        .filter(|difference| difference.wanted.is_some())
-        .filter_map(|difference| difference.key.group.last())
-        .filter(|org| view.desired.orgs_without_anchors.contains(org))
-        .collect();
-    if orgs_without_anchors.is_empty() {
-        return None;
-    }
-
-    Some(format!(
-        "configtx.yaml has no anchor peers for {}, so each gets its first peer",
-        list_at_most(MAX_LISTED_ORGS, orgs_without_anchors.iter())
-    ))
 }

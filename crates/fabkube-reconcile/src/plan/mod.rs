@@ -19,6 +19,7 @@ mod chaincodes;
 mod channel;
 mod commit;
 mod config;
+mod config_messages;
 mod consenters;
 mod definitions;
 mod desertion;
