@@ -123,19 +123,21 @@ fn split_names(text: &str) -> Vec<String> {
 
 /// The next steps after `init --join`, which let other companies add the new organizations to their
 /// channel.
-fn steps_to_join(choices: &Choices) -> Vec<Advice> {
-    let mut steps = vec![
+fn steps_to_join() -> Vec<Advice> {
+    vec![
         advice!("expose your peers in values.yaml (`fabkube explain exposure`)"),
-        advice!("run {}", command::fabkube("crypto generate")),
-    ];
-    for org in &choices.orgs {
-        steps.push(advice!(
-            "send the output of {} to a member of the channel, who adds you and sends its genesis \
-             block (`fabkube explain parties`)",
-            command::fabkube(format!("channel org {org}"))
-        ));
-    }
-    steps
+        advice!(
+            "get the export of the channel's host, and run {}; if the host has no fabkube, follow \
+             `fabkube explain parties#partners-without-fabkube` instead",
+            command::fabkube("import FILE")
+        ),
+        advice!("create network.yaml, and list the channel (`fabkube explain parties`)"),
+        advice!(
+            "send the output of {} to the host, who adds you to the channel",
+            command::fabkube("export --no-channels")
+        ),
+        advice!("start your peers: {}", command::apply()),
+    ]
 }
 
 fn steps_to_deploy(choices: &Choices) -> Vec<Advice> {
@@ -210,7 +212,7 @@ impl Args {
         // Suggested commands need only `-C`, because the new files hold the other options.
         let reporter = Reporter::new(project_selection_for_dir(&dir));
         if self.join {
-            reporter.print_next_steps(&steps_to_join(&choices));
+            reporter.print_next_steps(&steps_to_join());
         } else {
             reporter.print_next_steps(&steps_to_deploy(&choices));
         }

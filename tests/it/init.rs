@@ -35,7 +35,8 @@ fn new_project_passes_check_and_is_not_overwritten() {
 #[test]
 fn a_joining_company_is_named_after_its_folder() {
     let folder = Project::empty();
-    folder.ok("init mill --join --database couchdb");
+    let steps = folder.ok("init mill --join --database couchdb").stderr;
+    assert_contains!(steps, "`fabkube export --no-channels -C mill`");
     let export = folder
         .run_in("mill", &["export", "--same-cluster"])
         .ok()
