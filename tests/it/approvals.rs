@@ -5,7 +5,11 @@ use crate::support::forgery::{Forgery, field, pair, peer};
 use crate::support::{Project, indented};
 use fabkube_desired::Desired;
 use fabkube_diagnostics::{NoProgress, Problems};
-use fabkube_explorer::ledger::{ApprovalReport, LedgerBrowser, LedgerIndex, Suggestion};
+use fabkube_explorer::ledger::{
+    ApprovalReport, LeadingDefinition, LedgerBrowser, LedgerIndex, Suggestion,
+};
+use fabkube_project::WrittenChaincodes;
+use fabric_client::peer::CommittedDefinition;
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::Definition;
 use prost::Message;
@@ -25,13 +29,19 @@ fn collection(name: &str, first: u8, second: u8) -> String {
 struct Case {
     project: Project,
     ledger: LedgerBrowser<Recorded>,
+    /// What a peer says about committed definitions.
+    committed: Vec<CommittedDefinition>,
 }
 
 impl Case {
     fn new() -> Self {
         let project = Project::sample_with_stores();
         let ledger = ledger("2.5.16", project.path());
-        Self { project, ledger }
+        Self {
+            project,
+            ledger,
+            committed: Vec::new(),
+        }
     }
 
     /// The files, if `chaincodes` has these items.
@@ -93,20 +103,57 @@ impl Case {
         report
     }
 
-    /// The suggested entry for these `items`, if each of `channels` has the ledger's approvals.
-    async fn suggestion(&self, items: &str, channels: &[&str]) -> Option<String> {
-        let files = self.files_with_items(items);
-        let mut reports = Vec::new();
+    /// Makes `store` with these keys the committed definition, which only these orgs have approved.
+    fn commit(&mut self, keys: &str, approving_orgs: &[u8]) {
+        let approvals = [1, 2].map(|org| (format!("Org{org}MSP"), approving_orgs.contains(&org)));
+        self.committed = vec![CommittedDefinition {
+            definition: self.definition(keys),
+            approvals: approvals.into(),
+        }];
+    }
+
+    fn written(&self) -> WrittenChaincodes {
+        WrittenChaincodes::read(&fabkube_project::Project::in_dir(self.project.path())).unwrap()
+    }
+
+    /// The leading definitions, if each of `channels` has the ledger's approvals.
+    async fn leading(&self, files: &Desired, channels: &[&str]) -> Vec<LeadingDefinition> {
+        let mut leading = Vec::new();
         for channel in channels {
             let approvals = (self.ledger)
                 .with_index(&NoProgress, LedgerIndex::uncommitted_approvals)
                 .await;
-            let report = |approval| ApprovalReport::new(channel, approval, &files);
-            reports.extend(approvals.unwrap().into_iter().map(report));
+            let report = |approval| ApprovalReport::new(channel, approval, files);
+            let reports: Vec<_> = approvals.unwrap().into_iter().map(report).collect();
+            leading.extend(LeadingDefinition::in_channel(
+                channel,
+                &reports,
+                &self.committed,
+                files,
+            ));
         }
-        let project = fabkube_project::Project::in_dir(self.project.path());
-        let written = fabkube_project::chaincodes_as_written(&project).unwrap();
-        let mut suggestions = Suggestion::for_approvals(&reports, &files, &written);
+        leading
+    }
+
+    /// The suggested entry for these `items`, if each of `channels` has the ledger's approvals.
+    async fn suggestion(&self, items: &str, channels: &[&str]) -> Option<String> {
+        self.suggestion_for(&self.files_with_items(items), channels)
+            .await
+    }
+
+    /// The suggested entry for these `items` in the project of one org, whose partner is the other.
+    async fn suggestion_at(&self, org: u8, items: &str) -> Option<String> {
+        let mut files = self.files_with_items(items);
+        let partner = format!("Org{}MSP", 3 - org);
+        files.orgs.retain(|org| org.msp_id != partner);
+        files.nodes.retain(|node| node.msp_id != partner);
+        files.channels[0].external_msp_ids.insert(partner);
+        self.suggestion_for(&files, &["mychannel"]).await
+    }
+
+    async fn suggestion_for(&self, files: &Desired, channels: &[&str]) -> Option<String> {
+        let leading = self.leading(files, channels).await;
+        let mut suggestions = Suggestion::for_definitions(&leading, files, &self.written().entries);
         assert!(suggestions.len() <= 1, "{suggestions:?}");
         Some(suggestions.pop()?.yaml)
     }
@@ -202,6 +249,91 @@ async fn the_suggested_lines_match_and_a_mere_order_is_named() {
         assert_contains!(yaml, ours.split(':').next().unwrap());
         let files = case.files_with_items(&yaml);
         assert!(case.reports(&files).await[0].matches_files, "{yaml}");
+    }
+}
+
+#[tokio::test]
+async fn of_two_companies_with_different_approvals_only_the_later_one_changes() {
+    let [first, second] =
+        [THEIRS_FIRST, OURS_FIRST].map(|policy| format!("version: '2'\nsequence: 2\n{policy}"));
+    let mut case = Case::new();
+    case.approve(2, &first);
+    case.approve(1, &second);
+
+    assert_eq!(case.suggestion_at(2, &store_with(&first)).await, None);
+    let yaml = case.suggestion_at(1, &store_with(&second)).await.unwrap();
+    assert_contains!(yaml, THEIRS_FIRST);
+    assert_eq!(case.suggestion_at(1, &yaml).await, None);
+    assert_eq!(
+        case.leading(&case.files(&first), &["mychannel"]).await[0]
+            .explanation()
+            .unwrap(),
+        "the approvals of `store` in `mychannel` differ; that of Org2MSP came first, so only \
+         Org1MSP must change"
+    );
+}
+
+#[tokio::test]
+async fn a_withdrawn_approval_does_not_displace_a_later_upgrade() {
+    let committed = "version: '1'\nsequence: 1";
+    let upgrade = "version: '3'\nsequence: 2";
+    let mut case = Case::new();
+    case.commit(committed, &[1, 2]);
+    case.approve(1, "version: '1'\nsequence: 2");
+    case.approve(2, upgrade);
+
+    assert_eq!(case.suggestion_at(2, &store_with(upgrade)).await, None);
+    let yaml = case.suggestion_at(1, &store_with(committed)).await.unwrap();
+    assert_contains!(yaml, "version: \"3\"");
+}
+
+#[tokio::test]
+async fn a_new_member_gets_the_committed_definition_before_an_upgrade() {
+    let committed = format!("version: '1'\nsequence: 1\n{OURS_FIRST}");
+    let upgrade = "version: '2'\nsequence: 2";
+    let mut case = Case::new();
+    case.commit(&committed, &[1]);
+    case.approve(1, upgrade);
+
+    let unlisted = "- {name: other, version: '1', image: 'other:1', channels: [ports]}";
+    let next_sequence = store_with(&committed.replace("sequence: 1", "sequence: 2"));
+    for items in [unlisted, &store_with(upgrade), &next_sequence] {
+        let yaml = case.suggestion_at(2, items).await.unwrap();
+        assert_contains!(yaml, OURS_FIRST);
+        assert_contains!(yaml, "sequence: 1");
+    }
+    assert_eq!(case.suggestion_at(2, &store_with(&committed)).await, None);
+
+    case.commit(&committed, &[1, 2]);
+    let yaml = case
+        .suggestion_at(2, &store_with(&committed))
+        .await
+        .unwrap();
+    assert_contains!(yaml, "sequence: 2");
+}
+
+#[test]
+fn an_entry_can_be_appended_to_files_of_any_indentation() {
+    let case = Case::new();
+    for (text, entry_count) in [
+        ("network:\n  channels: [a]\n", 0),
+        ("network:\n    channels:\n    - a\n", 0),
+        ("network:\n  chaincodes:\n", 0),
+        ("network:\n  chaincodes:\n  - {name: a}\n", 1),
+        (
+            "network:\n  chaincodes:\n    # A comment\n    - name: a\n",
+            1,
+        ),
+        ("network:\n    chaincodes:\n        -   name: a\n", 1),
+    ] {
+        case.project.write("network.yaml", text);
+        let lines: Vec<_> = case
+            .written()
+            .lines_to_paste("- name: b\n  version: '1'")
+            .collect();
+        let pasted = text.to_owned() + &lines.join("\n");
+        case.project.write("network.yaml", &pasted);
+        assert_eq!(case.written().entries.len(), entry_count + 1, "{pasted}");
     }
 }
 

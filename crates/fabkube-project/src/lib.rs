@@ -25,6 +25,7 @@ mod unread;
 pub mod values;
 pub mod version;
 pub mod watch;
+mod written_chaincodes;
 pub mod clock;
 pub mod lock;
 pub mod memo;
@@ -33,9 +34,10 @@ pub mod test_sampling;
 mod project;
 
 pub use allow::allowed_codes;
-pub use load::{chaincodes_as_written, load, load_values};
+pub use load::{load, load_values};
 pub(crate) use project::ENVIRONMENTS;
 pub use project::{AddressForm, ChannelChoice, Project, SetOption};
+pub use written_chaincodes::WrittenChaincodes;
 
 use configtx::ConfigTx;
 use crypto_config::CryptoConfig;

@@ -295,23 +295,9 @@ fn load_network(
     Ok(Some(NetworkInput::new(content, base_dir, project)))
 }
 
-/// The items of `chaincodes` in network.yaml, without the overrides of values and options. Empty if
-/// the file is missing or invalid, which [`load`] reports.
-pub fn chaincodes_as_written(project: &Project) -> Result<Vec<YamlNode>, Stop> {
-    let file = project.network_file();
-    let problems = &mut Problems::new();
-    let tree = fabkube_fs::named::read(&project.user_path(&file))?
-        .and_then(|bytes| fabkube_yaml::parse_bytes(&file, &bytes, problems))
-        .map(|tree| apply_network_merges(tree, problems));
-    let chaincodes = tree
-        .as_ref()
-        .and_then(|tree| tree.get("network")?.get("chaincodes"));
-    Ok(chaincodes.map(YamlNode::items).unwrap_or_default().to_vec())
-}
-
 /// Applies the merges of network.yaml as Helm does for PIVT, except in chaincodes: there, neither a
 /// duplicate key nor `<<` may override a policy.
-fn apply_network_merges(mut tree: YamlNode, problems: &mut Problems) -> YamlNode {
+pub(crate) fn apply_network_merges(mut tree: YamlNode, problems: &mut Problems) -> YamlNode {
     if let Some(network) = tree.get_mut("network")
         && let Some(chaincodes) = network.get_mut("chaincodes")
     {

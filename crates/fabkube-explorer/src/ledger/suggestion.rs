@@ -1,6 +1,7 @@
 //! A chaincode's whole entry for network.yaml, as it has to be to match the approvals of others.
 
-use super::approval_report::{ApprovalReport, listed_chaincode};
+use super::approval_report::listed_chaincode;
+use super::leading::LeadingDefinition;
 use fabkube_channel::{OPTIONAL_DEFINITION_KEYS, default_definition, definition_yaml};
 use fabkube_desired::Desired;
 use fabkube_yaml::{Style, YamlContent, YamlNode};
@@ -9,8 +10,8 @@ use serde::Serialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The entry of one chaincode that matches an approval in each channel whose approvals differ from
-/// the files. It changes no other channel.
+/// The entry of one chaincode that matches its leading definition in each channel where the files
+/// do not. It changes no other channel.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Suggestion {
@@ -25,60 +26,46 @@ pub struct Suggestion {
 }
 
 impl Suggestion {
-    /// A suggestion for each chaincode with approvals that differ from the files. `written` are the
-    /// items of `chaincodes` in network.yaml.
-    pub fn for_approvals(
-        approvals: &[ApprovalReport],
+    /// A suggestion for each chaincode with `definitions` that differ from the files. `written` are
+    /// the items of `chaincodes` in network.yaml.
+    pub fn for_definitions(
+        definitions: &[LeadingDefinition],
         files: &Desired,
         written: &[YamlNode],
     ) -> Vec<Self> {
-        let mut candidates: Vec<_> = approvals
-            .iter()
-            .filter(|approval| !approval.matches_files && !approval.is_withdrawal)
-            .collect();
-        // Of several definitions in a channel, the first one of another company is taken.
-        candidates.sort_by_key(|approval| {
-            let is_own = files.orgs.iter().any(|org| org.msp_id == approval.msp_id);
-            (is_own, approval.transaction.height.block)
-        });
-        let mut by_chaincode = BTreeMap::<_, BTreeMap<_, _>>::new();
-        for approval in candidates {
-            if approval.writable_definition.is_some() {
-                let by_channel = by_chaincode.entry(&approval.chaincode).or_default();
-                by_channel.entry(&approval.channel).or_insert(approval);
-            }
+        let mut by_chaincode = BTreeMap::<_, Vec<_>>::new();
+        for leading in definitions.iter().filter(|one| !one.matches_files) {
+            let name = &leading.definition.name;
+            by_chaincode.entry(name).or_default().push(leading);
         }
 
         by_chaincode
             .into_iter()
-            .map(|(name, by_channel)| {
+            .map(|(name, definitions)| {
                 let written_entry = written
                     .iter()
                     .find(|entry| entry.get("name").and_then(YamlNode::text) == Some(name));
-                let approvals: Vec<_> = by_channel.into_values().collect();
-                Self::new(name, &approvals, files, written_entry)
+                Self::new(name, &definitions, files, written_entry)
             })
             .collect()
     }
 
     fn new(
         name: &str,
-        approvals: &[&ApprovalReport],
+        definitions: &[&LeadingDefinition],
         files: &Desired,
         written: Option<&YamlNode>,
     ) -> Self {
         let original = Entry::new(name, files, written);
         let mut entry = original.clone();
         let mut new_versions = BTreeSet::new();
-        for approval in approvals {
-            let Some(approved) = &approval.writable_definition else {
-                continue;
-            };
-            let current = listed_chaincode(files, &approval.channel, name)
+        for leading in definitions {
+            let approved = &leading.definition;
+            let current = listed_chaincode(files, &leading.channel, name)
                 .map(|chaincode| &chaincode.definition);
-            entry.set_definition(&approval.channel, approved, current);
+            entry.set_definition(&leading.channel, approved, current);
             if current.is_none_or(|current| current.version != approved.version)
-                && !entry.set_code(&approval.channel, approved, files, &original)
+                && !entry.set_code(&leading.channel, approved, files, &original)
             {
                 new_versions.insert(approved.version.clone());
             }
@@ -87,7 +74,10 @@ impl Suggestion {
 
         Self {
             chaincode: name.to_owned(),
-            msp_ids: approvals.iter().map(|one| one.msp_id.clone()).collect(),
+            msp_ids: definitions
+                .iter()
+                .flat_map(|one| one.msp_ids.clone())
+                .collect(),
             replaces_entry: written.is_some(),
             new_versions,
             yaml: entry.to_yaml(),

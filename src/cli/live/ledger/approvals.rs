@@ -11,8 +11,11 @@ use fabkube_deploy::controller::Caller;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{ValuesFile, advice};
-use fabkube_explorer::ledger::{Approval, ApprovalReport, LedgerIndex, Suggestion};
+use fabkube_explorer::ledger::{ApprovalReport, LeadingDefinition, LedgerIndex, Suggestion};
 use fabkube_kubernetes::run_concurrently;
+use fabkube_project::WrittenChaincodes;
+use fabric_client::peer::CommittedDefinition;
+use fabric_proto::rpc::lifecycle::Definition;
 use indicatif::MultiProgress;
 use serde::Serialize;
 
@@ -31,7 +34,7 @@ struct Findings {
     approvals: Vec<ApprovalReport>,
     /// Our approvals that repeat the files with a later sequence. They need nothing from anybody.
     withdrawn: Vec<ApprovalReport>,
-    /// The entries for network.yaml that match the differing `approvals`.
+    /// The entries for network.yaml that match the leading definitions of the `channels`.
     suggestions: Vec<Suggestion>,
 }
 
@@ -41,6 +44,8 @@ struct ReadChannel {
     name: String,
     /// The oldest block that the peers have. If it is not 0, a snapshot hides older approvals.
     first_block: u64,
+    #[serde(skip)]
+    leading: Vec<LeadingDefinition>,
 }
 
 impl Args {
@@ -58,15 +63,16 @@ impl Args {
                     Err(error) => outcome = outcome.and(Err(error)),
                 }
             }
+            let written = WrittenChaincodes::read(&project_args.project())?;
             if let Some(caller) = callers.first() {
-                let written = fabkube_project::chaincodes_as_written(&project_args.project())?;
+                let leading: Vec<_> = findings.leading_definitions().cloned().collect();
                 findings.suggestions =
-                    Suggestion::for_approvals(&findings.approvals, &caller.live.desired, &written);
+                    Suggestion::for_definitions(&leading, &caller.live.desired, &written.entries);
             }
 
             match self.common.output {
                 TextOrJson::Json => print(serde_json::to_string_pretty(&findings)? + "\n")?,
-                TextOrJson::Text => findings.print_text(&project_args.reporter)?,
+                TextOrJson::Text => findings.print_text(written, &project_args.reporter)?,
             }
             outcome
         })
@@ -97,14 +103,46 @@ async fn read_channel(
              help: use `--org` with an organization that has all blocks, or ask the other companies"
         ));
     }
-    let mut reports = Vec::new();
-    for approval in approvals {
-        if !begins_with_snapshot || !is_known_as_committed(caller, &approval).await {
-            reports.push(ApprovalReport::new(channel, approval, &caller.live.desired));
+    let committed = committed_definitions(caller).await.unwrap_or_else(|error| {
+        project_args.reporter.print_diagnostic(one_line(&format!(
+            "warning: cannot read the committed definitions in `{channel}`: {error}"
+        )));
+        Vec::new()
+    });
+    // A snapshot can hide a commit from the index.
+    let is_committed = |approved: &Definition| {
+        (committed.iter().map(|one| &one.definition))
+            .any(|one| one.name == approved.name && one.sequence >= approved.sequence)
+    };
+
+    let files = &caller.live.desired;
+    let reports: Vec<_> = approvals
+        .into_iter()
+        .filter(|approval| !is_committed(&approval.definition))
+        .map(|approval| ApprovalReport::new(channel, approval, files))
+        .collect();
+    let read_channel = ReadChannel {
+        name: channel.clone(),
+        first_block,
+        leading: LeadingDefinition::in_channel(channel, &reports, &committed, files),
+    };
+    Ok((read_channel, reports))
+}
+
+/// The committed definitions in the channel of `caller`. Empty for a member that may not write,
+/// because peers do not answer it.
+async fn committed_definitions(caller: &Caller) -> anyhow::Result<Vec<CommittedDefinition>> {
+    let mut definitions = Vec::new();
+    if caller.may_write()
+        && let Some(peer) = caller.node_with_highest_ledger(None).await?.peer
+    {
+        for name in peer.committed_chaincodes(&caller.channel).await? {
+            let mut committed = peer.committed_definition(&caller.channel, &name).await?;
+            committed.definition.collections.get_or_insert_default();
+            definitions.push(committed);
         }
     }
-    let name = channel.clone();
-    Ok((ReadChannel { name, first_block }, reports))
+    Ok(definitions)
 }
 
 impl Findings {
@@ -119,7 +157,15 @@ impl Findings {
         }
     }
 
-    fn print_text(&self, reporter: &Reporter) -> anyhow::Result<()> {
+    fn leading_definitions(&self) -> impl Iterator<Item = &LeadingDefinition> {
+        self.channels.iter().flat_map(|channel| &channel.leading)
+    }
+
+    fn print_text(
+        &self,
+        mut written: WrittenChaincodes,
+        reporter: &Reporter,
+    ) -> anyhow::Result<()> {
         let mut approvals: Vec<_> = self.approvals.iter().chain(&self.withdrawn).collect();
         if approvals.is_empty() && !self.channels.is_empty() {
             let names = self.channels.iter().map(|channel| &channel.name);
@@ -136,23 +182,18 @@ impl Findings {
             })
             .map(format_chaincode)
             .collect();
-        let suggestions = self.suggestions.iter();
-        sections.extend(suggestions.map(|suggestion| format_suggestion(suggestion, reporter)));
+        sections.extend(
+            self.leading_definitions()
+                .filter_map(LeadingDefinition::explanation)
+                .map(|line| one_line(&line) + "\n"),
+        );
+        for suggestion in &self.suggestions {
+            sections.push(format_suggestion(suggestion, &written, reporter));
+            // The first suggestion has added the key.
+            written.missing_key = None;
+        }
         print(sections.join("\n"))
     }
-}
-
-/// Asks a peer whether an approval's sequence was committed, which a snapshot can hide from the
-/// index. False without an answer: peers tell only members that may write.
-async fn is_known_as_committed(caller: &Caller, approval: &Approval) -> bool {
-    let source = caller.node_with_highest_ledger(None).await;
-    let Some(peer) = source.ok().and_then(|source| source.peer) else {
-        return false;
-    };
-    let approved = &approval.definition;
-    peer.committed_definition(&caller.channel, &approved.name)
-        .await
-        .is_ok_and(|committed| committed.definition.sequence >= approved.sequence)
 }
 
 /// The approvals of one chaincode in one channel. Equal ones share their explanation.
@@ -223,27 +264,34 @@ fn comparison(approval: &ApprovalReport) -> Vec<String> {
     lines
 }
 
-/// A chaincode's entry, indented like the items of `chaincodes`, after what to do with it.
-fn format_suggestion(suggestion: &Suggestion, reporter: &Reporter) -> String {
+/// A chaincode's entry, indented like the `written` ones, after what to do with it.
+fn format_suggestion(
+    suggestion: &Suggestion,
+    written: &WrittenChaincodes,
+    reporter: &Reporter,
+) -> String {
     let name = &suggestion.chaincode;
     let edit = if suggestion.replaces_entry {
         format!("replace the entry of `{name}` in network.yaml with this one")
+    } else if written.missing_key.is_some() {
+        "add these lines to `network` in network.yaml".to_owned()
     } else {
         "add this entry to `chaincodes` in network.yaml".to_owned()
     };
     let orgs = list_all(suggestion.msp_ids.iter());
     let mut lines = vec![format!("to approve the same as {orgs}, {edit}:")];
-    lines.extend(suggestion.yaml.lines().map(|line| format!("  {line}")));
+    lines.extend(written.lines_to_paste(&suggestion.yaml));
 
+    let indent = &written.indent;
     for version in &suggestion.new_versions {
         lines.push(format!(
-            "  # The ledger has no code. Make sure that `image` or `path` has version {version}."
+            "{indent}# The ledger has no code. Set `image` or `path` to that of version {version}."
         ));
     }
     let environment_note = reporter.format_advice(&Advice::by_environment(
         Advice::default(),
         advice!(
-            "  # If other environments share network.yaml, write only the changed keys, in {}.",
+            "{indent}# If other environments share network.yaml, write only the changed keys, in {}.",
             ValuesFile
         ),
     ));
