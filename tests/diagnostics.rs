@@ -138,6 +138,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::WrongSequence, "needs a running network"),
     (Code::CommittedVersionDown, "needs a running network"),
     (Code::OutdatedImport, "needs a running network"),
+    (Code::MissingChaincode, "needs a running network"),
     (Code::ChannelDrift, "needs a running network"),
     (Code::UnrecordedChannel, "needs a running network"),
     (Code::Damage, "needs a running network"),

@@ -234,7 +234,12 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             plan = match self.state.converge(target, plan, &consent, user).await? {
                 Ending::Done => {
                     self.growth_warnings = growth_warnings(self.state.plan());
-                    show_warnings(&self.growth_warnings, user);
+                    // A new member sees the channel's chaincodes only after its peers have joined.
+                    let mut warnings = self.state.plan().warnings.clone();
+                    warnings.retain(|warning| {
+                        matches!(warning.code, Code::VolumeNotGrown | Code::MissingChaincode)
+                    });
+                    show_warnings(&warnings, user);
                     return Ok(self.state.plan().foreign_rights_problems.clone());
                 }
                 Ending::Unconfirmed(changed_plan) => changed_plan,

@@ -498,6 +498,7 @@ codes! {
     FK1262 Error RenewalBreaksConsenter
     FK1290 Error CommittedVersionDown
     FK1291 Warning OutdatedImport
+    FK1292 Warning MissingChaincode
     FK1310 Error ChangedRole
     FK1311 Warning PeerNamedOrderer
     FK1312 Error BlocksRejected {OnlyDeployments}

@@ -12,7 +12,7 @@ const MAX_LISTED_ORGS: usize = 5;
 /// The hint for the organizations with these MSP IDs, whose approvals are missing.
 pub(crate) fn for_orgs<'a>(msp_ids: impl ExactSizeIterator<Item = &'a String>) -> Advice {
     advice!(
-        "{} may have approved a different definition: {} shows it",
+        "to see the approvals of {} so far, run {}",
         list_at_most(MAX_LISTED_ORGS, msp_ids),
         command::on_cluster("chaincode approvals")
     )

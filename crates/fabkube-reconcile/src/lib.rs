@@ -26,6 +26,7 @@ pub mod retry;
 mod scope;
 mod serving;
 pub mod status;
+mod unlisted;
 mod unloaded;
 mod unrecorded;
 

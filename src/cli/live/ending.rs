@@ -114,10 +114,12 @@ fn report_waiting_for_others(
             "{} writes a proposal for them to sign (`fabkube explain parties`)",
             command::apply()
         )]
+    } else if waiting_steps.iter().all(|step| step.is_change()) {
+        vec![advice!("apply again when they have applied their files")]
     } else {
         vec![advice!(
             "apply again when they have applied their files; a new member first needs the \
-             channel's genesis block"
+             channel's genesis block, and then its chaincodes"
         )]
     };
     help_lines.extend(approval_hint(&plan.steps));

@@ -1,5 +1,6 @@
 //! Jobs, other runs of fabkube, and whatever else only the status reads.
 
+use super::QueryResult;
 use crate::history;
 use fabkube_crypto::Certificate;
 use fabkube_desired::NamespacedName;
@@ -29,8 +30,9 @@ pub struct ClusterActivity {
     /// if a record has revocations.
     pub certificates: BTreeMap<NamespacedName, Vec<Certificate>>,
     /// The committed chaincodes of shared channels that have too few endorsers, by channel and
-    /// chaincode. Each has the MSP IDs of the other companies of which our peers know no peer.
-    pub absent_endorsers: BTreeMap<(String, String), BTreeSet<String>>,
+    /// chaincode. Each has the MSP IDs of the other companies of which our peers know no peer,
+    /// or an error if none of our peers has answered.
+    pub absent_endorsers: BTreeMap<(String, String), QueryResult<BTreeSet<String>>>,
 }
 
 /// What the cluster shows of the CronJob for backups.

@@ -529,9 +529,9 @@ pub struct ObservedChannel {
     /// The definitions of each chaincode in the files, by chaincode name. A chaincode has no entry
     /// if no peer could be asked.
     pub chaincodes: BTreeMap<String, QueryResult<ObservedChaincode>>,
-    /// The approvals of the committed chaincodes that the files lack, by chaincode name. Only the
-    /// status asks for them.
-    pub unlisted_chaincodes: BTreeMap<String, fabric_client::peer::Approvals>,
+    /// The committed definitions of the chaincodes that the files lack, by chaincode name. A plan
+    /// asks for them only in shared channels.
+    pub unlisted_chaincodes: BTreeMap<String, ObservedDefinition>,
 }
 
 impl ObservedChannel {

@@ -82,13 +82,13 @@ impl Plan {
             })
     }
 
-    /// Whether this project has done its part, so that all remaining changes wait for the
-    /// approvals or signatures of others, or come after such a change.
+    /// Whether this project has done its part, so that all remaining steps wait for the approvals,
+    /// signatures or nodes of others, or come after such a step.
     pub fn waits_only_for_others(&self) -> bool {
         let is_awaited = |step: &Step| match step.action.kind() {
             // Until the record has an update, `apply` has not written its proposal.
             ActionKind::ConfigUpdate => step.wait == Some(Wait::OtherOrgs),
-            _ => step.is_change() && !step.awaited_orgs.is_empty(),
+            _ => !step.awaited_orgs.is_empty(),
         };
         let comes_later = |step: &Step| {
             step.wait == Some(Wait::EarlierSteps)

@@ -176,6 +176,15 @@ fn warnings<'a>(planner: &Planner<'a>, views: &[ChannelView<'a>]) -> Vec<Problem
             .flat_map(|view| planner.renamed_org_notes(view)),
     );
     warnings.extend(observed.outdated_import_problem(project));
+    for view in views {
+        let unlisted = view
+            .observed
+            .iter()
+            .flat_map(|channel| channel.unlisted_chaincodes.values());
+        warnings.extend(unlisted.filter_map(|committed| {
+            observed.missing_chaincode_problem(planner.desired, view.desired, committed)
+        }));
+    }
     let unfinished_growth = observed.unfinished_growth(project);
     warnings.extend(unfinished_growth.into_iter().map(|(_, problem)| problem));
     warnings

@@ -278,7 +278,9 @@ impl<'a> Planner<'a> {
     /// of `earlier_plan`, when no channel needs them.
     pub(super) fn plan_deletions(&self, views: &[ChannelView<'a>], earlier_plan: &Plan) -> Plan {
         let mut plan = Plan::default();
-        let deletable_objects = self.deletable_objects();
+        let serving_servers = self.serving_servers(earlier_plan);
+        let mut deletable_objects = self.deletable_objects();
+        deletable_objects.retain(|(object, _)| !serving_servers.contains(&object.key));
         if deletable_objects.is_empty() {
             return plan;
         }

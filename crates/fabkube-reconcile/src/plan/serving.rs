@@ -5,7 +5,7 @@ use super::planner::Planner;
 use crate::action::{Action, Effect, Step};
 use crate::observed::PodState;
 use crate::serving::{self, CommittedServer};
-use fabkube_desired::{DesiredChaincode, DesiredChannel, ObjectKey};
+use fabkube_desired::{DesiredChaincode, DesiredChannel, NamespacedName, ObjectKey};
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use std::collections::BTreeSet;
 
@@ -35,6 +35,18 @@ impl Planner<'_> {
             }
         }
         plan
+    }
+
+    /// The names of the servers that answer all calls while `earlier_plan` waits for an upgrade.
+    pub(super) fn serving_servers(&self, earlier_plan: &Plan) -> BTreeSet<&NamespacedName> {
+        self.awaited_upgrades(earlier_plan)
+            .into_iter()
+            .flat_map(|(channel, chaincode)| {
+                self.observed
+                    .committed_servers(self.desired, channel, chaincode)
+            })
+            .filter_map(|server| Some(server.deployment?.0))
+            .collect()
     }
 
     /// The chaincodes whose commit waits for other companies, each with its channel.

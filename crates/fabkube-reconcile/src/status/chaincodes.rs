@@ -97,8 +97,9 @@ impl<'a> Diagnosis<'a> {
         }
     }
 
-    /// Names the committed chaincodes that we have approved and that the files lack. The note ends
-    /// when a person has applied their removal, unless a package of the files still serves them.
+    /// Names the committed chaincodes that the files lack, if they need us or have our approval. The
+    /// note on an approved one ends when a person has applied its removal, unless a package of the
+    /// files still serves it.
     pub(super) fn check_unlisted_chaincodes(&mut self, channel: &DesiredChannel) {
         let observed = self.observed;
         let Some(observed_channel) = observed.channels.get(&channel.name) else {
@@ -106,11 +107,17 @@ impl<'a> Diagnosis<'a> {
         };
         let record = observed.inventory.records.get(&channel.name);
 
-        for (name, approvals) in &observed_channel.unlisted_chaincodes {
+        for (name, committed) in &observed_channel.unlisted_chaincodes {
+            if let Some(problem) =
+                observed.missing_chaincode_problem(self.desired, channel, committed)
+            {
+                let help = problem.help.unwrap_or_default();
+                self.report(name, Cause::MissingChaincode.finding(problem.message, help));
+            }
             let has_own_approval = self
                 .desired
                 .nodes_of(channel)
-                .any(|node| approvals.get(&node.msp_id) == Some(&true));
+                .any(|node| committed.approvals.get(&node.msp_id) == Some(&true));
             if !has_own_approval {
                 continue;
             }
@@ -331,7 +338,7 @@ impl<'a> Diagnosis<'a> {
         chaincode: &DesiredChaincode,
     ) {
         let key = (channel.name.clone(), chaincode.name.clone());
-        if self.observed.activity.absent_endorsers.contains_key(&key) {
+        if let Some(Ok(_)) = self.observed.activity.absent_endorsers.get(&key) {
             let peers: Vec<_> = (self.desired.nodes_of(channel))
                 .filter(|node| node.role == Role::Peer && !self.findings.has_error(&node.key.name))
                 .collect();

@@ -49,7 +49,7 @@ pub struct PeerLogs {
 }
 
 impl Status {
-    /// Makes an error of the warning that gateways know earlier orderers, if one of these gateways
+    /// Makes an error of the finding that gateways know earlier orderers, if one of these gateways
     /// has recently failed to send a transaction.
     fn escalate_old_orderers(&mut self, logs: &PeerLogs) {
         let is_recent_failure = |line: &&String| {

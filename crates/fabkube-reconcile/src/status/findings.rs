@@ -96,6 +96,8 @@ pub enum Cause {
     NoServer,
     NotCommitted,
     NotApproved,
+    /// The files lack a committed chaincode whose policy needs one of our organizations.
+    MissingChaincode,
     /// An update of a channel lacks the signatures of other companies.
     NotSigned,
     NoPackage,

@@ -234,13 +234,19 @@ impl Status {
         job.details.last().map(String::as_str)
     }
 
-    /// Whether the status has an error that will not pass by itself, such as a missing image or
+    /// Whether the status has a problem that will not pass by itself, such as a missing image or
     /// Secret. It needs a person, unless a tool is just applying the remedy.
     pub fn is_stuck(&self) -> bool {
+        // A run that restarts peers one by one can take minutes.
+        let may_be_restarting = self
+            .problems
+            .iter()
+            .any(|finding| matches!(finding.cause, Cause::JobUnfinished | Cause::Changing));
         self.problems.iter().any(|finding| {
             let is_lasting = matches!(
                 finding.cause,
                 Cause::JobHeld
+                    | Cause::MissingChaincode
                     | Cause::MissingMount
                     | Cause::OutdatedSecret
                     | Cause::MissingService
@@ -248,7 +254,8 @@ impl Status {
                     | Cause::NoRecord
                     | Cause::OpenExposure
             );
-            finding.severity == FindingSeverity::Error && is_lasting
+            let needs_restart = finding.cause == Cause::OldOrderers && !may_be_restarting;
+            finding.severity <= FindingSeverity::Unknown && (is_lasting || needs_restart)
         })
     }
 

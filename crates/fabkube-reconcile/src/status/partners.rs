@@ -1,6 +1,6 @@
 //! What other companies have yet to do, or have changed: signatures, endorsers and orderers.
 
-use super::{Cause, Diagnosis};
+use super::{Cause, Diagnosis, FindingSeverity};
 use crate::Observed;
 use crate::observed::ObservedDefinition;
 use crate::record::AwaitedUpdate;
@@ -53,8 +53,15 @@ impl Diagnosis<'_> {
         committed: &ObservedDefinition,
     ) -> bool {
         let key = (channel.name.clone(), chaincode.name.clone());
-        let Some(absent_orgs) = self.observed.activity.absent_endorsers.get(&key) else {
-            return false;
+        let absent_orgs = match self.observed.activity.absent_endorsers.get(&key) {
+            Some(Ok(absent_orgs)) => absent_orgs,
+            // For the definition in the files, each peer's own answer is reported.
+            Some(Err(error)) if !committed.matches(chaincode) => {
+                let what = format!("which peers endorse it in `{}`", channel.name);
+                self.report_unreadable(&chaincode.name, &what, error);
+                return false;
+            }
+            _ => return false,
         };
         let version = serving::describe(channel, chaincode, committed);
         let mut unapproving_orgs = self.observed.endorsing_orgs(&channel.name, committed);
@@ -78,7 +85,8 @@ impl Diagnosis<'_> {
                 list_at_most(MAX_LISTED_ORGS, unapproving_orgs.iter())
             );
             let help = format!(
-                "ask that company to approve the committed definition, with `sequence: {}`",
+                "ask that company to approve the committed definition, with `sequence: {}`; in its \
+                 project, `fabkube chaincode approvals` prints the entry for network.yaml",
                 committed.content.sequence
             );
             Cause::NoEndorsers.finding(message, help)
@@ -89,8 +97,8 @@ impl Diagnosis<'_> {
         true
     }
 
-    /// Warns of the peers that a plan would restart, because their gateways keep the orderers that
-    /// they have first seen.
+    /// Reports the peers that a plan would restart, because their gateways keep the orderers that
+    /// they have first seen. If other companies run these, nothing shows whether they still answer.
     pub(super) fn check_gateways(&mut self, channel: &DesiredChannel) {
         let observed = self.observed;
         if !self.desired.version.features().has_gateway {
@@ -115,7 +123,13 @@ impl Diagnosis<'_> {
                     channel.name
                 );
                 let help = advice!("run {}, which restarts the peer", command::apply());
-                self.report(&peer.key, Cause::OldOrderers.finding(message, help));
+                let mut finding = Cause::OldOrderers.finding(message, help);
+                if channel.has_external_consenters {
+                    finding.severity = FindingSeverity::Unknown;
+                    finding.details =
+                        vec!["if those have stopped, all its transactions fail".into()];
+                }
+                self.report(&peer.key, finding);
             }
         }
     }

@@ -60,7 +60,7 @@ impl Args {
                 fabkube_deploy::plan(&mut target, &proposals, &Terminal::new(project_args)).await?;
             self.print_plan(&plan, &target, project_args)?;
             if self.check && plan.waits_only_for_others() {
-                return Err(Box::pin(explain_wait(&target, project_args)).await);
+                return Err(Box::pin(explain_wait(&plan, &target, project_args)).await);
             }
             self.judge_plan(&plan, &target, project_args)
         };
@@ -116,7 +116,11 @@ impl Args {
 
 /// The error that ends `--check` for a plan that only waits for others. That is a harmless state
 /// only while the committed chaincodes work, which the status shows.
-async fn explain_wait(target: &DeployTarget, project_args: &ProjectArgs) -> anyhow::Error {
+async fn explain_wait(
+    plan: &Plan,
+    target: &DeployTarget,
+    project_args: &ProjectArgs,
+) -> anyhow::Error {
     let reporter = &project_args.reporter;
     let status = match status::fetch_status(&target.live, reporter).await {
         Ok(status) => status,
@@ -127,10 +131,11 @@ async fn explain_wait(target: &DeployTarget, project_args: &ProjectArgs) -> anyh
             report::print_error_or_warning(status::format_finding(finding, reporter).trimmed());
         }
     }
+    let waits_for_nodes = plan.steps.iter().any(|step| step.effect == Effect::Wait);
     match status.health {
-        Health::Healthy | Health::Waiting => Exit::WAITING_FOR_OTHERS.into(),
+        Health::Healthy | Health::Waiting if !waits_for_nodes => Exit::WAITING_FOR_OTHERS.into(),
         Health::Unhealthy => Stop::Reported.into(),
-        Health::Unknown => anyhow!("not everything could be checked"),
+        _ => anyhow!("not everything could be checked"),
     }
 }
 

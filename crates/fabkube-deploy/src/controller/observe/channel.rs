@@ -100,7 +100,7 @@ pub(super) async fn observe(
         peers_that_can_catch_up,
         foreign_rights: rights_of_others,
         chaincodes,
-        // Unlisted chaincodes are only informational, so a failed query is ignored.
+        // A failed query is ignored, because it also fails in each channel of Fabric 1.4.
         unlisted_chaincodes: unlisted_chaincodes(&joined_nodes, desired_channel)
             .await
             .unwrap_or_default(),
@@ -135,17 +135,17 @@ async fn peers_with_current_orderer<'a>(
         .collect()
 }
 
-/// The approvals of the committed chaincodes that the files lack, by name. Empty for a plan.
+/// The committed definitions of the chaincodes that the files lack, by name.
 async fn unlisted_chaincodes(
     nodes_highest_first: &[&NodeProbe<'_>],
     desired: &DesiredChannel,
-) -> QueryResult<BTreeMap<String, Approvals>> {
+) -> QueryResult<BTreeMap<String, ObservedDefinition>> {
     let mut unlisted = BTreeMap::new();
     let is_for_plans = nodes_highest_first
         .iter()
         .any(|probe| probe.live.is_for_plans());
-    // Only `status` reports unlisted chaincodes.
-    if is_for_plans {
+    // A plan reports only the unlisted chaincodes that other companies need.
+    if is_for_plans && desired.external_msp_ids.is_empty() {
         return Ok(unlisted);
     }
 
@@ -166,7 +166,8 @@ async fn unlisted_chaincodes(
             .any(|chaincode| chaincode.name == name);
         if !is_in_files {
             let committed = peer.committed_definition(&desired.name, &name).await?;
-            unlisted.insert(name, committed.approvals);
+            let definition = ObservedDefinition::new(committed.definition, committed.approvals);
+            unlisted.insert(name, definition);
         }
     }
     Ok(unlisted)

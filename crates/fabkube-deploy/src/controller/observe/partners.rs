@@ -14,7 +14,7 @@ use fabric_client::peer::{EndorserGroup, PeerClient};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The MSP IDs of the orgs that each chaincode lacks, by channel and chaincode.
-type AbsentEndorsers = BTreeMap<(String, String), BTreeSet<String>>;
+type AbsentEndorsers = BTreeMap<(String, String), Result<BTreeSet<String>, Error>>;
 
 impl NetworkClient {
     /// The committed chaincodes of shared channels for which none of our peers knows enough
@@ -48,14 +48,14 @@ impl NetworkClient {
     }
 
     /// The absent members that a chaincode lacks. `None` if one of our peers can serve its clients,
-    /// or if none answers.
+    /// and an error if none answers.
     async fn absent_at_all_peers(
         &self,
         channel: &DesiredChannel,
         chaincode: &str,
         committed: &ObservedDefinition,
         observed: &Observed,
-    ) -> Option<BTreeSet<String>> {
+    ) -> Option<Result<BTreeSet<String>, Error>> {
         let peers = self
             .desired
             .nodes_of(channel)
@@ -70,9 +70,8 @@ impl NetworkClient {
         for peer in peers {
             match absent_at(&peer, &channel.name, chaincode, &partners).await {
                 Ok(None) => return None,
-                Ok(lacking) => absent = lacking,
-                // An unanswered question proves nothing.
-                Err(_) => {}
+                Ok(Some(lacking)) => absent = Some(Ok(lacking)),
+                Err(error) => absent = absent.or(Some(Err(error))),
             }
         }
         absent

@@ -251,7 +251,7 @@ fn only_a_commit_that_waits_points_to_other_approvals() {
     };
     assert_eq!(
         hint(&["a"]).unwrap(),
-        "b may have approved a different definition: `fabkube chaincode approvals` shows it"
+        "to see the approvals of b so far, run `fabkube chaincode approvals`"
     );
     assert_eq!(hint(&["a", "b"]), None);
 }

@@ -3,6 +3,7 @@
 use super::*;
 use fabkube_desired::{DesiredOrg, Digests, NamespacedName};
 use fabkube_network::{Rule, names};
+use fabkube_reconcile::Plan;
 use std::collections::BTreeMap;
 
 const OLD: &str = "old chaincode cc\nold value of chaincode cc package of a\nran version 0 of cc";
@@ -171,6 +172,12 @@ fn upgrading() -> (Case, NamespacedName) {
 fn the_committed_version_stays_managed_while_its_upgrade_waits() {
     let (mut case, server) = upgrading();
     assert!(case.plan().waits_only_for_others());
+    let deletion = format!("delete Deployment: {server}");
+    let deletes_server = |plan: Plan| plan.changes().any(|step| step.label() == deletion);
+    assert!(!deletes_server(case.plan()));
+    let (mut approved, _) = upgrading();
+    approved.comparison().commit_policy = Rule::member_of("a");
+    assert!(deletes_server(approved.plan()));
 
     let (mut pruned, _) = upgrading();
     let new_servers = &pruned.input.desired.channels[0].chaincodes[0].servers;
@@ -202,6 +209,17 @@ fn a_missing_approval_of_ours_is_no_wait_for_others() {
     assert!(case.plan().waits_only_for_others());
     case.chaincode().pending = None;
     assert!(!case.plan().waits_only_for_others());
+}
+
+#[test]
+fn missing_endorsers_are_a_wait_for_others_only_in_a_shared_channel() {
+    let mut case = Case::running();
+    let no_endorsers = Ok(observed::Runnable::NoEndorsers);
+    case.ledger("a0").chaincodes = [("cc".into(), no_endorsers)].into();
+    assert!(!case.plan().waits_only_for_others());
+    let channel = &mut case.input.desired.channels[0];
+    channel.external_msp_ids.insert(files::PARTNER.into());
+    assert!(case.plan().waits_only_for_others());
 }
 
 #[test]

@@ -8,9 +8,10 @@ fn an_unlisted_chaincode_with_our_approval_is_named_until_its_removal_is_confirm
     let mut case = healthy();
     for (name, is_ours) in [("ours", true), ("theirs", false)] {
         let approvals = [("a".into(), is_ours), ("partner".into(), true)].into();
-        case.channel()
-            .unlisted_chaincodes
-            .insert(name.into(), approvals);
+        case.channel().unlisted_chaincodes.insert(
+            name.into(),
+            ObservedDefinition::new(definition(), approvals),
+        );
     }
     case.expect("Healthy; UnlistedChaincode ours");
 
@@ -29,9 +30,10 @@ fn an_unlisted_chaincode_with_our_approval_is_named_until_its_removal_is_confirm
 fn an_unlisted_chaincode_is_named_while_a_package_of_the_files_serves_it() {
     let mut case = healthy();
     let approvals = [("a".into(), true)].into();
-    case.channel()
-        .unlisted_chaincodes
-        .insert("docs".into(), approvals);
+    case.channel().unlisted_chaincodes.insert(
+        "docs".into(),
+        ObservedDefinition::new(definition(), approvals),
+    );
     let digests = Digests::parse("ran version 1 of docs");
     let name = fabkube_network::names::digests_config_map("sample", "trade");
     let inventory = &mut case.observed.inventory;

@@ -3,6 +3,7 @@
 use super::*;
 use fabkube_channel::{OrdererSet, RunningConfig};
 use fabkube_desired::Digests;
+use fabkube_network::{Endorsement, Policy, Rule};
 use fabkube_reconcile::record::{AwaitedUpdate, Record, files_digest};
 use fabric_proto::configtx::Config;
 use time::format_description::well_known::Rfc3339;
@@ -120,11 +121,50 @@ fn an_absent_partner_is_an_outage_also_while_an_upgrade_waits() {
     for (mut case, wait) in [(shared(), ""), (upgrading(), "; NotApproved assets")] {
         let chaincode = ("trade".to_owned(), "assets".to_owned());
         let absent_endorsers = &mut case.observed.activity.absent_endorsers;
-        absent_endorsers.insert(chaincode, ["partner".into()].into());
+        absent_endorsers.insert(chaincode, Ok(["partner".into()].into()));
         case.ledger("a").chaincodes = [("assets".into(), Ok(Runnable::NoEndorsers))].into();
 
         let status = case.expect(&format!("Unhealthy; NoEndorsers assets{wait}"));
         assert!(status.problems[0].message.ends_with("no peer of partner"));
+    }
+}
+
+#[test]
+fn an_upgrade_is_not_only_waiting_if_discovery_does_not_answer() {
+    let mut case = upgrading();
+    let chaincode = ("trade".to_owned(), "assets".to_owned());
+    let no_answer = Err(Error::Timeout(std::time::Duration::ZERO));
+    case.observed.activity.absent_endorsers = [(chaincode, no_answer)].into();
+    case.expect("Unknown; Unreadable assets; NotApproved assets");
+}
+
+#[test]
+fn an_unlisted_chaincode_is_an_outage_only_if_its_policy_needs_us() {
+    for (needed_count, second_org, summary) in [
+        (2, "a", "Unhealthy; MissingChaincode docs"),
+        (1, "a", "Healthy"),
+        (2, "third", "Healthy"),
+    ] {
+        let rule = Rule::OutOf {
+            n: needed_count,
+            rules: ["partner", second_org].map(Rule::member_of).into(),
+        };
+        let policy = Endorsement::Signature(Policy::Signature(rule));
+        let content = lifecycle::Definition {
+            validation_parameter: fabkube_channel::encode_endorsement(Some(&policy)),
+            ..definition()
+        };
+        let approvals = [("a".into(), false), ("partner".into(), true)].into();
+        let committed = ObservedDefinition::new(content, approvals);
+
+        let mut case = shared();
+        case.channel().running_config = Some(RunningConfig::new("trade", Config::default()));
+        case.channel().unlisted_chaincodes = [("docs".into(), committed)].into();
+        let status = case.expect(summary);
+        let is_needed = status.health == Health::Unhealthy;
+        assert_eq!(status.is_stuck(), is_needed);
+        let warnings = fabkube_reconcile::plan(&case.input, &case.observed).warnings;
+        assert_eq!(warnings.len(), usize::from(is_needed), "{warnings:?}");
     }
 }
 
@@ -185,12 +225,19 @@ fn waiting_for_the_files_accepts_a_definition_that_is_noted_as_awaited() {
 }
 
 #[test]
-fn changed_orderers_are_a_warning_until_a_gateway_fails() {
+fn changed_orderers_are_only_healthy_if_they_are_ours_and_no_gateway_fails() {
     let mut case = shared();
     case.channel().running_config = Some(RunningConfig::new("trade", Config::default()));
     case.record().endpoints = ["/Channel/Orderer/o Endpoints former:7050".into()].into();
     case.ledger("b").has_joined_since_start = true;
-    let mut status = case.expect("Healthy; OldOrderers a");
+    assert!(!case.expect("Healthy; OldOrderers a").is_stuck());
+    case.input.desired.channels[0].has_external_consenters = true;
+    let mut status = case.expect("Unknown; OldOrderers a");
+    assert!(status.is_stuck());
+    let lease_holders = &mut case.observed.activity.lease_holders;
+    lease_holders.insert("fabric".into(), "the operator".into());
+    let restarting = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
+    assert!(!restarting.is_stuck());
 
     let time = NOW.format(&Rfc3339).unwrap();
     let logs = PeerLogs {
