@@ -27,7 +27,7 @@ pub use store::ca_rotation::rotation_in_cluster;
 pub use store::check::check_external_msp;
 pub use store::check::counted_twice::{multi_signer_rules, warn_of_keys_counted_twice};
 pub use store::check::gitignore::{
-    gitignore_existing_keys, warn_of_committable_keys, warn_of_keys_among,
+    gitignore_existing_keys, protect_existing_keys, warn_of_committable_keys, warn_of_keys_among,
 };
 pub use store::check::orphans::note_orphaned_folders;
 pub use store::deleted_admins::check_deleted_admins;

@@ -63,7 +63,6 @@ impl Dir {
         let ResolvedPath {
             real_path,
             untrusted_link,
-            ..
         } = resolve_path(path, project.as_deref(), follow)?;
         Ok(Self {
             display_path: path.to_owned(),

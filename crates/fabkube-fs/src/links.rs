@@ -58,8 +58,16 @@ pub(crate) struct ResolvedPath {
     pub real_path: PathBuf,
     /// The first link on the way that a repository or a project contains.
     pub untrusted_link: Option<PathBuf>,
-    /// Whether the path ends in a repository or a project.
-    pub is_in_shared_tree: bool,
+}
+
+impl ResolvedPath {
+    /// Whether the path ends in a repository or a project. `project` is the real path of the
+    /// selected project.
+    pub(crate) fn is_in_shared_tree(&self, project: Option<&Path>) -> bool {
+        self.real_path
+            .parent()
+            .is_some_and(|dir| work_tree_or_project(dir, project).is_some())
+    }
 }
 
 /// How the links of repositories and projects are followed.
@@ -117,11 +125,7 @@ pub(crate) fn resolve_path(
         }
     }
 
-    let shared_tree = real_path
-        .parent()
-        .and_then(|dir| work_tree_or_project(dir, project));
     Ok(ResolvedPath {
-        is_in_shared_tree: shared_tree.is_some(),
         real_path,
         untrusted_link,
     })

@@ -17,10 +17,10 @@ pub fn read_within(path: &UserPath, limit: SizeLimit) -> Result<Option<Vec<u8>>>
     if resolved_path.untrusted_link.is_some() && crate::is_key_file(&resolved_path.real_path) {
         return Err(RefusalReason::KeyFile.into_error_at(path));
     }
-    if resolved_path.is_in_shared_tree
-        && let Ok(metadata) = resolved_path.real_path.metadata()
+    if let Ok(metadata) = resolved_path.real_path.metadata()
         && !metadata.is_file()
         && !metadata.is_dir()
+        && resolved_path.is_in_shared_tree(path.real_project().as_deref())
     {
         return Err(RefusalReason::SpecialFile.into_error_at(path));
     }
@@ -39,7 +39,10 @@ pub fn exists(path: &UserPath) -> Result<bool> {
 /// it.
 pub fn is_reached_through_repository(path: &UserPath) -> Result<bool> {
     let resolved_path = path.resolve()?;
-    Ok(resolved_path.is_in_shared_tree || resolved_path.untrusted_link.is_some())
+    Ok(
+        resolved_path.is_in_shared_tree(path.real_project().as_deref())
+            || resolved_path.untrusted_link.is_some(),
+    )
 }
 
 /// The real path of a file; `None` if the file is a link, or if a link of a repository or a project

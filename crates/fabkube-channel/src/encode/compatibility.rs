@@ -12,6 +12,7 @@ use fabkube_network::{
 };
 use fabkube_project::store::Store;
 use fabric_proto::msp::MspConfig;
+use rayon::prelude::*;
 use std::path::Path;
 
 /// What a channel reads from an MSP about roles.
@@ -24,19 +25,34 @@ struct MspRoleSupport {
     has_orderer_ou: bool,
 }
 
+/// The roles in the MSP of each of the network's orgs, which all its channels need.
+pub(super) struct StoredRoles(Vec<MspRoleSupport>);
+
+impl StoredRoles {
+    pub(super) fn read(network: &Network, key_store: &Store) -> Result<Self, Stop> {
+        let read_org = |org| MspRoleSupport::read(org, key_store);
+        let roles: Vec<_> = network.orgs.par_iter().map(read_org).collect();
+        // Collecting into a `Result` in parallel could return a different error in each run.
+        roles.into_iter().collect::<Result<_, _>>().map(Self)
+    }
+
+    fn of(&self, org: &Org) -> MspRoleSupport {
+        self.0[org.id.index()]
+    }
+}
+
 /// Checks that the channel recognizes the administrators in the MSP of one of this network's orgs,
 /// as it is stored or will be generated.
 pub(super) fn check_project_org_admins(
     channel: &Channel,
     member: &MemberOrg,
     org: &Org,
-    key_store: &Store,
+    stored_roles: &StoredRoles,
     problems: &mut Problems,
-) -> Result<(), Stop> {
-    let stored_role_support = MspRoleSupport::read(org, key_store)?;
-    let Some(mut problem) = unrecognized_admins_problem(channel, member, stored_role_support)
+) {
+    let Some(mut problem) = unrecognized_admins_problem(channel, member, stored_roles.of(org))
     else {
-        return Ok(());
+        return;
     };
 
     let new_role_support = MspRoleSupport::for_new_msp(org);
@@ -46,7 +62,6 @@ pub(super) fn check_project_org_admins(
         problem.help = problem.help.map(help_with_new_network_hint);
     }
     problems.push(problem);
-    Ok(())
 }
 
 impl MspRoleSupport {
@@ -166,6 +181,7 @@ pub(super) fn check_policies(
     network: &Network,
     channel: &Channel,
     key_store: &Store,
+    stored_roles: &StoredRoles,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let channel_supports_roles = msp_version(channel) != MspVersion::V1_0;
@@ -175,8 +191,7 @@ pub(super) fn check_policies(
         let Some(org) = member.local_org_id().map(|id| network.org(id)) else {
             continue;
         };
-        let has_usable_roles =
-            channel_supports_roles && MspRoleSupport::read(org, key_store)?.has_node_ous;
+        let has_usable_roles = channel_supports_roles && stored_roles.of(org).has_node_ous;
         let is_locked_out =
             org.has_peers() && !has_usable_roles && policies_need_roles(channel, member);
         let is_duplicate = locked_out_orgs

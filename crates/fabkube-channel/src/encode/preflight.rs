@@ -1,7 +1,7 @@
 //! Checks the MSP folders and consenter certificates that configtx.yaml names, before anything is
 //! generated.
 
-use super::compatibility;
+use super::compatibility::{self, StoredRoles};
 use super::consensus::read_certificate_file;
 use super::input::AddressForm;
 use super::msp::{external_msp_config, idemix_msp_config};
@@ -21,16 +21,17 @@ pub fn preflight(
     address_form: AddressForm,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
+    let stored_roles = StoredRoles::read(network, store)?;
     for channel in network.channels_with_block() {
         let orgs: Vec<&MemberOrg> = channel.config.orgs().map(|(_, org)| org).collect();
         let problems_by_org: Vec<Problems> = orgs
             .into_par_iter()
-            .map(|org| check_member_msp(network, channel, org, store))
+            .map(|org| check_member_msp(network, channel, org, store, &stored_roles))
             .collect::<Result<_, _>>()?;
         for org_problems in problems_by_org {
             problems.append(org_problems);
         }
-        compatibility::check_policies(network, channel, store, problems)?;
+        compatibility::check_policies(network, channel, store, &stored_roles, problems)?;
 
         if let Some(orderer) = &channel.config.orderer {
             check_consenter_certificates(&orderer.consensus, address_form, problems)?;
@@ -74,6 +75,7 @@ fn check_member_msp(
     channel: &Channel,
     member: &MemberOrg,
     store: &Store,
+    stored_roles: &StoredRoles,
 ) -> Result<Problems, Stop> {
     let mut problems = Problems::new();
     if let Some(skip_as_foreign_place) = &member.skip_as_foreign {
@@ -98,9 +100,9 @@ fn check_member_msp(
                 channel,
                 member,
                 network.org(*id),
-                store,
+                stored_roles,
                 &mut problems,
-            )?;
+            );
             warn_if_msp_dir_differs(member, network.org(*id), store, &mut problems)?;
         }
         MspSource::Folder(dir) => {

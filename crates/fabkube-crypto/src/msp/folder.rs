@@ -27,6 +27,17 @@ pub struct PemFile {
 }
 
 impl PemFile {
+    /// This file, with the parsed certificate of one of the `others` that has the same bytes.
+    pub(crate) fn reusing_certificate_of(self, others: &[Self]) -> Self {
+        match others.iter().find(|other| other.bytes == self.bytes) {
+            Some(other) => Self {
+                name: self.name,
+                ..other.clone()
+            },
+            None => self,
+        }
+    }
+
     pub fn new(name: String, bytes: Vec<u8>) -> Self {
         Self {
             name,

@@ -88,8 +88,20 @@ pub(crate) fn isolated_network(
         Err(stop) => return Err(stop),
     };
 
-    Dir::from_user_path(&project.crypto_dir())?.check_keys_are_not_linked()?;
-    let resolved = resolve(project, &inputs, &mut lock, stage, problems).and_then(|network| {
+    let key_dir = Dir::from_user_path(&project.crypto_dir())?;
+    let resolved = if lock.orgs.is_empty() {
+        key_dir.check_keys_are_not_linked()?;
+        resolve(project, &inputs, &mut lock, stage, problems)
+    } else {
+        // With a lock file, resolving opens no certificates, so it need not wait for the check.
+        let (resolved, link_check) = rayon::join(
+            || fabkube_resolve::resolve(&inputs, &lock, stage, problems),
+            || key_dir.check_keys_are_not_linked(),
+        );
+        link_check?;
+        resolved
+    };
+    let resolved = resolved.and_then(|network| {
         let has_new_revisions = revise_chaincode_servers(project, &network, stage, &mut lock)?;
         if has_new_revisions {
             return resolve(project, &inputs, &mut lock, stage, problems);

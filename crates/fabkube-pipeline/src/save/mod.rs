@@ -218,10 +218,9 @@ impl Stores {
         }
         problems.stop_on_errors()?;
 
-        fabkube_crypto::gitignore_existing_keys(&self.keys);
-        // Earlier warnings may be about keys that git ignores now.
+        // Earlier warnings may be about keys that git will ignore now.
         problems.retain(|problem| problem.code != Code::KeysNotIgnored);
-        fabkube_crypto::warn_of_committable_keys(&self.keys, problems);
+        fabkube_crypto::protect_existing_keys(&self.keys, problems);
         problems.stop_on_errors()
     }
 

@@ -27,6 +27,10 @@ pub struct Values {
     node_cache: Memo<Level, NodeSettings>,
     couchdb_cache: Memo<Level, CouchDbSettings>,
     exposure_cache: Memo<Level, ExposureSettings>,
+    ca_cache: Memo<Level, CaSettings>,
+    cli_cache: Memo<Level, CliSettings>,
+    chaincode_cache: Memo<Level, ChaincodeSettings>,
+    gateway_cache: Memo<Level, GatewaySettings>,
 }
 
 /// The most specific level that has settings for a node. Nodes with the same level have the same
@@ -50,6 +54,10 @@ impl Values {
             node_cache: Memo::new(),
             couchdb_cache: Memo::new(),
             exposure_cache: Memo::new(),
+            ca_cache: Memo::new(),
+            cli_cache: Memo::new(),
+            chaincode_cache: Memo::new(),
+            gateway_cache: Memo::new(),
         })
     }
 
@@ -123,28 +131,37 @@ impl Values {
 
     /// The settings of an org's Fabric CA.
     pub fn ca_settings(&self, domain: &str) -> CaSettings {
-        self.org_component(domain, "ca")
+        self.org_component(domain, "ca", &self.ca_cache)
     }
 
     /// The settings of an org's CLI pod.
     pub fn cli_settings(&self, domain: &str) -> CliSettings {
-        self.org_component(domain, "cli")
+        self.org_component(domain, "cli", &self.cli_cache)
     }
 
     /// The settings of an org's chaincodes.
     pub fn chaincode_settings(&self, domain: &str) -> ChaincodeSettings {
-        self.org_component(domain, "chaincode")
+        self.org_component(domain, "chaincode", &self.chaincode_cache)
     }
 
     /// The settings of a component that each org has once.
-    fn org_component<T: DeserializeOwned + Default>(&self, domain: &str, key: &str) -> T {
-        let [storage, org_storage] = self.default_storage(domain, key);
-        merge_levels([
-            storage.as_ref(),
-            self.tree.get(key),
-            org_storage.as_ref(),
-            self.org_section(domain, key),
-        ])
+    fn org_component<T: DeserializeOwned + Default + Clone>(
+        &self,
+        domain: &str,
+        key: &str,
+        cache: &Memo<Level, T>,
+    ) -> T {
+        let no_hostname = "";
+        let level = self.most_specific_level(key, domain, no_hostname);
+        cache.get_or_compute(&level, || {
+            let [storage, org_storage] = self.default_storage(domain, key);
+            merge_levels([
+                storage.as_ref(),
+                self.tree.get(key),
+                org_storage.as_ref(),
+                self.org_section(domain, key),
+            ])
+        })
     }
 
     /// `defaults.storage` of the network and of an org, each as a level of a component's settings.
@@ -209,7 +226,7 @@ impl Values {
 
     /// The settings of an org's gateway.
     pub fn gateway_settings(&self, domain: &str) -> GatewaySettings {
-        self.org_component(domain, "gateway")
+        self.org_component(domain, "gateway", &self.gateway_cache)
     }
 
     /// The pod settings of `jobs` or `operator` in a namespace with the orgs of these domains. That

@@ -25,6 +25,21 @@ pub fn gitignore_existing_keys(store: &Store) {
     }
 }
 
+/// Makes git ignore the keys on disk, and warns of those that it would still commit.
+pub fn protect_existing_keys(store: &Store, problems: &mut Problems) {
+    // A repository usually ignores all keys already, and then one search is enough.
+    if store.dir().work_tree().is_some() {
+        layout::gitignore_keys_now(store);
+        let mut findings = Problems::new();
+        warn_of_committable_keys(store, &mut findings);
+        if findings.is_empty() {
+            return;
+        }
+    }
+    gitignore_existing_keys(store);
+    warn_of_committable_keys(store, problems);
+}
+
 /// Adds a warning with the files in a folder that contain a key or take its place, and that git
 /// does not ignore.
 pub fn warn_of_committable_keys(store: &Store, problems: &mut Problems) {

@@ -354,7 +354,12 @@ impl<'a> Reader<'a> {
             let path = ca_dir.join(name);
             if path == default_cert_path || certificate::looks_like_certificate(bytes.expose()) {
                 folder::check_no_private_key(self.store, &path, bytes.expose(), &mut self.problems);
-                certificates_in_dir.extend(folder::split_certificates(&path, bytes.expose()));
+                let split_files = folder::split_certificates(&path, bytes.expose());
+                certificates_in_dir.extend(
+                    split_files
+                        .into_iter()
+                        .map(|file| file.reusing_certificate_of(msp_roots)),
+                );
                 // Reuse the parsed certificate if the MSP has the same file, as it usually does.
                 let copy_in_msp = msp_roots.iter().find(|file| file.bytes == bytes.expose());
                 let parse_result = match copy_in_msp {

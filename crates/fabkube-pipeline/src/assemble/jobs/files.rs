@@ -13,6 +13,7 @@ use fabkube_fs::key_detection;
 use fabkube_network::agent::Agent;
 use fabkube_network::{Network, Org, OrgKind, OrgRoot, names};
 use fabkube_render::{Object, Scripts, Templates};
+use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -53,18 +54,19 @@ impl<'a> ScriptFiles<'a> {
             .map(|(name, config)| (name.clone(), config.to_bytes()))
             .collect();
         // Packages are not scanned for keys: they were checked when read, and may hold test keys.
-        let public_files = channels
+        let public_files: Vec<_> = channels
             .iter()
             .flat_map(|channel| &channel.files)
             .chain(&common_files)
-            .chain(&configs);
-        for (name, bytes) in public_files {
-            if key_detection::contains_private_key(bytes) {
-                let problem =
-                    Problem::key_in_public_text(&format!("the file `{name}` of the Jobs"));
-                problems.push(problem.at(&Place::file(Path::new(name))));
-                return Err(Stop::Reported);
-            }
+            .chain(&configs)
+            .collect();
+        let file_with_key = public_files
+            .into_par_iter()
+            .find_first(|(_, bytes)| key_detection::contains_private_key(bytes));
+        if let Some((name, _)) = file_with_key {
+            let problem = Problem::key_in_public_text(&format!("the file `{name}` of the Jobs"));
+            problems.push(problem.at(&Place::file(Path::new(name))));
+            return Err(Stop::Reported);
         }
 
         let mut packages = BTreeMap::new();
@@ -80,7 +82,7 @@ impl<'a> ScriptFiles<'a> {
             common_files: pack(&common_files),
             channels,
             channel_files: channels
-                .iter()
+                .par_iter()
                 .map(|channel| pack(&channel.files))
                 .collect(),
             packages,
