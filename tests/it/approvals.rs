@@ -3,13 +3,15 @@
 use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, pair, peer};
 use crate::support::{Project, indented};
+use fabkube_channel::RunningConfig;
 use fabkube_desired::Desired;
 use fabkube_diagnostics::{NoProgress, Problems};
 use fabkube_explorer::ledger::{
-    ApprovalReport, LeadingDefinition, LedgerBrowser, LedgerIndex, Suggestion,
+    ApprovalReport, CommittedWithPolicy, LeadingDefinition, LedgerBrowser, LedgerIndex, Suggestion,
 };
 use fabkube_project::WrittenChaincodes;
 use fabric_client::peer::CommittedDefinition;
+use fabric_proto::configtx::Config;
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::Definition;
 use prost::Message;
@@ -30,7 +32,7 @@ struct Case {
     project: Project,
     ledger: LedgerBrowser<Recorded>,
     /// What a peer says about committed definitions.
-    committed: Vec<CommittedDefinition>,
+    committed: Vec<CommittedWithPolicy>,
 }
 
 impl Case {
@@ -106,10 +108,13 @@ impl Case {
     /// Makes `store` with these keys the committed definition, which only these orgs have approved.
     fn commit(&mut self, keys: &str, approving_orgs: &[u8]) {
         let approvals = [1, 2].map(|org| (format!("Org{org}MSP"), approving_orgs.contains(&org)));
-        self.committed = vec![CommittedDefinition {
+        let committed = CommittedDefinition {
             definition: self.definition(keys),
             approvals: approvals.into(),
-        }];
+        };
+        let config = RunningConfig::new("mychannel", Config::default());
+        let policy = config.endorsement_rule(&committed.definition);
+        self.committed = vec![(committed, policy)];
     }
 
     fn written(&self) -> WrittenChaincodes {
@@ -310,6 +315,24 @@ async fn a_new_member_gets_the_committed_definition_before_an_upgrade() {
         .await
         .unwrap();
     assert_contains!(yaml, "sequence: 2");
+}
+
+#[tokio::test]
+async fn a_chaincode_that_works_without_us_is_not_pressed_on_us() {
+    let committed = "version: '1'\nsequence: 1\npolicy: \"OR('Org1MSP.peer')\"";
+    let upgrade = "version: '2'\nsequence: 2";
+    let mut case = Case::new();
+    case.commit(committed, &[1]);
+    let unlisted = "- {name: other, version: '1', image: 'other:1', channels: [ports]}";
+    assert_eq!(case.suggestion_at(2, unlisted).await, None);
+
+    case.approve(2, upgrade);
+    assert_eq!(case.suggestion_at(2, &store_with(upgrade)).await, None);
+
+    // With a policy that needs us, calls fail until we approve the committed definition.
+    case.commit(&format!("version: '1'\nsequence: 1\n{OURS_FIRST}"), &[1]);
+    let yaml = case.suggestion_at(2, &store_with(upgrade)).await.unwrap();
+    assert_contains!(yaml, "sequence: 1");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! the [`lock`] file, and the [`store`] of generated keys and blocks.
 //!
 //! Start reading at [`Project`], which has the paths, and at [`load()`], which merges the files
-//! into [`Inputs`]: structs with the same keys. `fabkube-network` interprets them.
+//! into [`Inputs`]: structs with the same keys. `fabkube-resolve` interprets them.
 
 mod allow;
 pub mod choices;

@@ -1,5 +1,5 @@
 //! Renders the templates in `templates/` into Kubernetes objects, with the names and settings that
-//! `fabkube-network` has decided.
+//! `fabkube-resolve` has decided.
 //!
 //! Start reading at [`Renderer`]. [`into_manifests`] turns its objects into text, and [`output`]
 //! writes that. [`profile`], [`graph`] and [`cluster_config`] generate the other outputs.

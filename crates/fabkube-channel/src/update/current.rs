@@ -8,7 +8,7 @@ use crate::config::validation::{
 use crate::file::read_required_file;
 use fabkube_diagnostics::{Code, Place, Problems, Stop, advice, command};
 use fabkube_fs::UserPath;
-use fabkube_network::Rule;
+use fabkube_network::{Rule, enables_v2_lifecycle};
 use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::configuration::Capabilities;
 use fabric_proto::orderer::ConsensusType;
@@ -66,6 +66,14 @@ impl RunningConfig {
     /// Who must endorse the commit of a chaincode definition.
     pub fn commit_policy(&self) -> Rule {
         commit_policy(&self.root_group)
+    }
+
+    /// Whether the channel has chaincode definitions, as in Fabric 2. Otherwise, peers refuse all
+    /// questions about them.
+    pub fn has_v2_lifecycle(&self) -> bool {
+        let application = self.root_group.groups.get("Application");
+        let value = application.and_then(|group| group.value::<Capabilities>("Capabilities"));
+        enables_v2_lifecycle(&value.map(|value| value.capabilities.into_keys().collect()))
     }
 
     /// Who must endorse the transactions of a chaincode. `None` if its policy is invalid.

@@ -4,9 +4,13 @@ use super::approval_report::{ApprovalReport, listed_chaincode};
 use fabkube_channel::{DefinitionDifference, can_write_definition};
 use fabkube_desired::Desired;
 use fabkube_diagnostics::words::list_all;
+use fabkube_network::Rule;
 use fabric_client::peer::CommittedDefinition;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// A committed definition, and who must endorse its transactions; `None` if that is unknown.
+pub type CommittedWithPolicy = (CommittedDefinition, Option<Rule>);
 
 /// The definition of a chaincode that our organizations should approve next in a channel: the
 /// committed one if they have not, and otherwise the earliest uncommitted approval. The ledger
@@ -29,17 +33,20 @@ impl LeadingDefinition {
     pub fn in_channel(
         channel: &str,
         approvals: &[ApprovalReport],
-        committed: &[CommittedDefinition],
+        committed: &[CommittedWithPolicy],
         files: &Desired,
     ) -> Vec<Self> {
         let mut by_chaincode: BTreeMap<_, _> = committed
             .iter()
-            .filter_map(|one| Some((&one.definition.name, Self::unapproved(channel, one, files)?)))
+            .filter(|one| concerns_us(channel, one, approvals, files))
+            .filter_map(|(one, _)| {
+                Some((&one.definition.name, Self::unapproved(channel, one, files)?))
+            })
             .collect();
 
         // A withdrawn approval repeats the committed definition, and must not displace an upgrade.
         let is_repetition = |definition: &Definition| {
-            (committed.iter()).any(|one| has_same_content(&one.definition, definition))
+            (committed.iter()).any(|(one, _)| has_same_content(&one.definition, definition))
         };
         let mut candidates: Vec<_> = approvals
             .iter()
@@ -119,6 +126,32 @@ impl LeadingDefinition {
             )
         })
     }
+}
+
+/// Whether our organizations have a reason to approve a committed definition. They have none
+/// if neither their files list the chaincode, nor its policy names them. If it works without them,
+/// they should not withdraw their approval of an upgrade for it either.
+fn concerns_us(
+    channel: &str,
+    (committed, policy): &CommittedWithPolicy,
+    approvals: &[ApprovalReport],
+    files: &Desired,
+) -> bool {
+    let Some(policy) = policy else {
+        return true;
+    };
+    let name = &committed.definition.name;
+    let is_ours = |msp_id: &str| files.orgs.iter().any(|org| org.msp_id == msp_id);
+    let works_without_us = policy
+        .is_satisfiable_by(|principal| committed.approvals.get(&principal.msp_id) == Some(&true));
+    let has_approved_upgrade = approvals
+        .iter()
+        .filter(|approval| approval.matches_files && is_ours(&approval.msp_id))
+        .filter_map(|approval| approval.writable_definition.as_ref())
+        .any(|ours| ours.name == *name && !has_same_content(ours, &committed.definition));
+    let is_involved = listed_chaincode(files, channel, name).is_some()
+        || policy.msp_ids().into_iter().any(is_ours);
+    is_involved && !(works_without_us && has_approved_upgrade)
 }
 
 fn has_same_content(left: &Definition, right: &Definition) -> bool {

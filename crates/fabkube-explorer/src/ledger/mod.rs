@@ -25,7 +25,7 @@ pub use browser::{LedgerBrowser, TX_ID_LENGTH, parse_tx_height};
 pub use definition_call::DefinitionCall;
 pub use explanation::Explanation;
 pub use index::{Approval, KeyChange, LedgerIndex, StateEntry};
-pub use leading::LeadingDefinition;
+pub use leading::{CommittedWithPolicy, LeadingDefinition};
 pub use peers::Peers;
 pub use source::{BlockSource, Error};
 pub use suggestion::Suggestion;

@@ -532,6 +532,8 @@ pub struct ObservedChannel {
     /// The committed definitions of the chaincodes that the files lack, by chaincode name. A plan
     /// asks for them only in shared channels.
     pub unlisted_chaincodes: BTreeMap<String, ObservedDefinition>,
+    /// Why the peer could not list those chaincodes.
+    pub listing_error: Option<fabric_client::Error>,
 }
 
 impl ObservedChannel {

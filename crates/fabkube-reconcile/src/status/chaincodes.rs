@@ -106,6 +106,13 @@ impl<'a> Diagnosis<'a> {
             return;
         };
         let record = observed.inventory.records.get(&channel.name);
+        // Only the chaincodes of other companies can need us without being in the files.
+        if let Some(error) = &observed_channel.listing_error
+            && !channel.external_msp_ids.is_empty()
+        {
+            let what = format!("which chaincodes are committed in `{}`", channel.name);
+            self.report_unreadable(&channel.name, &what, error);
+        }
 
         for (name, committed) in &observed_channel.unlisted_chaincodes {
             if let Some(problem) =

@@ -7,14 +7,17 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
 use crate::cli::{print, report};
+use anyhow::Context;
+use fabkube_channel::RunningConfig;
 use fabkube_deploy::controller::Caller;
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{ValuesFile, advice};
-use fabkube_explorer::ledger::{ApprovalReport, LeadingDefinition, LedgerIndex, Suggestion};
+use fabkube_explorer::ledger::{
+    ApprovalReport, CommittedWithPolicy, LeadingDefinition, LedgerIndex, Suggestion,
+};
 use fabkube_kubernetes::run_concurrently;
 use fabkube_project::WrittenChaincodes;
-use fabric_client::peer::CommittedDefinition;
 use fabric_proto::rpc::lifecycle::Definition;
 use indicatif::MultiProgress;
 use serde::Serialize;
@@ -103,15 +106,12 @@ async fn read_channel(
              help: use `--org` with an organization that has all blocks, or ask the other companies"
         ));
     }
-    let committed = committed_definitions(caller).await.unwrap_or_else(|error| {
-        project_args.reporter.print_diagnostic(one_line(&format!(
-            "warning: cannot read the committed definitions in `{channel}`: {error}"
-        )));
-        Vec::new()
-    });
+    let committed = committed_definitions(caller)
+        .await
+        .with_context(|| format!("cannot read the committed definitions in `{channel}`"))?;
     // A snapshot can hide a commit from the index.
     let is_committed = |approved: &Definition| {
-        (committed.iter().map(|one| &one.definition))
+        (committed.iter().map(|(one, _)| &one.definition))
             .any(|one| one.name == approved.name && one.sequence >= approved.sequence)
     };
 
@@ -129,17 +129,21 @@ async fn read_channel(
     Ok((read_channel, reports))
 }
 
-/// The committed definitions in the channel of `caller`. Empty for a member that may not write,
-/// because peers do not answer it.
-async fn committed_definitions(caller: &Caller) -> anyhow::Result<Vec<CommittedDefinition>> {
+/// The committed definitions in the channel of `caller`, each with its endorsement policy. Empty for
+/// a member that may not write, because peers do not answer it.
+async fn committed_definitions(caller: &Caller) -> anyhow::Result<Vec<CommittedWithPolicy>> {
+    let channel = &caller.channel;
     let mut definitions = Vec::new();
     if caller.may_write()
         && let Some(peer) = caller.node_with_highest_ledger(None).await?.peer
+        && let config = RunningConfig::new(channel, peer.config(channel).await?)
+        && config.has_v2_lifecycle()
     {
-        for name in peer.committed_chaincodes(&caller.channel).await? {
-            let mut committed = peer.committed_definition(&caller.channel, &name).await?;
+        for name in peer.committed_chaincodes(channel).await? {
+            let mut committed = peer.committed_definition(channel, &name).await?;
             committed.definition.collections.get_or_insert_default();
-            definitions.push(committed);
+            let policy = config.endorsement_rule(&committed.definition);
+            definitions.push((committed, policy));
         }
     }
     Ok(definitions)

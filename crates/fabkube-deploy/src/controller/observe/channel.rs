@@ -91,19 +91,26 @@ pub(super) async fn observe(
     });
     let chaincodes = observe_chaincodes(&joined_nodes, desired_channel, height).await;
     let config = config_answer.iter().flatten().next();
+    let running_config = config.map(|config| RunningConfig::new(channel, config.clone()));
+    let unlisted = if running_config
+        .as_ref()
+        .is_some_and(RunningConfig::has_v2_lifecycle)
+    {
+        unlisted_chaincodes(&joined_nodes, desired_channel).await
+    } else {
+        Ok(BTreeMap::new())
+    };
     ObservedChannel {
         height,
         config_sequence: config.map(|config| config.sequence),
-        running_config: config.map(|config| RunningConfig::new(channel, config.clone())),
+        running_config,
         config: config_answer.map(|answer| answer.map(|config| Membership::from_config(&config))),
         comparison,
         peers_that_can_catch_up,
         foreign_rights: rights_of_others,
         chaincodes,
-        // A failed query is ignored, because it also fails in each channel of Fabric 1.4.
-        unlisted_chaincodes: unlisted_chaincodes(&joined_nodes, desired_channel)
-            .await
-            .unwrap_or_default(),
+        listing_error: unlisted.as_ref().err().cloned(),
+        unlisted_chaincodes: unlisted.unwrap_or_default(),
     }
 }
 

@@ -169,6 +169,17 @@ fn an_unlisted_chaincode_is_an_outage_only_if_its_policy_needs_us() {
 }
 
 #[test]
+fn the_health_is_unknown_if_the_chaincodes_of_a_shared_channel_cannot_be_listed() {
+    for (mut case, summary) in [
+        (shared(), "Unknown; Unreadable trade"),
+        (healthy(), "Healthy"),
+    ] {
+        case.channel().listing_error = Some(fabric_client::Error::Denied("denied".into()));
+        case.expect(summary);
+    }
+}
+
+#[test]
 fn a_new_member_is_told_the_committed_sequence() {
     let mut case = shared();
     case.input.desired.channels[0].chaincodes[0]
