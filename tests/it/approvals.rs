@@ -285,6 +285,11 @@ async fn a_withdrawn_approval_does_not_displace_a_later_upgrade() {
     let mut case = Case::new();
     case.commit(committed, &[1, 2]);
     case.approve(1, "version: '1'\nsequence: 2");
+    let mut files = case.files(committed);
+    files.orgs.retain(|org| org.msp_id != "Org1MSP");
+    let leading = case.leading(&files, &["mychannel"]).await;
+    assert_contains!(leading[0].explanation().unwrap(), "only if Org1MSP asks");
+
     case.approve(2, upgrade);
 
     assert_eq!(case.suggestion_at(2, &store_with(upgrade)).await, None);

@@ -25,6 +25,8 @@ pub struct LeadingDefinition {
     /// The organizations that have approved another definition later.
     rival_msp_ids: BTreeSet<String>,
     is_committed: bool,
+    /// Whether it is the committed definition with a later sequence.
+    is_repetition: bool,
 }
 
 impl LeadingDefinition {
@@ -65,6 +67,7 @@ impl LeadingDefinition {
                 msp_ids: BTreeSet::new(),
                 rival_msp_ids: BTreeSet::new(),
                 is_committed: false,
+                is_repetition: is_repetition(definition),
             });
             if has_same_content(&leading.definition, definition) {
                 leading.msp_ids.insert(approval.msp_id.clone());
@@ -105,10 +108,12 @@ impl LeadingDefinition {
                 .collect(),
             rival_msp_ids: BTreeSet::new(),
             is_committed: true,
+            is_repetition: false,
         })
     }
 
-    /// A sentence that says why this definition leads. `None` if it is the only uncommitted one.
+    /// A sentence that says why this definition leads, or why it may need no approval. `None` if
+    /// it is the only upgrade.
     pub fn explanation(&self) -> Option<String> {
         let subject = format!("`{}` in `{}`", self.definition.name, self.channel);
         if self.is_committed {
@@ -116,6 +121,14 @@ impl LeadingDefinition {
                 "{subject} is committed with version {} as sequence {}, but you have not approved \
                  that definition",
                 self.definition.version, self.definition.sequence
+            ));
+        }
+        // The ledger does not show whether the approval is for new code.
+        if self.is_repetition && !self.matches_files {
+            return Some(format!(
+                "the approval of {subject} repeats the committed definition, as the withdrawal of \
+                 an upgrade does; approve it only if {} asks you to",
+                list_all(self.msp_ids.iter())
             ));
         }
         (!self.rival_msp_ids.is_empty()).then(|| {
