@@ -47,6 +47,8 @@ const LITERAL: &[(&str, &str)] = &[
     ("endpoints/external_nodes.rs", "fabkube import` prints"),
     ("status/serving.rs", "kubectl apply --prune`"),
     ("ui/server.rs", "fabkube ui`"),
+    // The command is for the project of another company.
+    ("status/partners.rs", "fabkube chaincode approvals"),
 ];
 
 /// A file of the program without its comments and tests, on one line.
