@@ -21,6 +21,7 @@ const LITERAL: &[(&str, &str)] = &[
     ("cli/live/apply/proposals.rs", "fabkube channel sign"),
     ("deploy/src/proposals.rs", "fabkube apply`"),
     ("world_state/disagreement.rs", "fabkube status`"),
+    ("status/partners.rs", "fabkube chaincode approvals"),
     ("consortium/src/first_blocks.rs", "fabkube export"),
     ("consortium/src/party_file.rs", "fabkube export"),
     ("consortium/src/organization.rs", "fabkube export`"),
@@ -47,8 +48,6 @@ const LITERAL: &[(&str, &str)] = &[
     ("endpoints/external_nodes.rs", "fabkube import` prints"),
     ("status/serving.rs", "kubectl apply --prune`"),
     ("ui/server.rs", "fabkube ui`"),
-    // The command is for the project of another company.
-    ("status/partners.rs", "fabkube chaincode approvals"),
 ];
 
 /// A file of the program without its comments and tests, on one line.
