@@ -298,8 +298,9 @@ fn with_locked_store<T>(
     let request = fabkube_crypto::KeyRequest::new(network, &store, &project_lock);
     let result = change(&request, problems);
     if result.is_ok() {
-        fabkube_crypto::gitignore_existing_keys(&store);
+        fabkube_crypto::protect_existing_keys(&store, problems);
+    } else {
+        fabkube_crypto::warn_of_committable_keys(&store, problems);
     }
-    fabkube_crypto::warn_of_committable_keys(&store, problems);
     result
 }
