@@ -262,6 +262,13 @@ fn each_environment_gets_a_verdict_and_the_worst_counts() {
         "\nstaging: this change needs"
     );
 
+    // Only the new files of `prod` have the namespace of `staging`.
+    pair.head.write("environments/prod/values.yaml", "");
+    assert_eq!(
+        verdicts(&pair),
+        ["prod impossible", "staging impossible", "null impossible"]
+    );
+
     pair.head.remove("environments/prod");
     assert_eq!(
         verdicts(&pair),

@@ -18,7 +18,9 @@ use fabkube_channel::KeptBlock;
 use fabkube_crypto::Wallet;
 use fabkube_desired::{ManifestChecksums, ObjectKey, ProjectFacts};
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, command};
-use fabkube_pipeline::{Build, BuildMode, BuildOptions, ComparableManifests, DraftPolicy};
+use fabkube_pipeline::{
+    Build, BuildMode, BuildOptions, ComparableManifests, DraftPolicy, Footprints,
+};
 use fabkube_project::Project;
 use fabkube_project::lock::Replacements;
 use fabkube_reconcile::action::{Action, Step};
@@ -235,15 +237,16 @@ struct Change {
 pub fn forecast(
     base: Option<&Files>,
     head: &Files,
+    footprints: &Footprints,
     mut problems: Problems,
 ) -> Result<Forecast, Stop> {
-    let base_result = base.map(build_base).transpose();
+    let base_result = base.map(|files| build_base(files, footprints)).transpose();
     let (base, base_problem) = match base_result {
         Ok(base) => (base, None),
         Err(problem) => (None, Some(problem)),
     };
 
-    let result = Change::build(base, head, &mut problems);
+    let result = Change::build(base, head, footprints, &mut problems);
     let change = match problems.report_refusal(result) {
         Err(Stop::Reported) => return Ok(Forecast::impossible(errors_in(&problems))),
         result => result?,
@@ -263,14 +266,14 @@ fn errors_in(problems: &Problems) -> Vec<Problem> {
 }
 
 /// Builds BASE as it is. It runs, so the checks of deployments do not apply to it.
-fn build_base(files: &Files) -> Result<Side, Problem> {
+fn build_base(files: &Files, footprints: &Footprints) -> Result<Side, Problem> {
     let build = |problems: &mut Problems| {
         let options = BuildOptions {
             mode: BuildMode::Frozen,
             ..BuildOptions::for_review(&files.project)
         };
         let templates = files.templates(problems)?;
-        let network = options.load_network(problems)?;
+        let network = options.load_environment(footprints, problems)?;
         let build =
             fabkube_pipeline::build_without_deploy_checks(options, network, &templates, problems)?;
         // An object of a missing template would not be seen to disappear.
@@ -307,14 +310,19 @@ fn unusable_base_problem(cause: &str) -> Problem {
 
 impl Change {
     /// Builds the user's files as `apply` does.
-    fn build(base: Option<Side>, head: &Files, problems: &mut Problems) -> Result<Self, Stop> {
+    fn build(
+        base: Option<Side>,
+        head: &Files,
+        footprints: &Footprints,
+        problems: &mut Problems,
+    ) -> Result<Self, Stop> {
         problems.guard_deployment();
         let templates = head.templates(problems)?;
         let options = BuildOptions {
             drafts: DraftPolicy::FollowFiles,
             ..BuildOptions::for_review(&head.project)
         };
-        let network = options.load_network(problems)?;
+        let network = options.load_environment(footprints, problems)?;
         let mut build = fabkube_pipeline::build(options, network, &templates, problems)?;
 
         let generated = &build.generated;

@@ -38,10 +38,11 @@ pub(crate) fn hint_at_missing_nodes(project: &Project, codes: &[Code], problems:
     }
 }
 
-/// What each environment of one project has for itself. `check` compares each environment with all
-/// others, and passes this on, so that it reads each only once for that.
+/// What each environment has for itself, by its project's folder and its name. `check` and `diff`
+/// compare each environment with all others, and pass this on, so that they read each only once for
+/// that.
 #[derive(Default)]
-pub struct Footprints(Memo<String, Arc<Footprint>>);
+pub struct Footprints(Memo<(PathBuf, String), Arc<Footprint>>);
 
 impl Footprints {
     /// Fails if the selected environment shares keys, a namespace, an address or a place for
@@ -89,7 +90,8 @@ impl Footprints {
     }
 
     fn get_or_read(&self, project: &Project, environment: &str) -> Arc<Footprint> {
-        self.0.get_or_compute(environment, || {
+        let key = (project.dir.clone(), environment.to_owned());
+        self.0.get_or_compute(&key, || {
             Arc::new(Footprint::read(&Project {
                 environment: Some(environment.to_owned()),
                 explicit_crypto_config_files: project.explicit_crypto_config_files.clone(),

@@ -37,6 +37,22 @@ impl BuildOptions<'_> {
         self.load_up_to(Stage::Deployment, problems)
     }
 
+    /// Like [`Self::load_network`], for a command that loads several environments, and passes the
+    /// same `footprints` for each.
+    pub fn load_environment(
+        &self,
+        footprints: &Footprints,
+        problems: &mut Problems,
+    ) -> Result<Network, Stop> {
+        isolated_network(
+            self.project,
+            Stage::Deployment,
+            self.lock_policy(),
+            footprints,
+            problems,
+        )
+    }
+
     /// Like [`Self::load_network`], but only up to `stage`.
     pub(crate) fn load_up_to(
         &self,

@@ -11,6 +11,7 @@ use base::Base;
 use clap::ValueEnum;
 use fabkube_deploy::forecast::{Files, Forecast, Verdict, forecast};
 use fabkube_diagnostics::{Problems, Severity, Stop, WarningPolicy};
+use fabkube_pipeline::Footprints;
 use fabkube_project::{Project, version};
 use report::{NetworkForecast, Report};
 
@@ -88,10 +89,11 @@ impl Args {
         let projects = project_args.environment_projects()?;
         let base = Base::open(&self.base, &project_args.project())?;
 
+        let footprints = Footprints::default();
         let mut networks = Vec::new();
         for project in &projects {
             let forecast = match &base {
-                Ok(base) => self.forecast_network(base, project, project_args)?,
+                Ok(base) => self.forecast_network(base, project, &footprints, project_args)?,
                 Err(problem) => Forecast::unknown(problem.clone()),
             };
             networks.push(NetworkForecast {
@@ -125,6 +127,7 @@ impl Args {
         &self,
         base: &Base,
         project: &Project,
+        footprints: &Footprints,
         project_args: &ProjectArgs,
     ) -> Result<Forecast, Stop> {
         let head = Files {
@@ -146,7 +149,7 @@ impl Args {
             is_strict: false,
             ..project_args.messages.warning_policy()
         });
-        let mut forecast = forecast(base_files.as_ref(), &head, problems)?;
+        let mut forecast = forecast(base_files.as_ref(), &head, footprints, problems)?;
 
         // The project's own fabkube may accept other files, and render other manifests.
         let mut version_problems = Problems::new();
