@@ -277,6 +277,27 @@ fn each_environment_gets_a_verdict_and_the_worst_counts() {
 }
 
 #[test]
+fn a_suggested_command_selects_the_environment_of_its_problem() {
+    let project = Project::sample();
+    for name in ["prod", "staging"] {
+        let values = format!("namespaces: {{name: fabric-{name}}}");
+        project.write(&format!("environments/{name}/values.yaml"), &values);
+        project.ok(&format!("render -e {name}"));
+    }
+    let pair = Pair::of(project);
+    pair.head.write(
+        "environments/staging/values.yaml",
+        "namespaces: {name: fabric-moved}",
+    );
+
+    assert_contains!(pair.diff("").wrong().stdout, " -e staging");
+    assert_contains!(
+        pair.json()["problems"][0]["help"].to_string(),
+        " -e staging"
+    );
+}
+
+#[test]
 fn a_file_in_the_project_is_compared_and_other_options_apply_to_both_sides() {
     let pair = Pair::of(Project::sample_with_stores().with_values("peer: {logSpec: info}"));
     pair.head.write("own.yaml", "peer: {logSpec: debug}");

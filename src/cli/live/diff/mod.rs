@@ -53,7 +53,7 @@ impl Args {
         let report = Report {
             base: &self.base,
             networks: self.forecast_networks(project_args)?,
-            reporter: &project_args.reporter,
+            project_args,
         };
         print(match self.output {
             Format::Text => report.text(),

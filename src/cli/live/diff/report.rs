@@ -1,6 +1,7 @@
 //! The forecasts of `fabkube diff` as text, Markdown and JSON.
 
 use crate::cli::live::apply::{plan, text};
+use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{Reporter, format_problem};
 use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
@@ -22,7 +23,7 @@ pub(super) struct Report<'a> {
     /// BASE, as the user has named it.
     pub base: &'a str,
     pub networks: Vec<NetworkForecast>,
-    pub reporter: &'a Reporter,
+    pub project_args: &'a ProjectArgs,
 }
 
 impl Report<'_> {
@@ -53,6 +54,14 @@ impl Report<'_> {
             Some(environment) if !is_unanimous => format!("{environment}: {sentence}"),
             _ => sentence,
         }
+    }
+
+    /// The reporter whose suggested commands select this network's environment.
+    fn reporter(&self, network: &NetworkForecast) -> Reporter {
+        Reporter::new(
+            self.project_args
+                .command_options(network.environment.as_deref()),
+        )
     }
 
     fn assumption(&self) -> String {
@@ -88,7 +97,7 @@ impl Report<'_> {
     fn body(&self) -> Text {
         let mut body = Text::default();
         for network in &self.networks {
-            let lines = self.lines(&network.forecast);
+            let lines = self.lines(network);
             if self.networks.len() == 1 {
                 return lines;
             }
@@ -104,7 +113,8 @@ impl Report<'_> {
         body
     }
 
-    fn lines(&self, forecast: &Forecast) -> Text {
+    fn lines(&self, network: &NetworkForecast) -> Text {
+        let forecast = &network.forecast;
         let mut lines = Text::default();
         let renewal = &forecast.renewal;
         let mut steps = text::visible_steps(&forecast.plan);
@@ -143,7 +153,7 @@ impl Report<'_> {
         for problem in &forecast.problems {
             lines
                 .push("! ")
-                .push(format_problem(problem, self.reporter))
+                .push(format_problem(problem, &self.reporter(network)))
                 .push("\n");
         }
         lines
@@ -153,18 +163,19 @@ impl Report<'_> {
         let mut steps = Vec::new();
         let mut problems = Vec::new();
         let mut networks = Vec::new();
-        for NetworkForecast {
-            environment,
-            forecast,
-        } in &self.networks
-        {
+        for network in &self.networks {
+            let NetworkForecast {
+                environment,
+                forecast,
+            } = network;
+            let reporter = self.reporter(network);
             let in_environment = |mut fields: Value| {
                 fields["environment"] = json!(environment);
                 fields
             };
             steps.extend(plan::steps_json(&forecast.plan).map(in_environment));
             for problem in &forecast.problems {
-                problems.push(in_environment(plan::problem_json(problem, self.reporter)));
+                problems.push(in_environment(plan::problem_json(problem, &reporter)));
             }
             networks.push(json!({
                 "environment": environment,
