@@ -90,12 +90,10 @@ pub fn long_replace_the_nodes() {
 
 fn skip_other_sections(page: &mut Page) {
     skip(&page.section(REPLACE), "another test follows it");
-    for heading in ["Move from test-network", "From Fablo"] {
-        skip(
-            &page.section(heading),
-            "it needs the files of another project",
-        );
-    }
+    skip(
+        &page.section("Move from test-network"),
+        "it needs the files of another project",
+    );
     for heading in ["Move from PIVT's Helm charts", "Keep using Argo Workflows"] {
         skip(&page.section(heading), "`seeds::pivt` follows it");
     }
