@@ -76,14 +76,14 @@ fn revert_an_approval(project: &mut Project) {
     assert_eq!(project.as_admin("", approved).unwrap(), "1.0");
 }
 
-/// The YAML that a message ends with.
+/// The YAML in a message, which begins with the key `collections`.
 fn printed_lines(message: &str) -> Value {
     let lines: Vec<_> = message.lines().collect();
     let first = lines
         .iter()
-        .rposition(|line| line.trim_start().starts_with("version: "));
+        .rposition(|line| line.trim_start() == "collections:");
     let block = &lines[first.unwrap_or_else(|| panic!("{message}"))..];
-    let indent = &block[0][..block[0].find('v').unwrap()];
+    let indent = &block[0][..block[0].find('c').unwrap()];
     let unindented = block.iter().map_while(|line| line.strip_prefix(indent));
     serde_yaml::from_str(&unindented.collect::<Vec<_>>().join("\n")).unwrap()
 }
