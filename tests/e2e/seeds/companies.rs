@@ -4,6 +4,7 @@
 use crate::files::Files;
 use crate::network::Network;
 use serde_json::json;
+use std::collections::BTreeSet;
 
 pub fn long_share_a_channel_and_replace_keys() {
     let mut host = company("dock", 1);
@@ -28,13 +29,16 @@ pub fn long_share_a_channel_and_replace_keys() {
         fabkube apply --yes --allow-destructive",
     );
     let refusal = send_export(&host, &guest).unwrap_err();
-    let trust: Vec<&str> = refusal
+    let trust: BTreeSet<&str> = refusal
         .split('`')
         .filter(|text| text.starts_with("--trust "))
         .collect();
     // Both of the host's organizations have a new CA, a new TLS CA, and NodeOUs that name the new CA.
-    assert_eq!(trust.len(), 6, "{refusal}");
-    guest.sh(&format!("fabkube import export.yaml {}", trust.join(" ")));
+    assert_eq!(refusal.matches("error[FK0917]").count(), 6, "{refusal}");
+    // One fingerprint accepts all these changes.
+    assert_eq!(trust.len(), 1, "{refusal}");
+    let option = trust.first().unwrap();
+    guest.sh(&format!("fabkube import export.yaml {option}"));
     guest.apply("").unwrap();
     both_transact(&host, &guest, "van");
 
