@@ -505,6 +505,14 @@ codes! {
     FK1313 Warning ClientsCanSignBlocks
     FK1314 Note ShortenedName
     FK1315 Error IngressWithoutPassthrough {OnlyDeployments}
+    FK1320 Error UnknownPlugin {OnlyDeployments}
+    FK1321 Error KeyOfNewerPatch {OnlyDeployments, Allowable}
+    FK1322 Error ExpiredCaInChannel
+    FK1323 Error KeysInManifestFile
+    FK1324 Error MisnamedFile {OnlyDeployments, Allowable}
+    FK1325 Error MisspeltNetworkKey {OnlyDeployments, Allowable}
+    FK1326 Warning ExportWithoutDatabase
+    FK1327 Warning UnknownTemplateExtension
 }
 
 impl Code {
