@@ -500,7 +500,7 @@ codes! {
     FK1291 Warning OutdatedImport
     FK1292 Warning MissingChaincode
     FK1310 Error ChangedRole
-    FK1311 Warning PeerNamedOrderer
+    FK1311 Error PeerNamedOrderer {OnlyDeployments, Allowable}
     FK1312 Error BlocksRejected {OnlyDeployments}
     FK1313 Warning ClientsCanSignBlocks
     FK1314 Note ShortenedName
@@ -508,11 +508,14 @@ codes! {
     FK1320 Error UnknownPlugin {OnlyDeployments}
     FK1321 Error KeyOfNewerPatch {OnlyDeployments, Allowable}
     FK1322 Error ExpiredCaInChannel
-    FK1323 Error KeysInManifestFile
-    FK1324 Error MisnamedFile {OnlyDeployments, Allowable}
-    FK1325 Error MisspeltNetworkKey {OnlyDeployments, Allowable}
+    FK1323 Error KeysInManifestFile {Allowable}
+    FK1324 Error MisnamedFile {OnlyDeployments, WarnsOtherCommands, Allowable}
+    FK1325 Error MisspeltNetworkKey {OnlyDeployments, WarnsOtherCommands, Allowable}
     FK1326 Warning ExportWithoutDatabase
     FK1327 Warning UnknownTemplateExtension
+    FK1328 Error StuckPlan
+    FK1329 Warning ForeignFields
+    FK1330 Warning BlockStreamLimit
 }
 
 impl Code {
