@@ -2,6 +2,8 @@
 FROM rust:1.95.0-slim-trixie@sha256:e14e87345b4d5964ddcc3491d27ee046a0f23820f340c3c1e24da6880141f7c0 AS build
 WORKDIR /src
 COPY . .
+# The git tag of a release. Only with it does the program pass for that release in `.fabkube-version`.
+ARG FABKUBE_TAG
 # Static, so that the image needs no libraries. Only with a target named do build scripts stay as they are.
 RUN target=$(rustc --print host-tuple) \
  && RUSTFLAGS="-C target-feature=+crt-static" cargo build --locked --profile dist --target "$target" \

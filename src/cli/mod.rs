@@ -258,7 +258,7 @@ enum Command {
     Schema,
     /// Print a completion script for your shell
     Completions(completions::Args),
-    /// Print the version, as the tag of its release
+    /// Print the tag of this release, or the commit of any other build
     #[command(
         after_help = "Examples:\n  fabkube version\n  fabkube version --commit > .fabkube-version"
     )]

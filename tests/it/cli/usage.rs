@@ -432,10 +432,13 @@ fn check_reports_warnings_and_writes_nothing() {
 fn values_and_version_are_printed() {
     let project = Project::empty();
     assert_eq!(project.stdout("values"), read(&root().join("values.yaml")));
-    assert_eq!(
-        project.stdout("version"),
-        format!("v{}\n", env!("CARGO_PKG_VERSION"))
-    );
+
+    // A build passes for the name that it prints, unless it has warned that it has none.
+    let version = project.ok("version");
+    let sample = Project::sample_with_stores();
+    sample.write(".fabkube-version", &version.stdout);
+    let is_accepted = !sample.stdout("check").contains("FK125");
+    assert_eq!(is_accepted, version.stderr.is_empty(), "{version:?}");
 }
 
 #[test]
