@@ -1,4 +1,5 @@
-//! `fabkube check`: reports the problems that `render` would find, without writing anything.
+//! `fabkube check`: reports the problems that `render` would find, and files with keys that git
+//! would commit. It writes nothing.
 
 use super::formats::{self, Format};
 use super::print;
@@ -49,9 +50,10 @@ impl Args {
         let mut rendered_objects = RenderedObjects::default();
         let footprints = Footprints::default();
         let mut overall_result = Ok(());
-        for project in project_args.environment_projects()? {
+        let projects = project_args.environment_projects()?;
+        for project in &projects {
             let mut environment_problems = project_args.new_problems();
-            let result = self.check_project(&project, &footprints, &mut environment_problems);
+            let result = self.check_project(project, &footprints, &mut environment_problems);
             match environment_problems.report_refusal(result) {
                 Ok(manifests) => {
                     if let Some(environment) = &project.environment {
@@ -82,6 +84,10 @@ impl Args {
         }
 
         overall_result?;
+        // All environments have the same project folder.
+        if let Some(project) = projects.first() {
+            commands::check_committable_files(project, problems)?;
+        }
         problems.stop_on_errors()?;
         Ok(summary)
     }

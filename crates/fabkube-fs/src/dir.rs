@@ -247,7 +247,7 @@ impl Dir {
     }
 
     /// Opens a file inside this folder; `None` if it does not exist.
-    fn open_for_reading(
+    pub(crate) fn open_for_reading(
         &self,
         relative_path: &Path,
         is_forbidden_key_file: impl Fn(&Path) -> bool,

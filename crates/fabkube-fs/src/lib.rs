@@ -24,6 +24,7 @@ mod new_dir;
 mod redirected;
 mod revision;
 mod secret_bytes;
+mod secret_manifests;
 mod size_limit;
 #[doc(hidden)]
 pub mod testing;

@@ -35,31 +35,36 @@ impl RedirectedFile {
         self.folder.work_tree().is_some()
     }
 
-    /// Makes the project's `.gitignore` match the file, if `git init` may still make the project a
-    /// repository that contains it. Returns whether such a repository would ignore the file. The
-    /// rule is never removed, because other clones can need it.
+    /// Makes a `.gitignore` match the file, if `git init` may still create a repository with the
+    /// project and the file. The rule goes into the project, or into the file's folder if that
+    /// contains the project. Returns whether such a repository would ignore the file. The rule is
+    /// never removed, because other clones can need it.
     pub fn ignore_after_git_init(&self, project: &Dir) -> Result<bool> {
+        let root = if project.real_path().starts_with(self.folder.real_path()) {
+            &self.folder
+        } else {
+            project
+        };
         let path = self.path();
-        let Ok(relative_path) = path.strip_prefix(project.real_path()) else {
+        let Ok(relative_path) = path.strip_prefix(root.real_path()) else {
             return Ok(false);
         };
-        // A repository that tracks nothing of the project may merely surround it.
+        // A repository that tracks nothing of the folder may merely surround it.
         let has_own_repository = self.folder.work_tree().is_some_and(|tree| {
-            tree.starts_with(project.real_path())
-                || !project.tracked_files().is_ok_and(|files| files.is_empty())
+            tree.starts_with(root.real_path())
+                || !root.tracked_files().is_ok_and(|files| files.is_empty())
         });
         if has_own_repository {
             return Ok(false);
         }
 
-        let is_ignored =
-            || GitRules::new(project.real_path())?.ignores_below(&path, project.real_path());
+        let is_ignored = || GitRules::new(root.real_path())?.ignores_below(&path, root.real_path());
         let file = Path::new(".gitignore");
-        let mut rules = project.read(file)?.unwrap_or_default();
+        let mut rules = root.read(file)?.unwrap_or_default();
         let rule = format!("{EXCLUDE_HEADER}{}\n", rule_for_path(relative_path));
         if !is_ignored()? && !rules.ends_with(rule.as_bytes()) {
             rules.extend(rule.bytes());
-            project.write(file, &rules, crate::FileMode::Public)?;
+            root.write(file, &rules, crate::FileMode::Public)?;
         }
         is_ignored()
     }

@@ -242,3 +242,55 @@ fn another_work_tree_keeps_the_rule_for_redirected_secrets_with_git() {
     redirected(&project, line, &project.join("review/all.yaml")).ok();
     git(&project, "check-ignore all.yaml").ok();
 }
+
+#[test]
+#[ignore = "needs git"]
+fn redirected_secrets_beside_the_project_stay_out_of_a_later_repository_with_git() {
+    let team = Project::empty();
+    team.ok("init fabric/net --org Org1 --peers 1 --orderers 1");
+    team.write(".gitignore", "*.log");
+    for _ in 0..2 {
+        let ran = redirected(&team, "render -C fabric/net", &team.join("all.yaml")).ok();
+        assert_lacks!(ran.stderr, "FK1114");
+    }
+    assert!(team.read(".gitignore").starts_with("*.log\n"));
+    assert_count!(team.read(".gitignore"), "/all.yaml", 1);
+
+    git(&team, "init -q").ok();
+    git(&team, "check-ignore all.yaml").ok();
+}
+
+#[test]
+fn check_fails_for_a_copy_of_the_secrets() {
+    let project = small();
+    let manifests = project.stdout("render");
+    let utf16: Vec<u8> = format!("\u{feff}{manifests}")
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes)
+        .collect();
+    std::fs::write(project.join("powershell.txt"), utf16).unwrap();
+    project.write("out/all.yaml", &manifests);
+    project.write("store", &project.stdout("render --secrets store"));
+    project.write("redacted.yaml", &project.stdout("render --secrets redact"));
+
+    let said = project.fabkube("check").wrong().stdout;
+    assert_contains!(said, "error[FK1323]");
+    assert_contains!(said, "of 3 files\n  --> out/all.yaml:");
+    assert_lacks!(said, "redacted.yaml");
+
+    project.write(".gitignore", "out/\n*.txt\nstore\n");
+    assert_contains!(project.stdout("check"), "no problems");
+}
+
+#[test]
+#[ignore = "needs git"]
+fn check_fails_for_tracked_secrets_although_a_rule_matches_them_with_git() {
+    let project = committed();
+    project.write("all.yaml", &project.stdout("render"));
+    git(&project, "add -A").ok();
+    project.write(".gitignore", "all.yaml\n");
+    assert_contains!(project.fabkube("check").wrong().stdout, "all.yaml:");
+
+    git(&project, "rm -q --cached all.yaml").ok();
+    assert_lacks!(project.stdout("check"), "FK1323");
+}

@@ -29,7 +29,7 @@ pub use genesis::{NewBlock, generate_blocks, new_block, replace_block};
 pub use packages::{OrgPackage, PackageSelector, build_packages};
 pub use parties::{Imported, export, import};
 pub use restore::restore;
-pub use review::{check, required_images};
+pub use review::{check, check_committable_files, required_images};
 pub use transactions::{
     anchor_peers_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };

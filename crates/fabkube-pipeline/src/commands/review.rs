@@ -1,16 +1,18 @@
-//! Commands that build a network only to look at it. They open no private key, and save nothing.
+//! Commands that build a network only to look at it. They need no private key, and save nothing.
 
 use crate::load::isolated_network;
 use crate::{
     BuildOptions, DraftPolicy, Footprints, Generated, build, build_without_deploy_checks,
     load_network,
 };
-use fabkube_diagnostics::{Problems, Stop};
+use fabkube_diagnostics::words::count;
+use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use fabkube_network::{PackageContent, Stage};
 use fabkube_project::Project;
 use fabkube_project::lock::LockPolicy;
 use fabkube_project::store::Store;
 use fabkube_render::{Manifest, SecretsMode, Templates, output};
+use rayon::prelude::*;
 use std::collections::BTreeSet;
 
 /// Reports the problems that `render` would, and warns if a clone lacks the sealed keys to deploy.
@@ -59,6 +61,51 @@ pub fn check(
     fabkube_crypto::warn_of_current_keys_in_archives(&saved_store, problems)?;
     problems.stop_on_errors()?;
     Ok(manifests)
+}
+
+/// Reports the files in the project that git would commit, although they have a Secret with a
+/// private key. `render` cannot protect a file that `tee` or another program writes.
+pub fn check_committable_files(project: &Project, problems: &mut Problems) -> Result<(), Stop> {
+    let dir = project.open_dir()?;
+    // The check of the keys covers these folders, which have thousands of certificates.
+    let listed =
+        dir.committable_files_after_git_init(&dir, |file| !fabkube_fs::is_in_key_tree(file));
+    let files = match listed {
+        Ok(files) => files,
+        // Without a repository, a folder that cannot be read does not concern git yet.
+        Err(_) if dir.work_tree().is_none() => return Ok(()),
+        Err(error) => {
+            problems.push(error.into());
+            return Ok(());
+        }
+    };
+
+    let places: Vec<Place> = files
+        .par_iter()
+        .filter_map(|file| {
+            let line = dir.line_of_secret_with_key(file)?;
+            Some(Place::new(&project.shared_path(file), line))
+        })
+        .collect();
+    if places.is_empty() {
+        return Ok(());
+    }
+
+    let message = format!(
+        "git would commit the private keys in the Secrets of {}",
+        count(places.len(), "file")
+    );
+    let help = "delete each file, or add it to `.gitignore`; for manifests that you commit, use \
+                `--secrets redact`\n\
+                if git already tracks a file, also run `git rm --cached FILE`; if you have \
+                committed it, read `fabkube explain leak`";
+    problems.set_allowed_by_values(fabkube_project::allowed_codes(project));
+    problems.push(
+        Problem::new(Code::KeysInManifestFile, message)
+            .at_places(places)
+            .help(help),
+    );
+    Ok(())
 }
 
 /// The references of all container images that a network and its Jobs need.
