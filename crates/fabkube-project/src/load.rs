@@ -26,7 +26,7 @@ const LENIENT_RULES: Rules = Rules {
 };
 /// The rules for network.yaml. It can contain any Helm value of PIVT, so an unknown key is only an
 /// error where ignoring it could deploy a chaincode with a weaker policy, or give a peer a ledger
-/// that it must not have.
+/// that it must not have. A typo of a known key stops deployments.
 const NETWORK_FILE_RULES: Rules = Rules {
     on_unknown_key: OnUnknownKey::ErrorWithin(&[
         "chaincodes",
@@ -85,7 +85,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     );
 
     find::check_crypto_dir(project, problems);
-    unread::warn_about_unread_files(project, &crypto_config_files, problems);
+    unread::report_unread_files(project, &crypto_config_files, problems);
     let crypto_config_place = crypto_config_files
         .first()
         .map_or_else(Place::default, |file| Place::file(file));

@@ -5,9 +5,10 @@ use fabkube_diagnostics::{Code, Problem, Problems, resembles};
 use fabkube_fs::Dir;
 use std::path::{Path, PathBuf};
 
-/// Warns of each file or folder that seems to be meant for fabkube, but is not read because of its
-/// name or place. `crypto_config_files` lists the crypto-config files that are read.
-pub(crate) fn warn_about_unread_files(
+/// Reports each file or folder that seems to be meant for fabkube, but is not read because of its
+/// name or place. A wrong name stops deployments if nothing has the right one, because the defaults
+/// would be deployed. `crypto_config_files` lists the crypto-config files that are read.
+pub(crate) fn report_unread_files(
     project: &Project,
     crypto_config_files: &[PathBuf],
     problems: &mut Problems,
@@ -55,21 +56,37 @@ impl UnreadFileSearch<'_> {
             let is_accepted_spelling = name == "configtx.yml";
             let correct_file_exists = names.contains(&correct_name);
             if correct_file_exists {
-                self.report_if_unread(
-                    &path,
-                    &format!("move its content to `{correct_name}`, and delete it"),
-                );
+                let help = format!("move its content to `{correct_name}`, and delete it");
+                self.report_if_unread(Code::UnreadFile, &path, &help);
             } else if !is_accepted_spelling {
-                self.report_if_unread(&path, &format!("rename it to `{correct_name}`"));
+                let code = if self.has_substitute(&correct_name, &names) {
+                    Code::UnreadFile
+                } else {
+                    Code::MisnamedFile
+                };
+                self.report_if_unread(code, &path, &format!("rename it to `{correct_name}`"));
             }
+        }
+    }
+
+    /// Whether fabkube reads another file in place of one that is not among the `names` of a folder.
+    fn has_substitute(&self, missing_name: &str, names: &[String]) -> bool {
+        match missing_name {
+            "configtx.yaml" => {
+                self.project.explicit_configtx_file.is_some()
+                    || names.iter().any(|name| name == "configtx.yml")
+            }
+            "crypto-config.yaml" => !self.project.explicit_crypto_config_files.is_empty(),
+            "network.yaml" => self.project.explicit_network_file.is_some(),
+            _ => false,
         }
     }
 
     fn report_misnamed_environments_dir(&mut self) {
         let project_dir = self.project.display_dir();
         for name in self.list_dir(&project_dir) {
-            let has_similar_name =
-                resembles(&name, ENVIRONMENTS) || name == "env" || name == "envs";
+            let is_typo = resembles(&name, ENVIRONMENTS);
+            let has_similar_name = is_typo || name == "env" || name == "envs";
             if name == ENVIRONMENTS || !has_similar_name {
                 continue;
             }
@@ -79,7 +96,13 @@ impl UnreadFileSearch<'_> {
                 |subfolder: &String| folder.join(subfolder).join("values.yaml").exists();
             if self.list_dir(&folder).iter().any(has_values) {
                 let help = "move its folders to `environments` (`fabkube explain environments`)";
-                self.report_if_unread(&folder, help);
+                // Other tools have an `env` with values files too.
+                let code = if is_typo {
+                    self.code_for_skipped_environment()
+                } else {
+                    Code::UnreadFile
+                };
+                self.report_if_unread(code, &folder, help);
             }
         }
     }
@@ -102,7 +125,7 @@ impl UnreadFileSearch<'_> {
                 if templates.is_dir() {
                     let help = "all environments share their templates: move them to `templates` \
                                 in the project folder";
-                    self.report_if_unread(&templates, help);
+                    self.report_if_unread(Code::UnreadFile, &templates, help);
                 }
             } else if !is_environment && !is_hidden {
                 self.report_incomplete_environment(&path);
@@ -127,7 +150,23 @@ impl UnreadFileSearch<'_> {
         if let Some(file) = misplaced_file {
             let help = "an environment needs its settings in `environments/NAME/values.yaml`, \
                         which can be empty (`fabkube explain environments`)";
-            self.report_if_unread(&file, help);
+            // A file such as `environments/prod.yaml` may be meant for `-f`.
+            let code = if is_yaml_file {
+                Code::UnreadFile
+            } else {
+                self.code_for_skipped_environment()
+            };
+            self.report_if_unread(code, &file, help);
+        }
+    }
+
+    /// An error if the project's own settings would be deployed in place of a misnamed environment.
+    /// It does not stop another environment, or a run with settings from `-f`.
+    fn code_for_skipped_environment(&self) -> Code {
+        if self.project.environment.is_none() && self.project.extra_values_files.is_empty() {
+            Code::MisnamedFile
+        } else {
+            Code::UnreadFile
         }
     }
 
@@ -138,7 +177,7 @@ impl UnreadFileSearch<'_> {
             .unwrap_or_default()
     }
 
-    fn report_if_unread(&mut self, path: &Path, help: &str) {
+    fn report_if_unread(&mut self, code: Code, path: &Path, help: &str) {
         let absolute_path = to_absolute_path(path);
         let is_loaded = self
             .loaded_files
@@ -146,8 +185,7 @@ impl UnreadFileSearch<'_> {
             .any(|file| file.starts_with(&absolute_path));
         if !is_loaded {
             let message = format!("fabkube does not read `{}`", path.display());
-            self.problems
-                .push(Problem::new(Code::UnreadFile, message).help(help));
+            self.problems.push(Problem::new(code, message).help(help));
         }
     }
 }

@@ -129,6 +129,31 @@ fn is_script(name: &str) -> bool {
             .is_some_and(|extension| extension == "sh" || extension == "jq")
 }
 
+fn has_known_extension(name: &str) -> bool {
+    name.ends_with(TEMPLATE_EXTENSION) || is_script(name) || is_plain_manifest(name)
+}
+
+/// Whether an editor or a merge tool has left this file beside the real one.
+fn is_backup(name: &str) -> bool {
+    let extension = name.rsplit('.').next().unwrap_or_default().to_lowercase();
+    name.ends_with(['~', '#'])
+        || ["bak", "backup", "old", "orig", "save", "swo", "swp", "tmp"].contains(&&*extension)
+}
+
+/// Whether a text is a manifest, and not a README or a script that contains one.
+fn is_manifest(text: &str) -> bool {
+    let first_line = text
+        .lines()
+        .map(str::trim)
+        .find(|line| !line.is_empty() && !line.starts_with('#') && !line.starts_with("---"));
+    let starts_like_manifest = first_line.is_some_and(|line| {
+        ["apiVersion:", "kind:", "metadata:", "data:", "{"]
+            .iter()
+            .any(|start| line.starts_with(start))
+    });
+    starts_like_manifest && text.contains("apiVersion") && text.contains("kind")
+}
+
 /// Whether a user's folder of templates may also contain files for other tools.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum FolderUse {
@@ -190,7 +215,7 @@ impl Templates {
     /// Loads the embedded templates and those in the project's `templates/`, like [`Self::load`].
     /// That folder may be missing, or belong to another tool.
     pub fn for_project(project: &Project, problems: &mut Problems) -> Result<Self, Stop> {
-        warn_of_misnamed_folders(project, problems);
+        report_misnamed_folders(project, problems);
         let dir = fabkube_fs::Dir::from_user_path(&project.templates_dir())?;
         let root = fabkube_fs::Dir::itself();
         if !dir.is_dir(root)? {
@@ -219,15 +244,14 @@ impl Templates {
         let files = dir.walk(fabkube_fs::Dir::itself())?;
         let is_in_helm_chart = dir.real_path().with_file_name("Chart.yaml").exists();
         if !is_in_helm_chart {
-            templates.warn_of_misnamed(dir, &files, problems);
+            templates.report_misnamed(dir, &files, problems);
         }
 
         for relative_path in files {
             let name = relative_path.to_string_lossy().replace('\\', "/");
             let is_misnamed = || templates.corrected_name(&name).is_some();
-            let is_manifest = is_plain_manifest(&name) && !is_in_helm_chart && !is_misnamed();
-            let should_read = name.ends_with(TEMPLATE_EXTENSION) || is_script(&name) || is_manifest;
-            if !should_read {
+            let is_skipped = is_plain_manifest(&name) && (is_in_helm_chart || is_misnamed());
+            if !has_known_extension(&name) || is_skipped {
                 continue;
             }
 
@@ -275,15 +299,25 @@ impl Templates {
         Ok(templates)
     }
 
-    /// Warns of files that are not read, or replace no template, because of their names.
-    fn warn_of_misnamed(&self, dir: &fabkube_fs::Dir, files: &[PathBuf], problems: &mut Problems) {
+    /// Reports files that are not read, or replace no template, because of their names. It is an
+    /// error if a built-in template would be deployed in their place.
+    fn report_misnamed(&self, dir: &fabkube_fs::Dir, files: &[PathBuf], problems: &mut Problems) {
         for file in files {
-            if let Some(intended_name) = self.corrected_name(&fabkube_fs::to_slash_path(file)) {
-                problems.push(misnamed_problem(
-                    &dir.display_path(file),
-                    &dir.display_path(intended_name.as_ref()),
-                ));
-            }
+            let Some(intended_name) = self.corrected_name(&fabkube_fs::to_slash_path(file)) else {
+                problems.extend(unknown_extension_problem(dir, file));
+                continue;
+            };
+            let intended_file = PathBuf::from(&intended_name);
+            let code = if is_built_in_name(&intended_name) && !files.contains(&intended_file) {
+                Code::MisnamedFile
+            } else {
+                Code::UnreadFile
+            };
+            problems.push(misnamed_problem(
+                code,
+                &dir.display_path(file),
+                &dir.display_path(&intended_file),
+            ));
         }
     }
 
@@ -335,8 +369,8 @@ impl Templates {
     }
 }
 
-/// Warns of folders with templates that are almost called `templates`.
-fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
+/// Reports folders with templates that are almost called `templates`.
+fn report_misnamed_folders(project: &Project, problems: &mut Problems) {
     let Ok(project_dir) = project.open_dir() else {
         return;
     };
@@ -354,7 +388,15 @@ fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
     {
         let is_misspelled = name != "templates" && resembles(&name, "templates");
         if is_misspelled && has_templates(name.as_ref()) {
+            let code = if project.templates_dir().exists() {
+                Code::UnreadFile
+            } else {
+                Code::MisnamedFile
+            };
+            // Without a folder of templates, nothing has read the values yet.
+            problems.set_allowed_by_values(fabkube_project::allowed_codes(project));
             problems.push(misnamed_problem(
+                code,
                 &project.shared_path(name),
                 &project.templates_dir(),
             ));
@@ -418,11 +460,33 @@ fn skipped_note() -> Problem {
     Problem::new(Code::SkippedTemplate, message).help(help)
 }
 
-fn misnamed_problem(path: &Path, intended_path: &Path) -> Problem {
+fn misnamed_problem(code: Code, path: &Path, intended_path: &Path) -> Problem {
     let message = format!("fabkube does not read `{}`", path.display());
     let intended_path = fabkube_fs::to_slash_path(intended_path);
-    Problem::new(Code::UnreadFile, message)
-        .help(format!("rename it to `{}`", intended_path.escape_debug()))
+    Problem::new(code, message).help(format!("rename it to `{}`", intended_path.escape_debug()))
+}
+
+/// The warning for a manifest that is not read because of its extension; `None` for other files.
+fn unknown_extension_problem(dir: &fabkube_fs::Dir, file: &Path) -> Option<Problem> {
+    let name = fabkube_fs::to_slash_path(file);
+    if has_known_extension(&name) || is_backup(&name) {
+        return None;
+    }
+    let bytes = dir.read_text(file).ok()??;
+    let text = String::from_utf8_lossy(&bytes);
+    if !is_manifest(&text) || is_kustomization_or_output(&text) {
+        return None;
+    }
+
+    let message = "this manifest is not deployed, because its extension is unknown";
+    let help = "end its name with `.yaml`, or with `.yaml.j2` if it is a template; if it should not \
+                be deployed, move it out of this folder";
+    let place = Place::file(&dir.display_path(file));
+    Some(
+        Problem::new(Code::UnknownTemplateExtension, message)
+            .at(&place)
+            .help(help),
+    )
 }
 
 fn never_rendered_problem(name: &str) -> Problem {

@@ -121,16 +121,19 @@ impl Context {
         known_keys: &[&str],
         action: OnUnknownKey,
     ) {
+        let key_text = key.text().unwrap_or_default();
         let code = match action {
             OnUnknownKey::Ignore => return,
             OnUnknownKey::ErrorWithin(strict_sections) if path.has_any_key(strict_sections) => {
                 Code::UnknownKey
             }
+            OnUnknownKey::ErrorWithin(_) if closest_match(key_text, known_keys).is_some() => {
+                Code::MisspeltNetworkKey
+            }
             OnUnknownKey::Warn | OnUnknownKey::ErrorWithin(_) => Code::IgnoredKey,
             OnUnknownKey::Error => Code::UnknownKey,
         };
 
-        let key_text = key.text().unwrap_or_default();
         let help = self
             .predefined_help(key_text, path)
             .unwrap_or_else(|| self.unknown_key_help(key, known_keys));
@@ -146,7 +149,7 @@ impl Context {
     fn predefined_help(&self, key: &str, path: Path<'_>) -> Option<String> {
         let quoted_path = path.to_string();
         let full_path = quoted_path.trim_matches('`');
-        let matches_key = |key_or_path: &str| key_or_path == key || key_or_path == full_path;
+        let matches_key = |key_or_path: &str| [key, full_path, "*"].contains(&key_or_path);
         let (_, help_template) = self
             .rules
             .help_by_unknown_key

@@ -1,4 +1,4 @@
-//! Input that has no effect is reported, and the project still renders.
+//! Input that has no effect is reported.
 
 use crate::support::Project;
 use std::process::Command;
@@ -29,7 +29,7 @@ fn values_yml_is_reported_unless_it_is_read() {
     project.write("values.yml", &project.read("values.yaml"));
     project.remove("values.yaml");
     assert_contains!(project.stdout("check -f ./values.yml"), "no problems");
-    let said = project.stderr("render");
+    let said = project.refusal("render");
     assert_contains!(said, "`values.yml`\n  help: rename it to `values.yaml`");
 }
 
@@ -51,11 +51,38 @@ fn misnamed_files_and_folders_are_reported() {
     for (path, below) in unread {
         project.write(&format!("{path}{below}"), "");
     }
-    let said = project.stdout("check");
+    let said = project.fabkube("check").wrong().stdout;
     for (path, _) in unread {
         assert_contains!(said, &format!("does not read `{path}`"));
     }
-    assert_count!(said, "warning[", unread.len());
+    // Nothing replaces the environment's network.yml, or the last two.
+    assert_count!(said, "error[FK1324]", 3);
+    assert_count!(said, "warning[", unread.len() - 3);
+}
+
+#[test]
+fn only_manifests_with_an_unknown_extension_are_reported() {
+    const MANIFEST: &str = "# Ours.\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
+
+    let project = small();
+    let reported = ["a.ymal", "b", "c.yaml.txt", "peer/d.yaml.tpl"];
+    let backups = [
+        "a.yaml~",
+        "#a.yaml#",
+        ".a.yaml.swp",
+        "a.yaml.bak",
+        "a.yaml.orig",
+    ];
+    for name in reported.iter().chain(&backups) {
+        project.write(&format!("templates/{name}"), MANIFEST);
+    }
+    project.write("templates/README.md", &format!("For example:\n{MANIFEST}"));
+
+    let said = project.stdout("check");
+    for name in reported {
+        assert_contains!(said, &format!("--> templates/{name}\n"));
+    }
+    assert_count!(said, "warning[FK1327]", reported.len());
 }
 
 #[test]

@@ -27,8 +27,11 @@ fn report_no_channel(cx: &Context<'_>) {
              and its keys to the files of that network (`fabkube explain changes`); for a new \
              channel, add a profile with both sections",
         )
-    } else if cx.problems.borrow().has_code(Code::UnreadFile) {
-        // The warning about the unread file already names the likely cause.
+    } else if [Code::UnreadFile, Code::MisnamedFile]
+        .into_iter()
+        .any(|code| cx.problems.borrow().has_code(code))
+    {
+        // The problem of the unread file already names the likely cause.
         return;
     } else {
         (

@@ -24,7 +24,7 @@ pub struct Rules {
     /// "pullSecrets: [regcred]")`.
     pub examples: &'static [(&'static str, &'static str)],
     /// The help for unknown keys that other tools have. An entry has keys or whole paths, separated
-    /// by spaces, and a text in which `KEY` stands for the key that was found.
+    /// by spaces, and a text in which `KEY` stands for the key that was found. `*` matches any key.
     pub help_by_unknown_key: &'static [(&'static str, &'static str)],
 }
 
@@ -56,7 +56,8 @@ pub enum OnUnknownKey {
     /// The key is ignored with a warning (FK0105), for files in which cryptogen ignores it.
     Warn,
     /// The key is an error if it, or a key above it, has one of these names. `a.b` names a key `b`
-    /// anywhere below `a`. Otherwise like `Warn`.
+    /// anywhere below `a`. Elsewhere, a typo of a known key stops deployments (FK1325), and any
+    /// other key is treated as with `Warn`.
     ErrorWithin(&'static [&'static str]),
     /// The key is an error (FK0104), as it is for configtxgen.
     Error,
