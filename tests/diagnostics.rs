@@ -90,6 +90,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::RemovedOrgIsMember, "needs a rendered draft"),
     (Code::KeptCertificateLifetime, "needs a rendered draft"),
     (Code::KeysInOutputFile, "needs a file as stdout"),
+    (Code::KeysInManifestFile, "only in the report of `check`"),
+    (Code::ExportWithoutDatabase, "needs two projects"),
     (Code::TrialPodRefused, "needs a cluster"),
     (Code::LeftoverObject, "needs a cluster"),
     (Code::LinkInSources, "needs a symlink to a folder"),

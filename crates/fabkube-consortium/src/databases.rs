@@ -2,7 +2,10 @@
 //! for them, and its readers refuse unknown keys.
 
 use crate::organization::Organization;
+use fabkube_diagnostics::{Code, Problem};
+use fabkube_network::Role;
 use fabkube_project::lock::DatabaseEngine;
+use fabkube_yaml::Spanned;
 use std::collections::BTreeSet;
 
 fn comment_prefix(msp_id: &str) -> String {
@@ -24,6 +27,28 @@ pub(crate) fn comments(organizations: &[Organization]) -> String {
 pub(crate) fn read(text: &str, msp_id: &str) -> BTreeSet<DatabaseEngine> {
     let prefix = comment_prefix(msp_id);
     text.lines()
-        .filter_map(|line| DatabaseEngine::from_name(line.strip_prefix(&prefix)?.trim_end()))
+        .filter_map(|line| DatabaseEngine::from_name(line.trim().strip_prefix(&prefix)?))
         .collect()
+}
+
+/// The warning for an organization of an export that has peers, but names no database for them.
+pub(crate) fn unnamed_warning(organization: &Spanned<Organization>) -> Option<Problem> {
+    let is_from_export = organization.configtxgen_org.is_none();
+    let has_peers = organization.nodes_with(Role::Peer).next().is_some();
+    if !is_from_export || !has_peers || !organization.databases.is_empty() {
+        return None;
+    }
+
+    let msp_id = &organization.msp_id;
+    let message = format!(
+        "this export does not name the state database of `{msp_id}`, so fabkube cannot check that \
+         your peers have the same one"
+    );
+    let prefix = comment_prefix(msp_id);
+    let help = format!(
+        "ask the sender for the database, and compare the file's fingerprint; then add the line \
+         `{prefix}CouchDB` or `{prefix}LevelDB` at the top of the file, and import it again"
+    );
+    let problem = Problem::new(Code::ExportWithoutDatabase, message);
+    Some(problem.at(&organization.place).help(help))
 }

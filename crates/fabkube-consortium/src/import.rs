@@ -7,17 +7,17 @@ use crate::local_state::LocalState;
 use crate::organization::{self, Organization};
 use crate::party_file::{MAX_FILE_SIZE, PartyFile, SUPPORTED_FILES_HELP, file_too_large_problem};
 use crate::{
-    API_VERSION, ImportedFile, KIND, configtx, control, databases, first_blocks, other_nodes,
-    printed_org, trust,
+    API_VERSION, FILE_RULES, ImportedFile, KIND, configtx, control, databases, first_blocks,
+    other_nodes, printed_org, trust,
 };
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, SeenMspIds, Stop};
 use fabkube_fs::{FileMode, key_detection};
 use fabkube_network::Channel;
+use fabkube_project::is_non_empty;
 use fabkube_project::lock::{self, ChannelLock, Lock};
 use fabkube_project::store::Store;
-use fabkube_project::{STRICT, is_non_empty};
 use fabkube_yaml::{Dialect, Spanned};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -368,6 +368,7 @@ impl Import {
                 problems,
             )?;
             self.messages.extend(accepted_changes);
+            problems.extend(databases::unnamed_warning(&organization));
             let update = OrgFolderUpdate::plan(&organization, local, problems)?;
             self.messages
                 .extend(update.describe_changes(&organization.msp_id));
@@ -564,7 +565,7 @@ fn read_export(file: &Path, text: &str, problems: &mut Problems) -> Option<Impor
     }
 
     let merged_tree = tree?.apply_merges(Dialect::Strict, problems);
-    let mut export: ImportedFile = fabkube_yaml::read(&merged_tree, STRICT, problems)?;
+    let mut export: ImportedFile = fabkube_yaml::read(&merged_tree, FILE_RULES, problems)?;
     for Spanned { value: org, .. } in &mut export.organizations {
         org.databases = databases::read(text, &org.msp_id);
     }

@@ -34,7 +34,7 @@ use fabkube_fs::key_detection;
 use fabkube_network::{
     ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_cluster_internal,
 };
-use fabkube_yaml::Spanned;
+use fabkube_yaml::{Rules, Spanned};
 use organization::{Organization, PartyNode, role_name};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -43,6 +43,16 @@ use std::net::IpAddr;
 /// The version of the file format.
 const API_VERSION: &str = "fabkube/v1";
 const KIND: &str = "Party";
+
+/// The rules for reading a party's file.
+const FILE_RULES: Rules = Rules {
+    help_by_unknown_key: &[(
+        "*",
+        "a newer fabkube may have written this key: upgrade yours (`fabkube explain \
+         upgrade-fabkube`); if somebody has edited the file, ask the sender for it again",
+    )],
+    ..Rules::STRICT
+};
 
 /// A party's file, as `export` writes it.
 #[derive(Serialize)]

@@ -345,6 +345,15 @@ const HEADER: &str = "# Written by fabkube: public data about the keys and block
 /// change.
 const END_MARKER: &str = "# The end.";
 
+const FILE_RULES: Rules = Rules {
+    help_by_unknown_key: &[(
+        "*",
+        "a newer fabkube may have written this key: keep it, and upgrade yours (`fabkube explain \
+         upgrade-fabkube`); if somebody has edited the file, restore it from git",
+    )],
+    ..Rules::STRICT
+};
+
 impl Lock {
     /// Whether no org, node port, external node or imported channel is recorded. No run writes such
     /// a file.
@@ -525,7 +534,7 @@ impl Lock {
     fn parse(file: &Path, text: &str, problems: &mut Problems) -> Self {
         fabkube_yaml::parse(file, text, problems)
             .map(|tree| tree.apply_merges(Dialect::Strict, problems))
-            .and_then(|tree| fabkube_yaml::read(&tree, Rules::STRICT, problems))
+            .and_then(|tree| fabkube_yaml::read(&tree, FILE_RULES, problems))
             .unwrap_or_default()
     }
 
