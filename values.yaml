@@ -56,8 +56,8 @@ namespaces:
   of: {}
   # The namespaces in which fabkube may create Services that redirect to the nodes of other companies (`fabkube explain parties`).
   partners: []
-  # Whether to include the Namespace objects in the manifests. With `mode: single`, you must set this for a new namespace, unless its name
-  # contains `fabric`, is the network's NAME, or begins with `NAME-`. Write `false` if other applications run there.
+  # Whether to include the Namespace objects in the manifests. You must set this for a new namespace, unless its name contains `fabric`, or
+  # begins with the network's name and `-`. Write `false` if other applications run there.
   create: true
 
 # Whether a finalizer keeps the volume claims of the network when kubectl deletes them or their namespace (`fabkube explain teardown`).

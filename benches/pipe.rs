@@ -36,13 +36,13 @@ fn main() {
     };
 
     for size in sizes.split(',') {
-        let applied = Network::create("bench-apply", size);
+        let applied = Network::create("fabric-bench-apply", size);
         let new_seconds = applied.seconds(APPLY);
         applied.edit_first_channel();
         let edit_seconds = applied.seconds(APPLY);
         applied.check_and_delete();
 
-        let piped = Network::create("bench-pipe", size);
+        let piped = Network::create("fabric-bench-pipe", size);
         piped.sh("fabkube templates eject -q job/_main.sh");
         piped.insert_after("templates/job/_main.sh", "say \"done\"", LOG_USAGE);
         println!("{size}, a new network: {}", piped.compare_pipe(new_seconds));

@@ -9,6 +9,7 @@ fabric:
 namespaces:
   mode: per-org
   of: {Orderer: ord}
+  create: true # no other application runs in these namespaces
 
 orderer:
   nodeSelector: {type: hw2}

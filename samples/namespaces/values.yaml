@@ -5,3 +5,4 @@ network:
 namespaces:
   mode: per-org
   of: {Orderer: ord}
+  create: true # no other application runs in these namespaces

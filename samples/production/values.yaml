@@ -16,6 +16,7 @@ fabric:
 namespaces:
   mode: per-org
   of: {Orderer: ord}
+  create: true # no other application runs in these namespaces
 
 # Pods accept only connections that the network needs. Clients can still connect to nodes and Fabric CAs from anywhere, unless you set `clients`.
 networkPolicies:

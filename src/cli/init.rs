@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// The project folder, created if needed; its name also names the network and the namespace
+    /// The project folder, created if needed; its name NAME also names the network, and the
+    /// namespace `NAME-fabric`
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
     /// Also write a small chaincode and a client in this language

@@ -41,8 +41,18 @@ fn a_joining_company_is_named_after_its_folder() {
         .run_in("mill", &["export", "--same-cluster"])
         .ok()
         .stdout;
-    assert_contains!(export, "mill-peer0.mill.svc");
+    assert_contains!(export, "mill-peer0.mill-fabric.svc");
     assert_lacks!(export, "orderer0");
+}
+
+#[test]
+fn the_namespace_is_not_named_like_the_folder() {
+    let folder = Project::empty();
+    for (name, namespace) in [("prod", "prod-fabric"), ("default", "fabric")] {
+        folder.ok(&format!("init {name} --org Org1 --peers 1 --orderers 1"));
+        let manifest = folder.stdout(&format!("render -C {name} -s Namespace/*"));
+        assert_contains!(manifest, &format!("\n  name: {namespace}\n"));
+    }
 }
 
 #[test]

@@ -132,10 +132,10 @@ pub struct Network {
     /// Whether volume claims get a finalizer; `None` if the user has not decided.
     #[serde(skip)]
     pub protects_volumes: Option<bool>,
-    /// The common namespace, if it is rendered only by default although its name suggests that other
-    /// applications run there.
+    /// The namespaces of orgs that are rendered only by default, although their names do not rule
+    /// out that other applications run there.
     #[serde(skip)]
-    pub possibly_foreign_namespace: Option<Spanned<String>>,
+    pub possibly_foreign_namespaces: Vec<Spanned<String>>,
     pub addressing: Addressing,
     /// The context in the user's kubeconfig, if the files name one.
     #[serde(skip)]

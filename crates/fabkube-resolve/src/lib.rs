@@ -81,7 +81,11 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         external_secrets: external_secrets::resolve(cx),
         openshift: cx.inputs.values.settings.openshift.enabled,
         common_namespace: layout.topology.placement.common_namespace(),
-        possibly_foreign_namespace: namespaces::possibly_foreign(cx, &layout.topology.placement),
+        possibly_foreign_namespaces: namespaces::possibly_foreign(
+            cx,
+            &layout.topology.placement,
+            &orgs,
+        ),
         namespaces: namespaces::build(cx, &layout, &orgs, &job_pods, &agents),
         job_pods,
         agents,

@@ -23,7 +23,7 @@ fn cli_pods_set_up_a_channel() {
 fn cli_pods_reach_orgs_in_other_namespaces() {
     brings_a_channel_up(
         "CLI pods in namespaces",
-        "cli: {enabled: true}\nnamespaces: {mode: per-org}\n",
+        "cli: {enabled: true}\nnamespaces: {create: true, mode: per-org}\n",
     );
 }
 

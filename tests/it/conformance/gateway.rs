@@ -29,7 +29,7 @@ fn gateway_lists_channels_while_either_peer_is_up() {
 #[test]
 #[ignore = "needs FABKUBE_FABRIC_BIN"]
 fn gateway_lists_channels_with_per_org_namespaces() {
-    let set = ["--set", "namespaces.mode=per-org"];
+    let set = ["--set", "namespaces.create=true,namespaces.mode=per-org"];
     lists_channels(
         "a user at a namespace's gateway",
         "org1-peer-gateway-svc.org1.svc.cluster.local:7051",

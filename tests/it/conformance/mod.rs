@@ -208,7 +208,7 @@ fn fabric_runs_with_per_org_namespaces() {
         project.replace(
             "values.yaml",
             "network:\n",
-            "namespaces: {mode: per-org, of: {Orderer: ord}}\nnetwork:\n",
+            "namespaces: {create: true, mode: per-org, of: {Orderer: ord}}\nnetwork:\n",
         );
         project
     });
@@ -223,7 +223,7 @@ fn fabric_runs_after_moving_to_per_org_namespaces() {
         project.replace(
             "values.yaml",
             "network:\n",
-            "namespaces: {mode: per-org}\nnetwork:\n",
+            "namespaces: {create: true, mode: per-org}\nnetwork:\n",
         );
         project.ok("crypto renew --missing-sans");
         // Recreate the channel, because the old block contains the old addresses.

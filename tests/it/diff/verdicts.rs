@@ -40,6 +40,7 @@ impl Kind {
         }
         if matches!(self, Self::NamespacePerOrg | Self::OperatorPerOrg) {
             files.values["namespaces"]["mode"] = "per-org".into();
+            files.values["namespaces"]["create"] = true.into();
         }
         if self.runs_fabkube() {
             files.values["fabkube"]["image"] = json!({"repository": "fabkube", "tag": "dev"});

@@ -29,7 +29,10 @@ const SETTINGS: &[(&str, &str)] = &[
     ("`podAntiAffinity: hard`", "{podAntiAffinity: hard}"),
     ("`priorityClassName`", "{priorityClassName: fabric}"),
     ("`resources.limits`", "{resources: {limits: {memory: 2Gi}}}"),
-    ("`namespaces.mode: per-org`", "namespaces: {mode: per-org}"),
+    (
+        "`namespaces.mode: per-org`",
+        "namespaces: {create: true, mode: per-org}",
+    ),
     (
         "`networkPolicies.enabled`",
         "networkPolicies: {enabled: true}",

@@ -163,7 +163,7 @@ fn values(orgs: &[Org], rng: &mut Rng) -> String {
         }
         let _ = writeln!(
             text,
-            "namespaces: {{mode: per-org, of: {{{}}}}}",
+            "namespaces: {{create: true, mode: per-org, of: {{{}}}}}",
             entries.join(", ")
         );
     }

@@ -10,7 +10,7 @@ fn a_new_namespace_with_a_foreign_name_needs_a_decision() {
         let project = network(home, "");
         assert_stops_deployments(&project, "-n prod", "FK1230");
         for (namespace, needs_decision) in [
-            ("trade", false),
+            ("trade", true),
             ("trade-prod", false),
             ("my-fabric", false),
             ("default", false),
@@ -29,6 +29,85 @@ fn a_new_namespace_with_a_foreign_name_needs_a_decision() {
             assert_contains!(project.stdout(line), "kind: Namespace");
         }
     }
+}
+
+#[test]
+fn the_namespace_of_an_org_needs_a_decision() {
+    for home in HOMES {
+        let project = network(home, "--org Shop");
+        project.append(
+            "values.yaml",
+            "namespaces: {mode: per-org, of: {Orderer: fabric, Org1: trade-1}}\n",
+        );
+        let report = assert_stops_deployments(&project, "", "FK1230");
+        assert_contains!(report, "the namespace `shop`,");
+
+        // A namespace that the lock file has needs none, but a new one does.
+        project.ok("render --set namespaces.create=true");
+        project.ok("render --frozen");
+        project.append(
+            "crypto-config.yaml",
+            "  - {Name: Bank, Domain: bank.net, Template: {Count: 1}}\n",
+        );
+        assert_contains!(project.refusal("render"), "the namespace `bank`,");
+    }
+}
+
+#[test]
+fn a_skipped_file_or_key_stops_deployments() {
+    for home in HOMES {
+        for (file, text, code) in [
+            (format!("{home}/value.yml").as_str(), "", "FK1324"),
+            ("templates/peer/service.yaml", "", "FK1324"),
+            ("template/own.yaml.j2", "", "FK1324"),
+            ("network.yaml", "network: {channel: [mychannel]}", "FK1325"),
+        ] {
+            let project = network(home, "");
+            project.write(file, text);
+            if file.ends_with("value.yml") {
+                project.ok("crypto generate");
+                project.remove(&format!("{home}/values.yaml"));
+            }
+
+            for line in ["render", "plan", "apply --yes"] {
+                let ran = super::without_cluster(&project, line).wrong();
+                assert_contains!(ran.stderr, &format!("error[{code}]"));
+                assert_eq!(ran.stdout, "");
+            }
+            assert_lacks!(project.stderr("show"), "error");
+            assert_lacks!(
+                project.stderr(&format!("render --set allow={{{code}}}")),
+                code
+            );
+        }
+    }
+}
+
+#[test]
+fn a_misnamed_environment_does_not_leave_the_defaults_to_be_deployed() {
+    for file in [
+        "environments/prod/values.yml",
+        "environment/prod/values.yaml",
+    ] {
+        let project = network(".", "");
+        project.write(file, "");
+        assert_contains!(project.refusal("render"), "error[FK1324]");
+
+        project.write("environments/test/values.yaml", "");
+        assert_contains!(project.stderr("render -e test"), "warning[FK0115]");
+    }
+}
+
+#[test]
+fn an_unknown_key_may_come_from_a_newer_fabkube() {
+    let project = network(".", "");
+    project.ok("render");
+    let export = project.stdout("export --same-cluster");
+    project.write("new.yaml", &format!("{export}novelty: 1\n"));
+    assert_contains!(project.refusal("import new.yaml"), "a newer fabkube");
+
+    project.replace("fabkube.lock", "# The end.", "novelty: 1\n# The end.");
+    assert_contains!(project.refusal("render"), "a newer fabkube");
 }
 
 #[test]
@@ -238,7 +317,7 @@ fn a_follower_needs_the_database_that_the_export_names() {
     let harbor = network(".", "");
     harbor.append(
         "values.yaml",
-        "peer: {stateDatabase: leveldb}\nnamespaces: {name: trade}\n",
+        "peer: {stateDatabase: leveldb}\nnamespaces: {name: trade-fabric}\n",
     );
     harbor.ok("render");
     let export = harbor.stdout("export --same-cluster --channel mychannel");
@@ -253,11 +332,16 @@ fn a_follower_needs_the_database_that_the_export_names() {
 
         let without_databases = crate::support::without_lines(&export, "# State database");
         mill.write("harbor.yaml", &without_databases);
-        mill.import_trusting("harbor.yaml").ok();
+        let said = mill.import_trusting("harbor.yaml").ok().stderr;
+        assert_count!(said, "warning[FK1326]", 1);
         mill.ok("render");
 
-        mill.write("harbor.yaml", &export);
-        mill.import_trusting("harbor.yaml").ok();
+        // The help has the line that states the database.
+        let line = said.split('`').find(|text| text.ends_with(": LevelDB"));
+        let stated = format!("{}\n{without_databases}", line.unwrap());
+        assert_eq!(stated, export);
+        mill.write("harbor.yaml", &stated);
+        assert_lacks!(mill.stderr("import harbor.yaml"), "FK1326");
         let report = assert_stops_deployments(&mill, "", "FK1160");
         assert_contains!(report, "peers of `Org1MSP` have LevelDB");
         mill.ok("render --set peer.stateDatabase=leveldb");

@@ -374,7 +374,7 @@ fn a_bundle_has_only_the_channels_of_its_namespace() {
         "network.yaml",
         "  chaincodes: [{name: prices, image: \"prices:1\", channels: [closed]}]\n",
     );
-    project.write("values.yaml", "namespaces: {mode: per-org}\n");
+    project.write("values.yaml", "namespaces: {create: true, mode: per-org}\n");
 
     for command in [&["render"], OPERATOR, &["flow", "chaincodes"]] {
         let cluster = printed(&project, command, &[]);

@@ -97,7 +97,7 @@ fn orgs_with_the_same_name_are_qualified_by_namespace() {
     project.replace("crypto-config.yaml", "Name: Org2", "Name: Org1");
     project.remove("network.yaml");
     let values = indoc! {"
-        namespaces: {mode: per-org, of: {org1.example.com: one, org2.example.com: two}}
+        namespaces: {create: true, mode: per-org, of: {org1.example.com: one, org2.example.com: two}}
         cli: {enabled: true}
     "};
     project.write("own.yaml", values);

@@ -171,7 +171,10 @@ fn texts(objects: &[Value]) -> Vec<(String, String)> {
 fn keys_and_password_appear_only_in_the_orgs_ca_secrets() {
     for (values, namespaces) in [
         ("", ["fabric"; 3]),
-        ("namespaces: {mode: per-org}\n", ["orderer", "org1", "org2"]),
+        (
+            "namespaces: {create: true, mode: per-org}\n",
+            ["orderer", "org1", "org2"],
+        ),
     ] {
         let project = Project::sample().with_values(&format!("ca: {{enabled: true}}\n{values}"));
         let objects = objects(&project, &[]);
@@ -278,7 +281,7 @@ fn tls_certificate_is_reused_renewed_and_kept_when_disabled() {
     project.ok("crypto verify -f own.yaml");
 
     // In another namespace, the CA has a different DNS name.
-    let moved = "-f own.yaml --set namespaces.mode=per-org,namespaces.of.Orderer=fabric \
+    let moved = "-f own.yaml --set namespaces.create=true,namespaces.mode=per-org,namespaces.of.Orderer=fabric \
                  --set namespaces.of.Org1=elsewhere,addressing=domain";
     let warned = project.stderr(&format!("render --secrets omit {moved}"));
     let message = "the TLS certificate of `fabric-ca.org1.example.com` is not valid for \

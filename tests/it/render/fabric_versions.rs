@@ -42,7 +42,7 @@ fn dind_makes_only_peer_namespaces_privileged() {
     project.replace(
         "values.yaml",
         "network:\n",
-        "chaincode: {runtime: dind}\nnamespaces: {mode: per-org}\nnetwork:\n",
+        "chaincode: {runtime: dind}\nnamespaces: {create: true, mode: per-org}\nnetwork:\n",
     );
     project.ok("crypto renew --missing-sans");
     project.ok("channel genesis --replace --channel mychannel");
@@ -84,7 +84,7 @@ fn genesis_block_is_only_in_orderer_namespaces() {
     project.replace(
         "values.yaml",
         "network:\n",
-        "namespaces: {mode: per-org, of: {Orderer: ord}}\nnetwork:\n",
+        "namespaces: {create: true, mode: per-org, of: {Orderer: ord}}\nnetwork:\n",
     );
     let stream = project.stdout("render --secrets redact");
     let secrets: Vec<&str> = stream

@@ -214,7 +214,7 @@ fn an_auditor_in_its_own_namespace_gets_a_note_for_anchor_peers_that_need_an_upd
 
     assert_lacks!(project.stdout("check"), "FK1129");
     assert_contains!(
-        project.stdout("check --set namespaces.mode=per-org"),
+        project.stdout("check --set namespaces.create=true,namespaces.mode=per-org"),
         "FK1129"
     );
 }

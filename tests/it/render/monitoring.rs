@@ -369,7 +369,7 @@ fn kafka_volumes_are_monitored() {
 #[test]
 fn alerts_cover_all_namespaces_of_a_network() {
     let values = indoc! {"
-        namespaces: {mode: per-org}
+        namespaces: {create: true, mode: per-org}
         monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}
     "};
     let project = Project::sample().with_values(values);

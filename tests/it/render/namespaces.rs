@@ -15,8 +15,9 @@ fn rendered(values: &str) -> (Project, String) {
 #[test]
 fn objects_and_addresses_use_per_org_namespaces() {
     let (_, usual) = rendered("{}");
-    let (project, other) =
-        rendered("namespaces: {mode: per-org, of: {Orderer: ord, org2.example.com: 2nd}}");
+    let (project, other) = rendered(
+        "namespaces: {create: true, mode: per-org, of: {Orderer: ord, org2.example.com: 2nd}}",
+    );
     assert_snapshot!(changes(&parsed(&usual), &parsed(&other)));
     let hosts = crate::support::block::addresses_in(&project, "channel-artifacts/mychannel.block");
     for host in [
@@ -54,7 +55,7 @@ fn orgs_can_share_a_namespace_unless_their_names_collide() {
     project.write(
         "own.yaml",
         &format!(
-            "{renamed}namespaces: {{mode: per-org, of: {{Org1: one, Org2: two, Orderer: one}}}}"
+            "{renamed}namespaces: {{create: true, mode: per-org, of: {{Org1: one, Org2: two, Orderer: one}}}}"
         ),
     );
     let shown = project.stdout("show -f own.yaml");
@@ -94,7 +95,7 @@ fn orgs_can_share_a_namespace_unless_their_names_collide() {
 
     project.write(
         "own.yaml",
-        &format!("{renamed}namespaces: {{mode: per-org}}"),
+        &format!("{renamed}namespaces: {{create: true, mode: per-org}}"),
     );
     assert_contains!(project.refusal("show -f own.yaml"), "FK0214");
 }
@@ -105,7 +106,7 @@ fn moving_peers_needs_new_sans_and_keeps_the_genesis_block() {
     project.replace(
         "values.yaml",
         "network:\n",
-        "namespaces: {mode: per-org}\nnetwork:\n",
+        "namespaces: {create: true, mode: per-org}\nnetwork:\n",
     );
     assert_contains!(project.refusal("render"), "FK0906");
     project.replace("values.yaml", "per-org", "per-org, of: {Orderer: fabric}");
@@ -136,7 +137,7 @@ fn system_namespace_is_not_created_or_labelled() {
 #[test]
 fn the_defaults_of_an_org_reach_all_pods_in_its_own_namespace() {
     let project = Project::sample().with_values(indoc! {"
-        namespaces: {mode: per-org}
+        namespaces: {create: true, mode: per-org}
         defaults: {nodeSelector: {owner: anyone}}
         cli: {enabled: true}
         orgs: {org1.example.com: {defaults: {nodeSelector: {owner: acme}}}}

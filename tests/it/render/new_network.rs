@@ -27,7 +27,10 @@ const EDITS: &[Edit] = &[
     DOMAIN,
     NO_ROLES,
     SAN,
-    &[("{name: first, create: true}", "{mode: per-org}")],
+    &[(
+        "{name: first, create: true}",
+        "{create: true, mode: per-org}",
+    )],
     &[("example.com", "example.org")],
     &[("Org1MSP", "OneMSP")],
     &[("Name: Org1\n", "Name: One\n")],

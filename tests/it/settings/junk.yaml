@@ -55,7 +55,7 @@ prerequisites:
   hsm: {hsm: {library: /hsm.so, label: fabric, pinSecret: pin}}
   metrics.statsd: {metrics.provider: statsd}
   monitoring: {monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}, dashboard: {enabled: true}}}
-  namespaces.of: {namespaces.mode: per-org}
+  namespaces.of: {namespaces.mode: per-org, namespaces.create: true}
   network.name: {fabkube.image: *image, operator.enabled: true, networkPolicies.enabled: true, backup: {claim: backups, schedule: "@daily"}}
   nodePorts: {peer.expose.type: nodePort}
   operations: {operations.tls.enabled: true}

@@ -121,7 +121,7 @@
   sample: k8s
   sections: [couchdb, peer.metrics, orderer.metrics, gateway.sessionAffinityTimeoutSeconds, namespaces.name, namespaces.of]
   values:
-    namespaces: {mode: per-org}
+    namespaces: {create: true, mode: per-org}
     peer: {stateDatabase: external, metrics: &statsd {provider: statsd, statsd: {address: "statsd:8125"}}}
     orderer: {metrics: *statsd}
     couchdb: {external: {address: "couchdb:5984", existingSecret: couchdb}}

@@ -35,7 +35,7 @@ pub struct Choices {
     pub sample: Option<Sample>,
     /// The domain of the orderers; each organization has one below it.
     pub domain: String,
-    /// The namespace of the network; `None` to use the network's name.
+    /// The namespace of the network; `None` to derive it from the network's name.
     pub namespace: Option<String>,
     /// A release or a release line; `None` for the default release of the consensus type.
     pub fabric_version: Option<String>,
@@ -179,6 +179,9 @@ pub fn git_files() -> [ProjectFile; 2] {
     })
 }
 
+/// The name and the namespace of a network without settings.
+const DEFAULT_NAME: &str = "fabric";
+
 /// Derives a network's name from a folder's name; `fabric` if nothing usable is left. The name is
 /// also valid for a namespace, and leaves room for suffixes such as `-operator`.
 pub fn network_name_for_folder(folder: &str) -> String {
@@ -195,7 +198,7 @@ pub fn network_name_for_folder(folder: &str) -> String {
     let is_reserved_namespace =
         name == "default" || name.starts_with("kube-") || name.starts_with("openshift");
     if name.is_empty() || is_reserved_namespace {
-        "fabric".to_owned()
+        DEFAULT_NAME.to_owned()
     } else {
         name
     }
@@ -361,6 +364,17 @@ fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
     version
 }
 
+/// The namespace of a new project. Other applications may run in one that is named like its folder,
+/// such as `prod`, so it gets a suffix.
+fn namespace(choices: &Choices) -> String {
+    match &choices.namespace {
+        Some(namespace) => namespace.clone(),
+        // The keys of a project without settings already have the default namespace.
+        None if choices.name == DEFAULT_NAME => DEFAULT_NAME.to_owned(),
+        None => format!("{}-fabric", choices.name),
+    }
+}
+
 fn values_yaml(choices: &Choices, version: FabricVersion) -> String {
     // `json!` quotes the values: a JSON string is also a YAML string.
     let mut text = format!(
@@ -371,7 +385,7 @@ namespaces: {{name: {}}}
 fabric: {{version: {version}}}
 ",
         json!(choices.name),
-        json!(choices.namespace.as_ref().unwrap_or(&choices.name))
+        json!(namespace(choices))
     );
 
     if choices.database == DatabaseKind::LevelDb {

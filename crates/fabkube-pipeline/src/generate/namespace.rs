@@ -4,6 +4,7 @@
 use crate::BuildOptions;
 use crate::save::lock_file;
 use fabkube_channel::{first_external_participant, read_genesis_block};
+use fabkube_diagnostics::words::list_all;
 use fabkube_diagnostics::{
     Code, Place, Problem, Problems, Stop, ValuesFile, advice, command, help_with_new_network_hint,
 };
@@ -13,7 +14,7 @@ use fabkube_project::lock::{Lock, LockPolicy};
 use fabkube_project::store::Store;
 use std::path::PathBuf;
 
-/// Reports a new namespace that other applications may use. Its manifest would label it for them
+/// Reports new namespaces that other applications may use. The manifests would label them for those
 /// too, and deleting the manifests would delete their objects. Only the user can know that.
 pub(crate) fn check_is_own(
     options: BuildOptions<'_>,
@@ -21,29 +22,47 @@ pub(crate) fn check_is_own(
     lock: &Lock,
     problems: &mut Problems,
 ) {
-    let Some(name) = &network.possibly_foreign_namespace else {
-        return;
+    let mut names: Vec<_> = network.possibly_foreign_namespaces.iter().collect();
+    let mut drop_known = |lock: &Lock| {
+        names.retain(|name| lock.namespaces().all(|known| known != name.value));
     };
-    let has_namespace = |lock: &Lock| lock.namespaces().any(|known| known == name.value);
-    let is_known = match options.lock_policy() {
+    match options.lock_policy() {
         // A new network starts with an empty lock.
-        LockPolicy::Replace => lock_file::load(options.project, &mut Problems::new())
-            .is_ok_and(|replaced_lock| has_namespace(&replaced_lock)),
-        _ => has_namespace(lock),
-    };
-    if is_known {
-        return;
+        LockPolicy::Replace => {
+            drop_known(&lock_file::load(options.project, &mut Problems::new()).unwrap_or_default());
+        }
+        _ => drop_known(lock),
     }
 
+    let (noun, help) = match names.len() {
+        0 => return,
+        1 => (
+            "namespace",
+            advice!(
+                "if it is only for this network, write `create: true` under `namespaces` in {}; \
+                 otherwise, write `create: false`, and create the namespace yourself if it does not \
+                 exist",
+                ValuesFile
+            ),
+        ),
+        _ => (
+            "namespaces",
+            advice!(
+                "if all are only for this network, write `create: true` under `namespaces` in {}; \
+                 otherwise, write `create: false`, and create the missing ones yourself",
+                ValuesFile
+            ),
+        ),
+    };
     let message = format!(
-        "the manifests would take over the namespace `{name}`, where other applications may run"
+        "the manifests would take over the {noun} {}, where other applications may run",
+        list_all(names.iter().map(|name| format!("`{name}`")))
     );
-    let help = advice!(
-        "if it is only for this network, write `create: true` under `namespaces` in {}; otherwise, \
-         write `create: false`, and create the namespace yourself if it does not exist",
-        ValuesFile
+    problems.push(
+        Problem::new(Code::ForeignNamespace, message)
+            .at_places(names.iter().map(|name| name.place.clone()))
+            .help(help),
     );
-    problems.report_at(Code::ForeignNamespace, &name.place, message, help);
 }
 
 /// An orderer that a block expects in another namespace.

@@ -230,21 +230,36 @@ fn should_create(cx: &Context<'_>, name: &str) -> bool {
     cx.inputs.values.settings.namespaces.create.value && !is_system_namespace(name)
 }
 
-/// The common namespace, if it is rendered only by default, and its name does not show that it is
-/// meant for this network.
+/// The namespaces of orgs that are rendered only by default, and whose names do not show that they
+/// are meant for this network. The name of the network or of an org does not show that: it is often
+/// that of a product or a stage, such as `shop` or `prod`.
 pub(crate) fn possibly_foreign(
     cx: &Context<'_>,
     placement: &NamespacePlacement<'_>,
-) -> Option<Spanned<String>> {
-    let name = placement.common_namespace()?;
-    let is_named_after_network = name
-        .strip_prefix(&cx.network_name)
-        .is_some_and(|rest| rest.is_empty() || rest.starts_with('-'));
-    let is_chosen = !is_default(&cx.inputs.values.settings.namespaces.create);
-    if is_chosen || is_named_after_network || name.contains("fabric") || !should_create(cx, &name) {
-        return None;
+    orgs: &[Org],
+) -> Vec<Spanned<String>> {
+    if !is_default(&cx.inputs.values.settings.namespaces.create) {
+        return Vec::new();
     }
-    Some(Spanned::new(name, place_of_name(cx)?))
+
+    let own_prefix = format!("{}-", cx.network_name);
+    let is_own = |name: &str| name.starts_with(&own_prefix) || name.contains("fabric");
+    let place_for = |org: &Org| match placement {
+        NamespacePlacement::Single(_) => place_of_name(cx),
+        NamespacePlacement::PerOrg(namespaces_by_org) => namespaces_by_org
+            .iter()
+            .find(|(_, name)| name.value == org.namespace)
+            .map(|(_, name)| name.place.clone()),
+    };
+    group_by_namespace(orgs)
+        .into_iter()
+        .filter(|(name, _)| should_create(cx, name) && !is_own(name))
+        .filter_map(|(name, members)| {
+            let org = members.first()?;
+            let place = place_for(org).unwrap_or_else(|| org.place.clone());
+            Some(Spanned::new(name.to_owned(), place))
+        })
+        .collect()
 }
 
 /// Warns of namespaces whose pods need more than the Pod Security level `restricted`, but which

@@ -21,7 +21,10 @@ fn following(admission: &Admission) -> Job {
     let project = admission.follower();
     let answers = root().join("tests/fixtures/job/answers");
     copy_tree(&answers, &project.join("answers"));
-    project.write("values.yaml", "network: {name: p}\nnamespaces: {name: p}");
+    project.write(
+        "values.yaml",
+        "network: {name: p}\nnamespaces: {name: p, create: true}",
+    );
     Job::of(project)
 }
 
