@@ -93,11 +93,16 @@ pub fn redact(text: &str) -> Cow<'_, str> {
     Cow::Owned(redacted)
 }
 
-/// Makes untrusted text safe to show: removes private keys, and escapes invisible characters.
+/// The zero-width non-joiner and joiner, which belong to the spelling of some words and emoji.
+pub const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];
+
+/// Makes untrusted text safe to show: removes private keys, and escapes invisible characters,
+/// except for joiners that shape a word or an emoji.
 pub fn printable(text: &str) -> String {
     let mut safe_text = String::new();
-    for c in redact(text).chars() {
-        if is_invisible(c) && !matches!(c, '\n' | '\t') {
+    let redacted = redact(text);
+    for (offset, c) in redacted.char_indices() {
+        if is_invisible(c) && !matches!(c, '\n' | '\t') && !is_shaping_joiner(&redacted, offset) {
             // This escape is also valid in the strings of JSON and YAML.
             safe_text += &format!("\\u{:04x}", u32::from(c));
         } else {
@@ -107,11 +112,44 @@ pub fn printable(text: &str) -> String {
     safe_text
 }
 
+/// Whether the character at this offset is a joiner in a place where it changes how its neighbors
+/// are drawn. Elsewhere, it would only make two different texts look the same.
+fn is_shaping_joiner(text: &str, offset: usize) -> bool {
+    let mut rest = text[offset..].chars();
+    let (Some(before), Some(joiner)) = (text[..offset].chars().next_back(), rest.next()) else {
+        return false;
+    };
+    if !JOINERS.contains(&joiner) {
+        return false;
+    }
+    // In the scripts of India and Sri Lanka, a joiner follows a virama, even at the end of a word.
+    let follows_virama = before == '\u{dca}'
+        || matches!(before, '\u{900}'..='\u{d7f}') && u32::from(before) % 0x80 == 0x4d;
+    // From Arabic to Sinhala, Myanmar, Khmer and Mongolian, and the presentation forms of Arabic.
+    let is_shaped = |c| {
+        matches!(c, '\u{620}'..='\u{dff}' | '\u{1000}'..='\u{109f}' | '\u{1780}'..='\u{18af}')
+            || matches!(c, '\u{fb50}'..='\u{fdff}' | '\u{fe70}'..='\u{fefc}')
+    };
+    let is_emoji = |c| {
+        matches!(c, '\u{2194}'..='\u{2195}' | '\u{2600}'..='\u{27bf}' | '\u{2b00}'..='\u{2bff}')
+            || matches!(c, '\u{fe0f}' | '\u{1f300}'..='\u{1faff}')
+    };
+    follows_virama
+        || rest.next().is_some_and(|after| {
+            // Persian also attaches its suffixes to Latin words and numbers.
+            let is_in_word = (is_shaped(before) || before.is_alphanumeric()) && is_shaped(after);
+            is_in_word || joiner == '\u{200d}' && is_emoji(before) && is_emoji(after)
+        })
+}
+
 /// Shortens a text to `max_chars` characters and `…`, if it is longer. Private keys are redacted
 /// before the cut, because half a key is not recognized.
 pub fn truncate_redacted(text: &str, max_chars: usize) -> String {
     match text.chars().nth(max_chars) {
-        Some(_) => redact(text).chars().take(max_chars).chain(['…']).collect(),
+        Some(_) => {
+            let start: String = redact(text).chars().take(max_chars).collect();
+            format!("{}…", start.trim_end_matches(JOINERS))
+        }
         None => text.to_owned(),
     }
 }
@@ -318,6 +356,30 @@ mod tests {
 
     fn pem(label: &str, der: &[u8]) -> String {
         pem::encode(&pem::Pem::new(label, der))
+    }
+
+    #[test]
+    fn only_joiners_that_shape_text_are_not_escaped() {
+        for text in [
+            "می\u{200c}خواهم",
+            "PDF\u{200c}ها",
+            "ශ්\u{200d}රී",
+            "അവന്\u{200d}",
+            "👩🏽\u{200d}💻 🏳\u{fe0f}\u{200d}🌈 🐻\u{200d}❄\u{fe0f}",
+        ] {
+            assert_eq!(printable(text), text);
+        }
+        for text in [
+            "ad\u{200c}min",
+            "да\u{200d}нет",
+            "\u{200c}سلام\u{200c}",
+            "می\u{200c}\u{200c}خواهم",
+            "می\u{202e}خواهم",
+            "👩\u{200c}💻 👩\u{200d}a",
+        ] {
+            assert!(!printable(text).contains(is_invisible), "{text:?}");
+        }
+        assert_eq!(truncate_redacted("👩\u{200d}💻", 2), "👩…");
     }
 
     #[test]

@@ -108,7 +108,9 @@ pub fn decode_printable_escapes(text: &str) -> String {
         });
         // Only half a surrogate pair stands for no character.
         let (length, c) = escape.unwrap_or((2, '\\'));
-        if matches!(c, '"' | '\\') || c.is_whitespace() || key_detection::is_invisible(c) {
+        // `key_detection::printable` escapes a joiner again if it shapes nothing.
+        let is_invisible = key_detection::is_invisible(c) && !key_detection::JOINERS.contains(&c);
+        if matches!(c, '"' | '\\') || c.is_whitespace() || is_invisible {
             decoded += &rest[..length];
         } else {
             decoded.push(c);
@@ -144,6 +146,7 @@ mod tests {
             r#"{"<a":"Tom & Jerry 😀/"}"#
         );
         assert_eq!(readable(r#""Z\u00FCrich""#), r#""Zürich""#);
+        assert_eq!(readable(r#""\u06cc\u200c\u062e""#), "\"ی\u{200c}خ\"");
         for unchanged in [
             r#"["\\u0026 \u0022 \u005c \n \u001b \u202e \u00a0 \ud83d"]"#,
             r"C:\u0026",
