@@ -19,6 +19,19 @@ async function search(page, text) {
   await Promise.all([page.waitForEvent("load"), page.keyboard.press("Enter")]);
 }
 
+// Lets the peer of the large network commit blocks, and waits until the open page has fetched an update.
+async function addBlocks(page, count) {
+  const fetched = page.waitForResponse((response) => response.url().startsWith(page.url()));
+  for (let block = 0; block < count; block++) console.log("add a key");
+  await (await fetched).finished();
+}
+
+// Opens a page, and waits until it has the updates that the server announces at first.
+async function visit(page, path) {
+  await page.goto(page.root + path);
+  await page.waitForTimeout(1500);
+}
+
 async function open(browser, url, options = {}) {
   const page = await (await browser.newContext(options)).newPage();
   page.on("pageerror", assert.fail);
@@ -74,6 +87,8 @@ const tests = {
       ["7", "Block 7"],
       ["7.0", "Transaction"],
       ["org2-peer1", "Node org2-peer1"],
+      ["peer1.org2.example.com", "Node org2-peer1"],
+      ["deals", "Chaincode store"],
       ["gone", "Key gone"],
       ["color / blue / car", "Key color / blue / car"],
       ["price", "Key deals sha256:"],
@@ -87,6 +102,8 @@ const tests = {
       await sees(page, "Nothing matches");
     }
 
+    await search(page, "auditor");
+    assert.match(await page.locator("tr:target").innerText(), /auditor@example.com/);
     await search(page, "Org2");
     await sees(page, "org2-peer1");
     await sees(page, "organization");
@@ -101,11 +118,11 @@ const tests = {
     await sees(page, "newest first");
   },
 
-  async "a deleted key has a history, and is not in the state"(browser) {
+  async "the filter finds a deleted key, which has a history"(browser) {
     const page = await open(browser, SMALL);
     await page.goto(`${page.root}${channel}/state?chaincode=store&prefix=gone`);
-    await sees(page, "No key matches");
-    await search(page, "gone");
+    await page.getByRole("row", { name: "Deleted" }).getByRole("link", { name: "gone" }).click();
+    await sees(page, "newest first");
     assert.match(await page.locator(".write").first().innerText(), /Deleted/);
   },
 
@@ -148,6 +165,10 @@ const tests = {
     await sees(page, "Tom & Jerry");
     await page.locator("td .key").nth(1).click();
     await sees(page, '"title": "Tom & Jerry"');
+
+    await search(page, "می\u200cخواهم");
+    assert.equal(await page.locator("h1").innerText(), "Key می\u200cخواهم");
+    assert.match(await page.locator(".write pre").innerText(), /"👩\u200d💻",\s+"a\\u200db"/);
   },
 
   async "an update keeps typed text and the focus, and says when a selection pauses it"(browser) {
@@ -163,8 +184,7 @@ const tests = {
     assert.equal(await field.inputValue(), "half typed");
     assert.equal(await page.getByLabel("Collection").inputValue(), "deals");
 
-    const link = page.getByRole("link", { name: "odd4" });
-    await link.focus();
+    await page.getByRole("button", { name: "Filter" }).focus();
     await page.evaluate('getSelection().selectAllChildren(document.querySelector("h1"))');
     console.log("add a key");
     await page.getByText("Updates are paused").waitFor();
@@ -172,47 +192,89 @@ const tests = {
     await page.evaluate("getSelection().removeAllRanges()");
     await sees(page, "odd5");
     await page.getByText("Updates are paused").waitFor({ state: "hidden" });
-    assert.equal(await page.evaluate("document.activeElement.innerText"), "odd4");
+    assert.equal(await page.evaluate("document.activeElement.innerText"), "Filter");
     assert.equal(await field.inputValue(), "half typed");
   },
 
-  async "clicks and paging work while blocks arrive"(browser) {
+  async "a search lists a match that arrives, and keeps typed text"(browser) {
     const page = await open(browser, LARGE);
-    const newest = page.locator("table").last().locator("td a").first();
-    const awaitBlock = async () => {
-      const before = await newest.innerText();
-      console.log("add a key");
-      await page.waitForFunction((text) => [...document.querySelectorAll("table")].at(-1).querySelector("td a").innerText !== text, before);
-    };
+    await search(page, "late");
+    await sees(page, "Nothing matches");
+    const field = page.getByRole("searchbox", { name: "Search" });
+    await field.fill("half typed");
+    console.log("add a key");
+    await page.getByRole("link", { name: "late" }).waitFor();
+    assert.equal(page.url(), `${page.root}/search?q=late`);
+    assert.equal(await field.inputValue(), "half typed");
+  },
 
-    for (let round = 0; round < 3; round++) {
-      await page.goto(page.root + channel);
-      const block = await newest.innerText();
-      await newest.hover();
-      await page.mouse.down();
-      const fetched = page.waitForResponse(page.url());
-      console.log("add a key");
-      await (await fetched).finished();
-      await page.waitForTimeout(200);
-      await page.mouse.up();
-      await page.getByRole("heading", { name: `Block ${block}` }).waitFor();
+  async "the row under the pointer or with the focus opens, although blocks have arrived"(browser) {
+    const page = await open(browser, LARGE);
+    for (const path of ["/", channel, `${channel}/history?chaincode=store&key=busy`]) {
+      for (const device of ["mouse", "keyboard"]) {
+        await page.mouse.move(0, 0);
+        await visit(page, path);
+        // New rows would push this one down, and out of the overview's list.
+        const link = page.locator(".list :is(td:first-child a, h3 a.id)").nth(5);
+        const target = await link.evaluate((row) => row.href);
+        await (device === "mouse" ? link.hover() : link.focus());
+        for (let round = 0; round < 3; round++) await addBlocks(page, 3);
+        await page.getByText("Newer rows are waiting").waitFor();
+
+        const press = device === "mouse" ? page.mouse.down().then(() => page.mouse.up()) : page.keyboard.press("Enter");
+        await Promise.all([page.waitForEvent("load"), press]);
+        assert.equal(page.url(), target, `${path} by ${device}`);
+      }
     }
+  },
 
-    await page.goto(page.root + channel);
-    const older = await page.locator("[rel=next]").elementHandle();
-    const row = await newest.elementHandle();
-    const block = await row.innerText();
-    await older.focus();
-    await awaitBlock();
-    await awaitBlock();
-    assert.deepEqual(await row.evaluate((link) => [link.isConnected, link.innerText]), [true, block]);
-    assert.ok(await older.evaluate((link) => link === document.activeElement));
-    const updated = await page.locator("main").innerText();
+  async "a held list keeps its place while the content above it grows or shrinks"(browser) {
+    // The first window is higher than the page, which therefore cannot scroll.
+    for (const height of [3000, 500]) {
+      const page = await open(browser, LARGE, { viewport: { width: 1280, height } });
+      await visit(page, "/");
+      const link = page.locator(".list td a").first();
+      await link.hover();
+      const { y } = await link.boundingBox();
+      for (const replacement of ["<p>One more problem</p>$&", ""]) {
+        const edit = (html) => html.replace("<h2>Organizations</h2>", replacement);
+        await page.route(page.url(), async (route) => route.fulfill({ body: edit(await (await route.fetch()).text()) }), { times: 1 });
+        const before = await page.locator("main").innerText();
+        await addBlocks(page, 1);
+        await page.waitForFunction((text) => document.querySelector("main").innerText !== text, before);
+        assert.ok(Math.abs((await link.boundingBox()).y - y) <= 1);
+      }
+    }
+  },
+
+  async "only the list waits, until the pointer and the focus have left it"(browser) {
+    const page = await open(browser, LARGE);
+    const notice = page.getByText("Newer rows are waiting");
+    const newest = page.locator(".list td a").first();
+    await visit(page, channel);
+    const block = Number(await newest.innerText());
+    await newest.hover();
+    await newest.focus();
+    assert.ok(await notice.isHidden());
+    await addBlocks(page, 1);
+    await notice.waitFor();
+    assert.equal(Number(await page.locator(".signal").first().innerText()), block + 2);
+    await page.mouse.move(0, 0);
+    await page.waitForTimeout(1500);
+    assert.equal(Number(await newest.innerText()), block);
+
+    await newest.blur();
+    await notice.waitFor({ state: "hidden" });
     const fresh = await page.context().newPage();
     await fresh.goto(page.url());
-    assert.equal(updated, await fresh.locator("main").innerText());
+    assert.equal(await page.locator("main").innerText(), await fresh.locator("main").innerText());
+    await fresh.close();
 
-    const last = await page.locator("table").last().locator("td:first-child").last().innerText();
+    // The next page continues the rows that the user has seen.
+    const last = await page.locator(".list td:first-child").last().innerText();
+    await page.locator("[rel=next]").focus();
+    await addBlocks(page, 2);
+    await notice.waitFor();
     await Promise.all([page.waitForEvent("load"), page.keyboard.press("Enter")]);
     assert.equal(Number(await newest.innerText()), last - 1);
   },

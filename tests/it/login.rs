@@ -184,6 +184,29 @@ fn a_followed_log_continues_after_a_cut_without_repeating_lines() {
     assert_lacks!(output, "2026-");
 }
 
+#[tokio::test]
+async fn ui_asks_the_peers_of_another_org_if_those_of_the_first_do_not_answer() {
+    let project = Project::sample_with_stores();
+    // Without a list of pods, the status asks no peer.
+    let server = Server::new(|_| (403, String::new()));
+    let mut child = command_in(&project, &server.address, "{}")
+        .env("XDG_CACHE_HOME", project.join("cache"))
+        .args(["ui", "--no-open"])
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    let mut url = String::new();
+    let mut stdout = BufReader::new(child.stdout.take().unwrap());
+    stdout.read_line(&mut url).unwrap();
+    let page = crate::ui::get_at(url.trim(), "/channels/mychannel").await;
+    child.kill().unwrap();
+    child.wait().unwrap();
+
+    assert_contains!(page, "org1-peer");
+    assert!(server.count("/org2-peer0-0/portforward") > 0);
+}
+
 /// Runs `backup list` for a store of this kind, and returns the store and the output.
 fn list_backups(kind: &str, variables: &[(&str, &str)]) -> (Server, String) {
     let store = Server::new(|_| (403, String::new()));

@@ -3,7 +3,7 @@
 use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root, set_clock};
-use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
+use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, NodeNames, PlanText, Server, Site};
 use fabkube_network::Role;
 use fabkube_project::clock;
 use fabkube_reconcile::history::HistoryEntry;
@@ -14,6 +14,7 @@ use fabkube_reconcile::status::{
 };
 use fabkube_render::graph::{ChannelLane, Graph, NodeBox, OrgBox};
 use serde_json::json;
+use sha2::{Digest, Sha256};
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -65,13 +66,27 @@ impl Invented {
                 name,
             });
         set_clock();
-        let certificates = self
+        let nodes: Vec<_> = self
             .nodes()
             .into_iter()
+            .map(|node| {
+                let (org, host) = node.name.split_once('-').unwrap();
+                NodeNames {
+                    common_name: format!("{host}.{org}.example.com"),
+                    name: node.name,
+                    namespace: node.namespace,
+                    msp_id: node.msp_id,
+                }
+            })
+            .collect();
+        let certificates = nodes
+            .iter()
+            .map(|node| node.common_name.as_str())
+            .chain(["auditor@example.com"; 2])
             .zip(0..)
-            .map(|(node, n)| CertificateRow {
-                holder: node.name,
-                org: node.msp_id,
+            .map(|(holder, n)| CertificateRow {
+                holder: holder.into(),
+                org: "example.com".into(),
                 role: "peer",
                 is_tls: n % 2 == 1,
                 expires: clock::now() + Duration::days(n * n * 20 - 10),
@@ -98,6 +113,7 @@ impl Invented {
             },
             ledgers: vec![ledger("2.5.16", cache)],
             certificates: certificates.collect(),
+            nodes,
         }
     }
 }
@@ -189,9 +205,12 @@ impl NetworkMonitor for Invented {
     }
 }
 
-/// Logs in, and returns the whole response for a page.
 async fn get(server: &Server, path: &str) -> String {
-    let url = server.url();
+    get_at(&server.url(), path).await
+}
+
+/// Logs in at the address that `fabkube ui` prints, and returns the whole response for a page.
+pub async fn get_at(url: &str, path: &str) -> String {
     let (host, query) = url["http://".len()..].split_once('/').unwrap();
     let login = request(host, &format!("/{query}"), "").await;
     let (_, cookie) = login.split_once("set-cookie: ").unwrap();
@@ -264,6 +283,66 @@ async fn every_transaction_and_page_renders_without_the_markup_of_others() {
 }
 
 #[tokio::test]
+async fn the_search_and_the_filter_find_what_pages_show() {
+    let cache = tempfile::tempdir().unwrap();
+    let network = Invented(vec![2, 2]);
+    let site = network.site(cache.path());
+    let server = Server::bind(0).await.unwrap();
+
+    let visit = async {
+        let state = "/channels/mychannel/state?chaincode=store";
+        while !get(&server, state).await.contains("Filter") {}
+        let price = format!("{:.12}", hex::encode(Sha256::digest("price")));
+        for (query, target) in [
+            ("peer1.org2.example.com", "/nodes/org2-peer1"),
+            ("auditor", "/certificates#of-auditor%40example.com"),
+            ("org2-store", state),
+            ("store", state),
+            ("deals", "/state?chaincode=store&collection=deals"),
+            ("Application/Admins", "/channels/mychannel\r"),
+            ("gon", "&key=gone"),
+            ("%22gone%22", "&key=gone"),
+            (&format!("deals+sha256:{price}"), &format!("&key={price}")),
+        ] {
+            let answer = get(&server, &format!("/search?q={query}")).await;
+            assert!(answer.starts_with("HTTP/1.0 303"), "{query}: {answer}");
+            assert_contains!(answer, target);
+        }
+
+        let conflict = &site.ledgers[0].source.with_validity("MVCC_READ_CONFLICT")[0];
+        let call = format!("{} by ", conflict.function);
+        for (path, text) in [
+            (format!("/search?q={}", conflict.function), call.as_str()),
+            (
+                format!("/search?q={}", conflict.sender.name),
+                "transaction</td>",
+            ),
+            (
+                format!("/search?q={}&list=1", conflict.id),
+                "transaction</td>",
+            ),
+            (
+                format!("/search?q={:.5}", conflict.id),
+                "at least six characters",
+            ),
+            ("/search?q=b".into(), "at least six characters"),
+            (format!("{state}&prefix=gon"), ">Deleted<"),
+            (
+                format!("{state}&prefix=offer&collection=brief"),
+                ">Expired<",
+            ),
+        ] {
+            assert_contains!(get(&server, &path).await, text);
+        }
+        assert_lacks!(get(&server, &format!("{state}&after=d")).await, ">Deleted<");
+    };
+    tokio::select! {
+        () = server.serve(&site, &network) => {}
+        () = visit => {}
+    }
+}
+
+#[tokio::test]
 async fn other_pages_answer_while_a_huge_transaction_is_read() {
     let project = Project::sample_with_stores();
     let network = Invented(vec![2, 2]);
@@ -313,15 +392,21 @@ async fn other_pages_answer_while_a_huge_transaction_is_read() {
 /// Commits keys that are easy to misread. The blocks from `odd4` on are not served yet.
 fn add_odd_keys(source: &mut Recorded, project: &Project) {
     let sender = peer(project, 2);
+    let busy_blocks = 80;
     for (key, value) in [
         ("odd a", r#"{"title":"Tom \u0026 Jerry"}"#),
         ("odd  a", "two spaces"),
         ("odd a ", "a last space"),
+        (
+            "می\u{200c}خواهم",
+            r#"["\ud83d\udc69\u200d\ud83d\udcbb", "a\u200db"]"#,
+        ),
         ("odd4", "new"),
         ("odd5", "newer"),
+        ("late", "at last"),
     ]
     .into_iter()
-    .chain([("busy", "again"); 5])
+    .chain(std::iter::repeat_n(("busy", "again"), busy_blocks))
     {
         let forgery = Forgery {
             sender: &sender,
@@ -330,7 +415,9 @@ fn add_odd_keys(source: &mut Recorded, project: &Project) {
         };
         source.commit(&forgery.envelope(|_| Vec::new()), 0);
     }
-    source.height.set(source.height.get() - 7);
+    source
+        .height
+        .set(source.height.get() - busy_blocks as u64 - 3);
 }
 
 /// The script prints what the peer should do. With `FABKUBE_SCREENSHOTS=FOLDER`, it also saves

@@ -14,7 +14,7 @@ use fabkube_deploy::controller::{Caller, NetworkClient};
 use fabkube_diagnostics::Problems;
 use fabkube_diagnostics::{advice, command};
 use fabkube_explorer::ledger::Peers;
-use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
+use fabkube_explorer::ui::{CertificateRow, NetworkMonitor, NodeNames, PlanText, Server, Site};
 use fabkube_fs::{FileMode, UserPath};
 use fabkube_kubernetes::Cluster;
 use fabkube_network::Network;
@@ -120,25 +120,28 @@ impl Args {
             status::project_facts(project_args, network, &wallets, rendered_files.as_ref())?;
         let live = Rc::new(NetworkClient::new(desired, facts, wallets, cluster.clone()));
 
-        let callers = live.desired.channels.iter().filter_map(|channel| {
-            let caller_options = CallerOptions {
-                channel: Some(&channel.name),
-                org: None,
-                user: None,
-                chaincode: None,
-            };
-            let selected_caller = caller_options.select(network, &live.wallets).ok()?;
-            Some(Caller::new(live.clone(), selected_caller))
+        let mut ledgers = Vec::new();
+        for channel in &live.desired.channels {
+            let mut callers = channel_callers(network, &live, &channel.name).into_iter();
+            if let Some(first_caller) = callers.next() {
+                let mut ledger = ledger::open_ledger(first_caller)?;
+                callers.for_each(|caller| ledger.source.add_fallback(caller));
+                ledgers.push(ledger);
+            }
+        }
+        let nodes = live.desired.nodes.iter().map(|node| NodeNames {
+            name: node.key.name.clone(),
+            common_name: node.common_name.clone(),
+            namespace: node.key.namespace.clone(),
+            msp_id: node.msp_id.clone(),
         });
 
         let site = Site {
             name: live.desired.name.clone(),
             context: cluster.context.clone(),
             graph: Graph::new(network),
-            ledgers: callers
-                .filter(Caller::has_peers)
-                .map(ledger::open_ledger)
-                .collect::<Result<_, _>>()?,
+            nodes: nodes.collect(),
+            ledgers,
             certificates: live
                 .wallets
                 .iter()
@@ -154,6 +157,29 @@ impl Args {
             cached_target: OnceCell::new(),
         })
     }
+}
+
+/// The users who can read a channel from peers: the default one, and then one for each org.
+fn channel_callers(network: &Network, live: &Rc<NetworkClient>, channel: &str) -> Vec<Caller> {
+    let org_options = network
+        .orgs
+        .iter()
+        .filter(|org| org.has_peers())
+        .map(|org| Some(org.name.as_str()));
+    std::iter::once(None)
+        .chain(org_options)
+        .filter_map(|org| {
+            let caller_options = CallerOptions {
+                channel: Some(channel),
+                org,
+                user: None,
+                chaincode: None,
+            };
+            let selected_caller = caller_options.select(network, &live.wallets).ok()?;
+            Some(Caller::new(live.clone(), selected_caller))
+        })
+        .filter(Caller::has_peers)
+        .collect()
 }
 
 impl NetworkMonitor for Session<'_> {

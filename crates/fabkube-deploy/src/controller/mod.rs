@@ -29,7 +29,7 @@ pub use driver::{Driver, ObjectStates};
 pub use execute::Error as StepError;
 pub use execute::{Executor, ProposalHandler};
 pub use journal::{Journal, outcome_and_reason};
-pub use ledger::{Caller, POLL_PERIOD, at_node};
+pub use ledger::{Caller, POLL_PERIOD, SourceNode, at_node};
 pub use node_failure::NodeFailure;
 pub use transactions::{DISCOVERY_TIMEOUT, Reply, TransactionOutcome, is_refusal};
 

@@ -24,7 +24,7 @@ pub use approval_report::ApprovalReport;
 pub use browser::{LedgerBrowser, TX_ID_LENGTH, parse_tx_height};
 pub use definition_call::DefinitionCall;
 pub use explanation::Explanation;
-pub use index::{Approval, KeyChange, LedgerIndex, StateEntry};
+pub use index::{Approval, KeyChange, LastWrite, LedgerIndex, StateEntry};
 pub use leading::{CommittedWithPolicy, LeadingDefinition};
 pub use peers::Peers;
 pub use source::{BlockSource, Error};

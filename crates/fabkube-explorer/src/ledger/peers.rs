@@ -1,7 +1,7 @@
-//! The peers of one org, as the source of a ledger's blocks.
+//! The peers of our orgs, as the source of a ledger's blocks.
 
 use crate::ledger::{self, BlockSource};
-use fabkube_deploy::controller::{Caller, NodeFailure, at_node};
+use fabkube_deploy::controller::{Caller, NodeFailure, SourceNode, at_node};
 use fabkube_desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::BlockPosition;
@@ -9,6 +9,7 @@ use fabric_client::peer::PeerClient;
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -17,10 +18,14 @@ use std::time::{Duration, Instant};
 /// answers.
 const RESELECT_PEER_AFTER: Duration = Duration::from_secs(15);
 
-/// A source of a channel's blocks that reads from the peers of the caller's org. It asks one peer
-/// on one connection, and another one if that fails or lacks a block.
+/// A source of a channel's blocks that reads from the peers of its callers' orgs. It asks one peer
+/// on one connection, and another one if that fails or lacks a block. It turns to another org only
+/// if no peer of the current one can answer.
 pub struct Peers {
-    caller: Caller,
+    /// A user of each org, all for the same channel. Never empty.
+    callers: Vec<Caller>,
+    /// The index of the caller whose org has answered last.
+    current_caller: Cell<usize>,
     /// The peer in use; `None` until one is chosen, and after it has failed.
     current_peer: RefCell<Option<PeerClient>>,
     /// When the current peer was chosen.
@@ -31,10 +36,22 @@ impl Peers {
     /// A block source that reads the caller's channel as that user. Does not connect yet.
     pub fn new(caller: Caller) -> Self {
         Self {
-            caller,
+            callers: vec![caller],
+            current_caller: Cell::default(),
             current_peer: RefCell::default(),
             chosen_at: Instant::now().into(),
         }
+    }
+
+    /// Adds the org of another caller in the same channel, unless this source already has it.
+    pub fn add_fallback(&mut self, caller: Caller) {
+        if self.callers.iter().all(|known| known.org != caller.org) {
+            self.callers.push(caller);
+        }
+    }
+
+    fn caller(&self) -> &Caller {
+        &self.callers[self.current_caller.get()]
     }
 
     /// Makes a call at the current peer. If that fails, it chooses a peer that has the
@@ -66,8 +83,7 @@ impl Peers {
         needed_block: Option<u64>,
     ) -> Result<(&DesiredNode, PeerClient), NodeFailure> {
         let source = self
-            .caller
-            .node_with_highest_ledger(needed_block.map(BlockPosition::Number))
+            .choose_node(needed_block.map(BlockPosition::Number))
             .await?;
         let Some(peer) = source.peer else {
             // The source is an orderer.
@@ -78,6 +94,38 @@ impl Peers {
         self.current_peer.replace(Some(peer.clone()));
         self.chosen_at.set(Instant::now());
         Ok((source.node, peer))
+    }
+
+    /// The best node of the current org, or else that of the org which answers first, and which
+    /// then becomes the current one. If all fail, the error is that of the current org.
+    async fn choose_node(
+        &self,
+        needed_block: Option<BlockPosition>,
+    ) -> Result<SourceNode<'_>, NodeFailure> {
+        let ask = |index: usize| async move {
+            let source = self.callers[index]
+                .node_with_highest_ledger(needed_block)
+                .await?;
+            self.current_caller.set(index);
+            Ok::<_, NodeFailure>(source)
+        };
+        let current_index = self.current_caller.get();
+        let failure = match ask(current_index).await {
+            Ok(source) => return Ok(source),
+            Err(failure) => failure,
+        };
+
+        // All at once, so that the timeouts of several silent orgs do not add up.
+        let mut answers: FuturesUnordered<_> = (0..self.callers.len())
+            .filter(|index| *index != current_index)
+            .map(ask)
+            .collect();
+        while let Some(answer) = answers.next().await {
+            if answer.is_ok() {
+                return answer;
+            }
+        }
+        Err(failure)
     }
 
     /// Makes a call like [`Self::call_peer`], but returns `None` if the block or transaction is not
@@ -104,19 +152,19 @@ impl BlockSource for Peers {
         if self.chosen_at.get().elapsed() > RESELECT_PEER_AFTER {
             self.current_peer.take();
         }
-        let channel = &self.caller.channel;
+        let channel = &self.caller().channel;
         self.call_peer(None, async |peer| peer.height(channel).await)
             .await
     }
 
     async fn config(&self) -> Result<Config, NodeFailure> {
-        let channel = &self.caller.channel;
+        let channel = &self.caller().channel;
         self.call_peer(None, async |peer| peer.config(channel).await)
             .await
     }
 
     async fn block(&self, number: u64) -> Result<Option<Block>, NodeFailure> {
-        let channel = &self.caller.channel;
+        let channel = &self.caller().channel;
         let position = BlockPosition::Number(number);
         self.call_peer_or_none(number, async |peer| {
             peer.blocks(channel).get(position).await
@@ -125,7 +173,7 @@ impl BlockSource for Peers {
     }
 
     async fn block_with_transaction(&self, id: &str) -> Result<Option<Block>, NodeFailure> {
-        let channel = &self.caller.channel;
+        let channel = &self.caller().channel;
         self.call_peer_or_none(0, async |peer| {
             peer.block_with_transaction(channel, id).await
         })
@@ -139,7 +187,7 @@ impl BlockSource for Peers {
     ) -> Result<(), ledger::Error> {
         let current_peer = self.current_peer.borrow().clone();
         if let Some(peer) = current_peer {
-            let deliver_service = peer.blocks(&self.caller.channel);
+            let deliver_service = peer.blocks(&self.caller().channel);
             let mut blocks = deliver_service.follow(remaining_blocks.start);
             while !remaining_blocks.is_empty()
                 && let Some(Ok(block)) = blocks.next().await
@@ -149,7 +197,13 @@ impl BlockSource for Peers {
             }
         }
 
-        // If the current peer has failed, other nodes deliver the remaining blocks.
-        self.caller.follow_blocks(remaining_blocks, on_block).await
+        // If the current peer has failed, other nodes deliver the remaining blocks. If no org
+        // answers now, `follow_blocks` waits for the current one.
+        if !remaining_blocks.is_empty() {
+            let _ = self.choose_peer(Some(remaining_blocks.start)).await;
+        }
+        self.caller()
+            .follow_blocks(remaining_blocks, on_block)
+            .await
     }
 }

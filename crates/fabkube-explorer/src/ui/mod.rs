@@ -1,11 +1,12 @@
 //! The read-only pages of `fabkube ui`. They show the same values as the commands, and decide
 //! nothing.
 //!
-//! `server` checks each request, `pages` and `search` collect values, `html` renders them, and
-//! `watch` keeps them current.
+//! `server` checks each request, `pages`, `search` and `names` collect values, `html` renders them,
+//! and `watch` keeps them current.
 
 mod access;
 mod html;
+mod names;
 mod pages;
 mod search;
 mod server;
@@ -29,11 +30,22 @@ pub struct Site<S> {
     pub context: String,
     /// The network's organizations and channels, for the overview page.
     pub graph: Graph,
+    pub nodes: Vec<NodeNames>,
     /// The ledgers of the channels that a user of the project can read.
     pub ledgers: Vec<LedgerBrowser<S>>,
     pub certificates: Vec<CertificateRow>,
     /// How long before its end each certificate gets a warning, if the user has set that.
     pub expiry_warning_period: Option<time::Duration>,
+}
+
+/// The names by which the search finds a peer or an orderer, even if the cluster does not answer.
+pub struct NodeNames {
+    /// The name of the node's StatefulSet, such as `org1-peer0`.
+    pub name: String,
+    /// The name in the node's certificates, such as `peer0.org1.example.com`.
+    pub common_name: String,
+    pub namespace: String,
+    pub msp_id: String,
 }
 
 /// Fetches the status, the plan and the past runs of the running network. Errors are messages for

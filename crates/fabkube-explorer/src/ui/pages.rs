@@ -2,6 +2,7 @@
 
 use super::Site;
 use super::html::View;
+use super::search::OnlyMatch;
 use super::watch::{IndexRead, Watcher};
 use crate::ledger::{
     BlockSource, BlockSummary, Error, LedgerBrowser, LedgerIndex, Summary, TransactionDetails,
@@ -167,7 +168,14 @@ impl<S: BlockSource> Pages<'_, S> {
     async fn route(&self, path: &[&str], query: &Query) -> Result<Page, Error> {
         Ok(match path {
             [""] => self.overview_page().await,
-            ["search"] => self.search(query.get("q").unwrap_or_default().trim()).await,
+            ["search"] => {
+                let only_match = match query.get("list") {
+                    Some(_) => OnlyMatch::List,
+                    None => OnlyMatch::Open,
+                };
+                self.search(query.get("q").unwrap_or_default().trim(), only_match)
+                    .await
+            }
             ["certificates"] => self.certificates_page(),
             ["changes"] => {
                 let plan = self.watcher.latest_poll_result("plan");
@@ -333,8 +341,11 @@ impl<S: BlockSource> Pages<'_, S> {
             .sort_by_key(|certificate| (!certificate.is_revoked, certificate.expires.date()));
 
         let now = clock::now();
+        let mut holders = BTreeSet::new();
         let rows = certificates.into_iter().map(|certificate| {
             let mut row = json!(certificate);
+            // The search links to this row.
+            row["isFirstOfHolder"] = holders.insert(&certificate.holder).into();
             let time_left = certificate.expires - now;
             // `whole_days` would give 0, not -1, for a certificate that has just expired.
             row["days"] = time_left.whole_seconds().div_euclid(SECONDS_PER_DAY).into();
@@ -411,11 +422,7 @@ impl<S: BlockSource> Pages<'_, S> {
                     })
                 })
                 .collect();
-            let mut collection_names: BTreeSet<_> = index
-                .collections(&selection.chaincode)?
-                .into_iter()
-                .collect();
-            collection_names.extend(definition.collections.into_iter().map(|config| config.name));
+            let mut collection_names = index.known_collections(&selection.chaincode)?;
             if let Some(name) = &selection.collection {
                 // A snapshot can hide a collection.
                 if !collection_names.contains(name) && index.oldest_block()? == 0 {
@@ -425,10 +432,13 @@ impl<S: BlockSource> Pages<'_, S> {
                 collection_names.insert(name.clone());
             }
 
-            let mut keys = index.state_entries(
+            // Who types a key may be looking for its history, so a filter also finds former keys.
+            let is_filtered = !selection.key_text.is_empty();
+            let mut keys = index.last_writes(
                 &selection,
                 start_after.as_ref(),
                 ROWS_WITH_LOOKAHEAD as usize,
+                |write| (is_filtered || write.value.is_some()).then_some(write),
             )?;
             // Private keys follow the public ones, but the filter shows one kind at a time.
             keys.retain(|entry| entry.key.collection == selection.collection);

@@ -1,13 +1,13 @@
 //! The search box: it takes the ID or the place of a transaction, a block number, a key or a name.
 
 use super::html::url_encode;
+use super::names::search_ledger_names;
 use super::pages::{Page, Pages, html_page};
 use super::watch::IndexRead;
 use crate::ledger::{
     BlockSource, Error, LedgerBrowser, LedgerIndex, Summary, TX_ID_LENGTH, parse_tx_height,
     run_blocking,
 };
-use fabkube_channel::Outline;
 use fabkube_deploy::world_state::{KeySelection, LedgerKey};
 use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use serde::Serialize;
@@ -23,29 +23,36 @@ const MIN_ID_PREFIX_LENGTH: usize = 6;
 
 /// A result of a search, with the link to its page.
 #[derive(Serialize)]
-struct Match {
-    kind: &'static str,
-    name: String,
+pub(super) struct Match {
+    pub kind: &'static str,
+    pub name: String,
     /// Where the match is, in words, such as its channel and chaincode.
-    place: String,
-    url: String,
+    pub place: String,
+    pub url: String,
+}
+
+/// What a search does if it finds exactly one match.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum OnlyMatch {
+    Open,
+    List,
 }
 
 impl<S: BlockSource> Pages<'_, S> {
-    /// Searches names, blocks, transactions and keys for `query`. Returns a redirect to the only
-    /// match, or a page that lists the matches.
-    pub(super) async fn search(&self, query: &str) -> Page {
+    /// Searches names, blocks, transactions and keys for `query`. Returns a page that lists the
+    /// matches, or a redirect to the only one.
+    pub(super) async fn search(&self, query: &str, only_match: OnlyMatch) -> Page {
         if query.is_empty() {
             return Page::Redirect("/".to_owned());
         }
 
-        let mut matches = self.search_names(query);
-        matches.extend(self.search_orgs(query).await);
+        let may_redirect = only_match == OnlyMatch::Open;
+        let mut matches = self.search_names(query).await;
         let mut unfinished_searches = Vec::new();
         for ledger in &self.site.ledgers {
             match search_without_index(ledger, query).await {
                 // Unlike a number or a place, a whole ID exists in only one channel.
-                Ok(Some(direct_match)) if query.len() == TX_ID_LENGTH => {
+                Ok(Some(direct_match)) if may_redirect && query.len() == TX_ID_LENGTH => {
                     return Page::Redirect(direct_match.url);
                 }
                 Ok(Some(direct_match)) => matches.push(direct_match),
@@ -63,101 +70,27 @@ impl<S: BlockSource> Pages<'_, S> {
             }
         }
 
+        // Several sources can know the same thing, such as the status and the index a chaincode.
+        let mut listed = BTreeSet::new();
+        matches.retain(|found| listed.insert((found.name.clone(), found.url.clone())));
+
+        let is_short_id =
+            query.len() < MIN_ID_PREFIX_LENGTH && query.chars().all(|c| c.is_ascii_hexdigit());
         match &matches[..] {
-            [only_match] if unfinished_searches.is_empty() => {
-                Page::Redirect(only_match.url.clone())
+            [found] if may_redirect && unfinished_searches.is_empty() => {
+                Page::Redirect(found.url.clone())
             }
             _ => html_page(
                 "search",
-                json!({"text": query, "found": matches, "unfinished": unfinished_searches.first()}),
+                json!({
+                    "text": query,
+                    "found": matches,
+                    "isShortId": is_short_id,
+                    "unfinished": unfinished_searches.first(),
+                }),
             ),
         }
     }
-
-    /// Channels, nodes and chaincodes whose names contain the text.
-    fn search_names(&self, query: &str) -> Vec<Match> {
-        let channels = self.site.ledgers.iter().map(|ledger| Match {
-            kind: "channel",
-            name: ledger.channel.clone(),
-            place: String::new(),
-            url: format!("/channels/{}", ledger.channel),
-        });
-        let poll_result = self.watcher.latest_poll_result("status");
-        let status = &poll_result["value"];
-        let status_rows = |section: &str| status[section].as_array().into_iter().flatten();
-        let nodes = status_rows("nodes").map(|node| Match {
-            kind: "node",
-            name: string_field(node, "name"),
-            place: string_field(node, "mspId"),
-            url: format!("/nodes/{}", string_field(node, "name")),
-        });
-        let chaincodes = status_rows("chaincodes").map(|chaincode| {
-            let name = string_field(chaincode, "name");
-            let channel = string_field(chaincode, "channel");
-            Match {
-                kind: "chaincode",
-                url: format!("/channels/{channel}/state?chaincode={}", url_encode(&name)),
-                name,
-                place: channel,
-            }
-        });
-
-        channels
-            .chain(nodes)
-            .chain(chaincodes)
-            .filter(|candidate| name_matches(&candidate.name, query))
-            .collect()
-    }
-
-    /// The organizations whose names or MSP IDs contain the text: those of the files, and those that
-    /// only a channel knows.
-    async fn search_orgs(&self, query: &str) -> Vec<Match> {
-        let listed_orgs = &self.site.graph.orgs;
-        let mut matches: Vec<_> = listed_orgs
-            .iter()
-            .filter(|org| name_matches(&org.name, query) || name_matches(&org.msp_id, query))
-            .map(|org| Match {
-                kind: "organization",
-                name: org.name.clone(),
-                place: org.msp_id.clone(),
-                url: format!("/#org-{}", url_encode(&org.msp_id)),
-            })
-            .collect();
-
-        for ledger in &self.site.ledgers {
-            // The other searches report a peer that does not answer.
-            let Ok(config) = ledger.source.config().await else {
-                continue;
-            };
-            let outline = Outline::from_config(&config);
-            let msp_ids: BTreeSet<_> = outline
-                .members
-                .into_iter()
-                .chain(outline.orderer_orgs)
-                .collect();
-            let unlisted_msp_ids = msp_ids
-                .into_iter()
-                .filter(|msp_id| listed_orgs.iter().all(|org| org.msp_id != *msp_id))
-                .filter(|msp_id| name_matches(msp_id, query));
-            matches.extend(unlisted_msp_ids.map(|msp_id| Match {
-                kind: "organization",
-                name: msp_id,
-                place: ledger.channel.clone(),
-                url: format!("/channels/{}", ledger.channel),
-            }));
-        }
-        matches
-    }
-}
-
-/// Whether a name contains the text, in any case. A number refers to a block, and does not match
-/// names such as `peer0`.
-fn name_matches(name: &str, query: &str) -> bool {
-    query.parse::<u64>().is_err() && name.to_lowercase().contains(&query.to_lowercase())
-}
-
-fn string_field(row: &serde_json::Value, name: &str) -> String {
-    row[name].as_str().unwrap_or_default().to_owned()
 }
 
 /// A block by its number, or a transaction by its place or its whole ID.
@@ -213,9 +146,9 @@ fn transaction_match(channel: &str, summary: &Summary) -> Match {
     }
 }
 
-/// Transactions and keys that begin with the text. Deleted and private keys match only as a whole.
+/// Finds transactions by their ID, function or sender, and chaincodes, collections and keys.
 fn search_index(index: &LedgerIndex, channel: &str, query: &str) -> Result<Vec<Match>, Error> {
-    let mut matches = Vec::new();
+    let mut matches = search_ledger_names(index, channel, query)?;
     if query.len() >= MIN_ID_PREFIX_LENGTH {
         matches.extend(
             index
@@ -225,34 +158,50 @@ fn search_index(index: &LedgerIndex, channel: &str, query: &str) -> Result<Vec<M
         );
     }
 
+    for summary in index.find_by_function_or_sender(query)? {
+        let mut found = transaction_match(channel, &summary);
+        found.place = format!(
+            "{}: {} by {}",
+            found.place, summary.function, summary.sender
+        );
+        matches.push(found);
+    }
+
+    // Pages show a key in quotes if it could be misread, such as one that ends with a space.
+    let unquoted_query = serde_json::from_str::<String>(query)
+        .ok()
+        .filter(|text| !text.is_empty());
     for chaincode in index.chaincodes()? {
         let is_system_chaincode = matches!(chaincode.as_str(), LIFECYCLE_CHAINCODE | "lscc");
         if !is_system_chaincode {
-            matches.extend(search_keys(index, channel, &chaincode, query)?);
+            for text in std::iter::once(query).chain(unquoted_query.as_deref()) {
+                matches.extend(search_keys(index, channel, &chaincode, text)?);
+            }
         }
     }
     Ok(matches)
 }
 
-/// Finds the public keys that begin with `query`, and the private keys that equal it.
+/// Finds the public keys that begin with `query`, and the private keys that equal it, even if they
+/// were deleted.
 fn search_keys(
     index: &LedgerIndex,
     channel: &str,
     chaincode: &str,
     query: &str,
 ) -> Result<Vec<Match>, Error> {
-    let selection_in = |collection| KeySelection {
+    let selection_in = |collection, key_text: &str| KeySelection {
         chaincode: chaincode.to_owned(),
         collection,
-        key_text: query.to_owned(),
+        key_text: key_text.to_owned(),
     };
-    let public_selection = selection_in(None);
     let start_after = None;
-    let mut keys: Vec<LedgerKey> = index
-        .state_entries(&public_selection, start_after, MAX_KEY_MATCHES)?
-        .into_iter()
-        .map(|entry| entry.key)
-        .collect();
+    let mut keys = index.last_writes(
+        &selection_in(None, query),
+        start_after,
+        MAX_KEY_MATCHES,
+        |write| Some(write.key),
+    )?;
 
     let mut matches = Vec::new();
     let may_have_more_keys = keys.len() == MAX_KEY_MATCHES;
@@ -270,11 +219,12 @@ fn search_keys(
     }
 
     // Also look up the exact key: the keys of private data are hashed, so no prefix matches.
-    let private_selections = index
-        .collections(chaincode)?
-        .into_iter()
-        .map(|collection| selection_in(Some(collection)));
-    for selection in private_selections.chain([public_selection]) {
+    let private_selections = index.collections(chaincode)?.into_iter().map(|collection| {
+        // Pages show a private key as `COLLECTION sha256:HASH`.
+        let shown_hash = query.strip_prefix(&format!("{collection} sha256:"));
+        selection_in(Some(collection), shown_hash.unwrap_or(query))
+    });
+    for selection in private_selections.chain([selection_in(None, query)]) {
         if let Some(exact_key) = index.find_key(&selection)?
             && !keys.contains(&exact_key)
         {

@@ -277,9 +277,7 @@ impl KeyArgs {
             return Ok(Some(problem));
         }
 
-        let definition = index.current_definition(&self.chaincode)?;
-        let mut collections = index.collections(&self.chaincode)?;
-        collections.extend(definition.collections.into_iter().map(|config| config.name));
+        let collections = Vec::from_iter(index.known_collections(&self.chaincode)?);
         Ok(match &self.collection {
             Some(name) if !collections.contains(name) => {
                 Some(unknown_name_problem("collection", name, &collections))

@@ -6,9 +6,11 @@ use crate::ledger::summary::Summary;
 use fabkube_deploy::world_state::{KeySelection, LedgerKey, Value, policy_text};
 use fabric_proto::definition::StoredDefinition;
 use fabric_proto::effects::{Height, StateKey};
+use fabric_proto::names::LIFECYCLE_CHAINCODE;
 use rusqlite::{OptionalExtension, Row, params};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 
 /// The key under which peers note that `Init` was called. Chaincodes do not see it.
 const INIT_MARKER_KEY: &str = "\0\u{10ffff}initialized";
@@ -30,6 +32,20 @@ pub struct StateEntry {
     pub key: LedgerKey,
     pub value: Value,
     /// The block and position of the transaction that wrote the current value.
+    pub version: Height,
+}
+
+/// The last write of a key, which need not exist any more.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct LastWrite {
+    #[serde(flatten)]
+    pub key: LedgerKey,
+    /// The current value; `None` if the key was deleted, or has expired.
+    pub value: Option<Value>,
+    /// Whether peers have purged this private data because of its age.
+    pub is_expired: bool,
+    /// The block and position of the transaction that wrote or deleted the key.
     pub version: Height,
 }
 
@@ -120,6 +136,25 @@ impl LedgerIndex {
         self.distinct_names(query, &[])
     }
 
+    /// The chaincodes that have written anything, or have a definition.
+    pub fn known_chaincodes(&self) -> Result<BTreeSet<String>, Error> {
+        let mut names = BTreeSet::from_iter(self.chaincodes()?);
+        // Fabric 2 has one such key for each definition, and Fabric 1 the key NAME in `lscc`.
+        for (chaincode, prefix) in [(LIFECYCLE_CHAINCODE, "namespaces/metadata/"), ("lscc", "")] {
+            let selection = KeySelection {
+                chaincode: chaincode.to_owned(),
+                collection: None,
+                key_text: prefix.to_owned(),
+            };
+            names.extend(self.last_writes(&selection, None, usize::MAX, |write| {
+                let name = write.key.key.strip_prefix(prefix)?;
+                // `NAME~collection` has the collections of a chaincode.
+                (!name.contains('~')).then(|| name.to_owned())
+            })?);
+        }
+        Ok(names)
+    }
+
     /// Whether a chaincode is defined or has keys. Always true if the index begins with a snapshot,
     /// before which any name may have been defined.
     pub fn may_have_chaincode(&self, chaincode: &str) -> Result<bool, Error> {
@@ -132,6 +167,13 @@ impl LedgerIndex {
     pub fn collections(&self, chaincode: &str) -> Result<Vec<String>, Error> {
         let query = "SELECT min(collection) FROM writes WHERE collection > ?1 AND chaincode = ?2";
         self.distinct_names(query, &[chaincode])
+    }
+
+    /// The collections that a chaincode has written to, or that its definition lists.
+    pub fn known_collections(&self, chaincode: &str) -> Result<BTreeSet<String>, Error> {
+        let defined = self.current_definition(chaincode)?.collections;
+        let defined_names = defined.into_iter().map(|config| config.name);
+        Ok(defined_names.chain(self.collections(chaincode)?).collect())
     }
 
     /// Repeats a query for the next greater name. `SELECT DISTINCT` would read all rows.
@@ -166,6 +208,24 @@ impl LedgerIndex {
         after: Option<&LedgerKey>,
         limit: usize,
     ) -> Result<Vec<StateEntry>, Error> {
+        self.last_writes(selection, after, limit, |write| {
+            Some(StateEntry {
+                key: write.key,
+                value: write.value?,
+                version: write.version,
+            })
+        })
+    }
+
+    /// Like [`Self::state_entries`], but also with deleted and expired keys. Returns what `select`
+    /// makes of each key, and skips those for which it returns `None`.
+    pub fn last_writes<T>(
+        &self,
+        selection: &KeySelection,
+        after: Option<&LedgerKey>,
+        limit: usize,
+        select: impl Fn(LastWrite) -> Option<T>,
+    ) -> Result<Vec<T>, Error> {
         let chaincode = &selection.chaincode;
         let mut collections = self.selected_collections(selection)?;
         let cursor = after.map(LedgerKey::to_state_key).unwrap_or_default();
@@ -200,28 +260,25 @@ impl LedgerIndex {
                     && let Some(row) = rows.next()?
                 {
                     let StoredWrite { key, height, value } = StoredWrite::read(row)?;
-                    let age_in_blocks = self.height - height.block;
-                    let is_init_marker = key == INIT_MARKER_KEY.as_bytes();
-                    if is_private_data_expired(&definition, collection, age_in_blocks)
-                        || is_init_marker
-                    {
+                    if key == INIT_MARKER_KEY.as_bytes() {
                         continue;
                     }
-                    let Some(value) = value else {
-                        // The key was deleted.
-                        continue;
-                    };
 
+                    let age_in_blocks = self.height - height.block;
+                    let is_expired = value.is_some()
+                        && is_private_data_expired(&definition, collection, age_in_blocks);
                     let key = StateKey {
                         chaincode: chaincode.clone(),
                         collection: collection.clone(),
                         key,
                     };
-                    entries.push(StateEntry {
+                    let current_value = if is_expired { None } else { value };
+                    entries.extend(select(LastWrite {
                         key: LedgerKey::new(&key),
-                        value: Value::for_key(&key, &value),
+                        value: current_value.map(|value| Value::for_key(&key, &value)),
+                        is_expired,
                         version: height,
-                    });
+                    }));
                 }
             }
         }

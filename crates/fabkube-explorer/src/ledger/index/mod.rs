@@ -9,7 +9,7 @@ mod conflicts;
 mod keys;
 
 pub use approvals::Approval;
-pub use keys::{KeyChange, StateEntry};
+pub use keys::{KeyChange, LastWrite, StateEntry};
 
 use super::activity::{BlockActivity, ChannelActivity, Count, TransactionGroup};
 use super::source::Error;
@@ -174,6 +174,17 @@ impl LedgerIndex {
         );
         let mut statement = self.database.prepare(&query)?;
         let rows = statement.query_map(params![prefix, self.end_position()], read_summary)?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    /// The newest ten transactions whose function or sender has this name, in any case.
+    pub fn find_by_function_or_sender(&self, name: &str) -> Result<Vec<Summary>, Error> {
+        let query = format!(
+            "{SELECT_SUMMARIES} WHERE (function = ?1 COLLATE NOCASE OR sender = ?1 COLLATE NOCASE)
+             AND position < ?2 ORDER BY position DESC LIMIT 10"
+        );
+        let mut statement = self.database.prepare(&query)?;
+        let rows = statement.query_map(params![name, self.end_position()], read_summary)?;
         Ok(rows.collect::<Result<_, _>>()?)
     }
 

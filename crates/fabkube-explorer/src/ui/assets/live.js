@@ -4,11 +4,16 @@
 const main = document.querySelector("main");
 const offline = document.getElementById("offline");
 const paused = document.getElementById("paused");
+const waiting = document.getElementById("waiting");
+// A search would redirect to its only match, and take away the page that the user is reading.
+const pageUrl = location.pathname.endsWith("/search") ? `${location.search}&list=1` : location.href;
 const eventsUrl = new URL("events", document.currentScript.src);
 let events;
 let newest;
 let isLoading = false;
-let isPressed = false;
+// The newest page from the server, until all of it is shown.
+let pending;
+let hasWaitingRows = false;
 
 // The page's filter. It keeps its text even if an error takes its place for a while.
 let filter = main.querySelector("form");
@@ -18,6 +23,9 @@ function hasSelectedText() {
   const selection = getSelection();
   return !selection.isCollapsed && selection.getRangeAt(0).intersectsNode(main);
 }
+
+// A list stays as it is while the user may be about to open one of its rows.
+const isHeld = (node) => node.matches(".list") && (node.matches(":hover") || node.contains(document.activeElement));
 
 // What identifies a node among its siblings. A link never becomes another one, except for paging.
 function keyOf(node) {
@@ -32,6 +40,7 @@ function keyOf(node) {
 function update(node, wanted) {
   if (node.isEqualNode(wanted)) return;
   if (node.nodeType !== Node.ELEMENT_NODE) return void (node.nodeValue = wanted.nodeValue);
+  if (isHeld(node)) return void (hasWaitingRows = true);
   for (const name of node.getAttributeNames()) if (!wanted.hasAttribute(name)) node.removeAttribute(name);
   for (const { name, value } of wanted.attributes) if (node.getAttribute(name) !== value) node.setAttribute(name, value);
   updateChildren(node, wanted);
@@ -66,26 +75,50 @@ function updateChildren(parent, wantedParent) {
   while (next) removeNext();
 }
 
-async function refresh() {
-  const isOutdated = newest && newest !== main.dataset.version;
-  paused.hidden = !(isOutdated && hasSelectedText());
-  if (isLoading || !isOutdated || hasSelectedText()) return;
+// Calls `change`, and keeps what the pointer is on in its place, even if the content above it grows or shrinks.
+function keepPointerTarget(change) {
+  const target = main.querySelector(":is(.list, form, a):hover");
+  const top = target?.getBoundingClientRect().top;
+  const shift = () => (target?.isConnected ? Math.round(target.getBoundingClientRect().top - top) : 0);
+  document.body.style.marginTop = "";
+  change();
+  if (shift()) scrollBy(0, shift());
+  // A page cannot scroll beyond its ends.
+  if (shift()) document.body.style.marginTop = `${-shift()}px`;
+}
+
+function show() {
+  paused.hidden = !(pending && hasSelectedText());
+  hasWaitingRows = false;
+  if (paused.hidden) keepPointerTarget(showPending);
+  waiting.hidden = !hasWaitingRows;
+}
+
+function showPending() {
+  if (!pending) return;
+  updateChildren(main, pending.querySelector("main").cloneNode(true));
+  document.title = pending.title;
+  if (!hasWaitingRows) pending = undefined;
+}
+
+async function load() {
   isLoading = true;
   const version = newest;
   try {
-    const response = await fetch(location.href);
-    if (response.redirected) return location.replace(response.url);
+    const response = await fetch(pageUrl);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
-    // A new row would move the link away from under the pointer.
-    if (hasSelectedText() || isPressed) return;
-    updateChildren(main, page.querySelector("main"));
-    document.title = page.title;
+    if (page.querySelector("main")) pending = page;
     main.dataset.version = version;
   } catch {
     // The event stream reports that the server has gone.
   } finally {
     isLoading = false;
   }
+}
+
+async function refresh() {
+  if (!isLoading && newest && newest !== main.dataset.version) await load();
+  show();
 }
 
 // Browsers allow only six connections to a server, so hidden tabs close theirs.
@@ -104,8 +137,6 @@ function connect() {
   };
 }
 
-addEventListener("pointerdown", (event) => (isPressed = event.button === 0));
-for (const type of ["pointerup", "pointercancel", "blur"]) addEventListener(type, () => (isPressed = false));
 // After Back, the filter must name what the page shows, and not what led away from it.
 addEventListener("pageshow", (event) => event.persisted && filter?.reset());
 document.addEventListener("visibilitychange", connect);
