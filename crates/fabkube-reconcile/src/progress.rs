@@ -11,6 +11,8 @@ use crate::retry::RETRY_TIME_LIMIT;
 use crate::status::{Cause, Finding};
 use crate::{Observed, Plan, RunScope};
 use fabkube_desired::NamespacedName;
+use fabkube_diagnostics::words::list_at_most;
+use fabkube_diagnostics::{Code, Problem, advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -40,6 +42,10 @@ const MAX_REPEATS: usize = 5;
 /// The number of successes after which a step counts as ineffective if another program is known to
 /// have changed its object since.
 const MAX_REPEATS_IF_UNDONE: usize = 2;
+
+/// The number of stuck plans in a row that end a run. A single one proves nothing, because the
+/// network changes during an observation.
+const MAX_STUCK_PLANS: usize = 5;
 
 /// How a run has ended.
 #[derive(Debug)]
@@ -78,6 +84,8 @@ pub struct RunState {
     pub plan: Plan,
     /// Whether `plan` needs new consent, and the run only continues to read the other channels.
     needs_new_consent: bool,
+    /// How many plans in a row were stuck, up to `plan`.
+    stuck_plan_count: usize,
     /// The channels that this run has started itself.
     created_channels: BTreeSet<String>,
     /// The status findings for the observation behind `plan`.
@@ -149,6 +157,11 @@ impl RunState {
     /// Notes a new plan. Returns the end of the run if none of its steps may be taken.
     pub fn record_plan_or_end(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
         self.plan = plan;
+        if self.plan.is_stuck() {
+            self.stuck_plan_count += 1;
+        } else {
+            self.stuck_plan_count = 0;
+        }
         if !self.plan.refusals.is_empty() {
             return Some(Ending::Refused(self.plan.clone()));
         }
@@ -373,6 +386,13 @@ impl RunState {
             return Some(Ending::Refused(plan.clone()));
         }
 
+        if self.stuck_plan_count >= MAX_STUCK_PLANS
+            && idle_time > RETRY_TIME_LIMIT
+            && !is_any_node_starting
+        {
+            return Some(stuck_ending(plan));
+        }
+
         let awaits_other_orgs = |step: &Step| !step.awaited_orgs.is_empty();
         let depends_on_other_orgs = if waits_for_network {
             are_external_nodes_overdue
@@ -414,6 +434,9 @@ impl RunState {
         if self.needs_new_consent {
             return Ending::Unconfirmed(self.plan.clone());
         }
+        if self.plan.is_stuck() && self.findings.is_empty() {
+            return stuck_ending(&self.plan);
+        }
         // A proposal has to be written, even if the nodes of other companies are still missing.
         let plan = &self.plan;
         let awaits_others = plan
@@ -430,6 +453,21 @@ impl RunState {
         }
         Ending::TimedOut(plan.clone(), self.findings.clone())
     }
+}
+
+fn stuck_ending(plan: &Plan) -> Ending {
+    let max_listed = 5;
+    let steps = list_at_most(max_listed, plan.steps.iter().map(Step::label));
+    let message = format!("the plan is stuck, because none of its steps can start: {steps}");
+    let help = advice!(
+        "correct what {} reports, and apply again without `--org`; if the plan stays stuck, undo \
+         your last edit, and report this as a bug of fabkube",
+        command::status()
+    );
+    Ending::Refused(Plan {
+        obstacles: vec![Problem::new(Code::StuckPlan, message).help(help)],
+        ..plan.clone()
+    })
 }
 
 /// Whether a step only gives a node what it needs to show its channels. Such a step changes neither

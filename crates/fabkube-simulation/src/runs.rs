@@ -168,7 +168,12 @@ impl World {
             has_lease: Cell::new(false),
         };
         let report = |event: RunEvent<'_>| {
-            if let (RunEvent::Planned(_, plan), Consent::Given) = (event, consent) {
+            let RunEvent::Planned(_, plan) = event else {
+                return;
+            };
+            let labels = plan.steps.iter().map(Step::label);
+            assert!(!plan.is_stuck(), "stuck: {:?}", labels.collect::<Vec<_>>());
+            if consent == Consent::Given {
                 simulation.world.borrow_mut().accept(plan);
             }
         };

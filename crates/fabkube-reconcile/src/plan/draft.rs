@@ -67,6 +67,17 @@ impl Plan {
         self.ready_steps().next().is_some()
     }
 
+    /// Whether the plan can neither go on nor say why: each step only waits for the others. That is
+    /// a mistake of the planner.
+    pub fn is_stuck(&self) -> bool {
+        let waits_only_for_steps =
+            |step: &Step| step.wait == Some(Wait::EarlierSteps) && step.awaited_orgs.is_empty();
+        !self.steps.is_empty()
+            && self.refusals.is_empty()
+            && self.obstacles.is_empty()
+            && self.steps.iter().all(waits_only_for_steps)
+    }
+
     /// The steps that change the network, without waits and bookkeeping.
     pub fn changes(&self) -> impl Iterator<Item = &Step> {
         self.steps.iter().filter(|step| step.is_change())

@@ -285,7 +285,7 @@ impl<'a> Planner<'a> {
             return plan;
         }
 
-        let package_uses = self.package_uses();
+        let package_uses = self.outdated_package_uses();
         let project_namespaces = self.scope.project_namespaces();
         let mut must_defer = !earlier_plan.steps.is_empty() || !earlier_plan.obstacles.is_empty();
         let mut deferrable_steps = Vec::new();
@@ -400,14 +400,16 @@ impl<'a> Planner<'a> {
         objects
     }
 
-    fn package_uses(&self) -> BTreeMap<&'a String, Vec<&'a PackageUse>> {
+    /// The uses of each package by the peers that no longer get it. Any other peer calls a server
+    /// that the files have, even if a removed server has the same package, as with `servers: peer`.
+    fn outdated_package_uses(&self) -> BTreeMap<&'a String, Vec<&'a PackageUse>> {
         let mut uses = BTreeMap::<_, Vec<_>>::new();
-        for peer in self.observed.nodes.values() {
-            let Some(Ok(packages)) = &peer.packages else {
-                continue;
-            };
-            for (package, peer_uses) in packages {
-                uses.entry(package).or_default().extend(peer_uses);
+        for (key, peer) in &self.observed.nodes {
+            let wanted = self.facts.installs.get(key);
+            for (package, peer_uses) in peer.packages.iter().flatten().flatten() {
+                if !wanted.is_some_and(|wanted| wanted.contains(package)) {
+                    uses.entry(package).or_default().extend(peer_uses);
+                }
             }
         }
         uses

@@ -49,6 +49,29 @@ fn consent_covers_only_what_was_shown() {
 }
 
 #[test]
+fn a_plan_whose_steps_only_wait_for_each_other_is_an_error() {
+    let waiting_for = |wait| {
+        let mut plan = update();
+        plan.steps[0].wait = Some(wait);
+        plan
+    };
+    let stuck_plan = waiting_for(Wait::EarlierSteps);
+    let Some((21, Ending::Refused(plan))) = end(&stuck_plan, |_, _| {}) else {
+        panic!("the run goes on");
+    };
+    assert_eq!(plan.obstacles[0].code, Code::StuckPlan);
+    assert!(plan.obstacles[0].message.contains(&plan.steps[0].label()));
+
+    // One such plan after a long wait can come from an observation during a change.
+    let mut state = RunState::default();
+    state.record_plan_or_end(stuck_plan, &Consent::All);
+    assert!(state.ending_if_stuck(at(100)).is_none());
+    assert!(matches!(state.timeout_ending(), Ending::Refused(_)));
+
+    assert!(end(&waiting_for(Wait::Network("a0".into())), |_, _| {}).is_none());
+}
+
+#[test]
 fn only_a_lasting_refusal_ends_a_run() {
     let step = &update().steps[0];
     let with = |attempt: fn(u64) -> Attempt| {

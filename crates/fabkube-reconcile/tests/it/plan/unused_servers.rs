@@ -58,3 +58,25 @@ fn a_server_stays_unless_it_is_known_to_be_ours_and_unused() {
         assert_eq!(case.plan().unused_servers, [], "{index}");
     }
 }
+
+#[test]
+fn a_removed_peer_takes_its_own_server_along_although_others_have_that_package() {
+    let mut case = Case::new(|world| _ = world.files.peers.insert("a", 1));
+    let own_server = case.observed.workloads[&key("a-1")].clone();
+    case.observed.workloads.insert(key("a1-1"), own_server);
+    let object = ObjectKey {
+        kind: "Deployment".into(),
+        key: key("a1-1"),
+    };
+    let state = observed::ObjectState::Extra {
+        org: "a".into(),
+        component: "chaincode".into(),
+    };
+    case.observed.inventory.objects.insert(object, state);
+
+    assert_eq!(
+        case.ready(),
+        ["delete Deployment: a1-1", "delete StatefulSet: a1"]
+    );
+    assert!(case.plan().steps[0].hazards.is_empty());
+}
