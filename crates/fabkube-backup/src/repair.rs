@@ -8,7 +8,7 @@ use fabkube_desired::NamespacedName;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
 use fabkube_reconcile::action::Step;
-use fabkube_reconcile::damage::{self, Cure, Damage, NodeFault};
+use fabkube_reconcile::damage::{self, Cure, Damage, NodeFault, StoreDeletion};
 use fabkube_reconcile::history::RunKind;
 use fabkube_reconcile::progress::Ending;
 use fabkube_reconcile::{Observed, Plan};
@@ -79,7 +79,7 @@ async fn repair_until_healthy(
         }
 
         let damage = damage_to_cure(&plan, selected_node, suspected_node.take());
-        let cures = damage::next_cures(input.scope(), &observed, &damage, &applied_cures)?;
+        let mut cures = damage::next_cures(input.scope(), &observed, &damage, &applied_cures)?;
         if cures.is_empty() {
             if !plan.refusals.is_empty() {
                 return Err(fabkube_deploy::Error::Refused(plan.refusals).into());
@@ -102,7 +102,9 @@ async fn repair_until_healthy(
         }
 
         target.options.pin_blocks()?;
-        let unrebuilt_nodes = apply_cures(target, &cures, state, user).await?;
+        let Some(unrebuilt_nodes) = apply_cures(target, &mut cures, state, user).await? else {
+            return Ok(RepairEnding::Interrupted);
+        };
         applied_cures.extend(cures);
         if selected_node.is_none() {
             check_no_purge(&unrebuilt_nodes)?;
@@ -242,24 +244,50 @@ async fn confirm_repair(
     Ok(user.confirm(question).await?)
 }
 
-/// Carries out the cures in order. Returns the nodes that cannot rebuild their databases, and why.
+/// Carries out the cures in order. Only a stopped peer shows whether it can keep its private data.
+/// If it cannot, its cure is replaced, and the user is asked again.
+///
+/// Returns the nodes that cannot rebuild their databases, and why; `None` if the user interrupts a
+/// question.
 async fn apply_cures(
     target: &mut DeployTarget,
-    cures: &[Cure<'_>],
+    cures: &mut [Cure<'_>],
     state: &CommandState,
     user: &impl UserInterface,
-) -> Result<Vec<(NamespacedName, RepairOutcome)>, Error> {
+) -> Result<Option<Vec<(NamespacedName, RepairOutcome)>>, Error> {
     // A `VolumeRun` needs a store, but cures do not use backups.
     let unused_store = BackupStore::empty();
     let progress = user.copy_progress();
     let mut unrebuilt_nodes = Vec::new();
-    for cure in cures {
-        let cured_node = &cure.main_node().key;
+    let mut index = 0;
+    while let Some(cure) = cures.get(index) {
+        let node = cure.main_node();
+        let cured_node = &node.key;
         let volume_run = VolumeRun::new(&target.live, &unused_store, user.timeout(), &progress);
         let outcome = volume_run
-            .apply_cure(cure, cures, &state.journal, user.interrupted())
+            .apply_cure(
+                &target.input,
+                cure,
+                cures,
+                &state.journal,
+                user.interrupted(),
+            )
             .await?;
         let obstacle = match &outcome {
+            RepairOutcome::NeedsConsent { reason, losses } => {
+                cures[index] = Cure::DeletePrivateData(StoreDeletion {
+                    peer: node,
+                    reason: reason.clone(),
+                    losses: losses.clone(),
+                });
+                let no_plan = Plan::default();
+                let confirmation = confirm_repair(target, &no_plan, &cures[index..=index], user);
+                match run_until(user.interrupted(), confirmation).await {
+                    Some(answer) => answer?,
+                    None => return Ok(None),
+                }
+                continue;
+            }
             RepairOutcome::Repaired => None,
             RepairOutcome::LacksBlocks => {
                 Some("it has started from a snapshot, and lacks blocks".to_owned())
@@ -271,6 +299,7 @@ async fn apply_cures(
                 "its blocks could not be searched for purges: {reason}"
             )),
         };
+        index += 1;
         if let Some(obstacle) = obstacle {
             user.note(&format!(
                 "{cured_node} cannot rebuild its databases, because {obstacle}"
@@ -287,5 +316,5 @@ async fn apply_cures(
             live.emptied_databases.insert(cured_node.clone());
         }
     }
-    Ok(unrebuilt_nodes)
+    Ok(Some(unrebuilt_nodes))
 }

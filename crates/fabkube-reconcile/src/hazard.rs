@@ -51,8 +51,6 @@ pub enum Harm {
     DesertsChannel { msp_id: String, channel: String },
     /// Starts a channel with another genesis block than the volume of a removed node was given.
     AbandonsLedger { channel: String },
-    /// Empties a peer, and so loses the private data that no other peer has.
-    LosesPrivateData,
     /// May take away the last copy of the private data that `data` names, for this `reason`.
     /// `remedy` says how to keep it.
     MayLosePrivateData {
@@ -125,7 +123,7 @@ impl Harm {
             Self::DesertsChannel { .. } => "desert-channel",
             Self::AbandonsLedger { .. } => "abandon-ledger",
             Self::ChangesBackupKey => "backup-key",
-            Self::LosesPrivateData | Self::MayLosePrivateData { .. } => "lose-private-data",
+            Self::MayLosePrivateData { .. } => "lose-private-data",
             Self::KeepsStaleState => "keep-state",
             Self::RemovesNode => "remove-node",
             Self::LosesDeletedClaims { .. } => "lose-volume",
@@ -217,7 +215,6 @@ impl fmt::Display for Harm {
                  channel must remove it first (`fabkube explain parties#leave-a-channel`)"
             ),
             Self::ChangesBackupKey => f.write_str("changes who can read new backups"),
-            Self::LosesPrivateData => f.write_str("loses the private data that no other peer has"),
             Self::MayLosePrivateData { data, reason, .. } => {
                 write!(f, "may lose private data of {data}: {reason}")
             }

@@ -9,7 +9,7 @@ mod approval_hint;
 mod consent;
 mod control;
 pub mod damage;
-pub(crate) mod hazard;
+pub mod hazard;
 pub mod deleted_claims;
 pub mod history;
 mod genesis;

@@ -69,6 +69,8 @@ const PHRASES: [(Symptom, &[&str]); 3] = [
             "last block",
             "varint",
             "error decoding the",
+            // The store of private data does not fit the blocks (fabric `batch_preparer.go`).
+            "hash of pvt data for collection",
         ],
     ),
 ];

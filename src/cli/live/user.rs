@@ -118,13 +118,20 @@ impl<'a> Terminal<'a> {
         plan.private_data_problem(&options)
     }
 
-    /// Asks for consent to a plan with this possible loss of private data, and to all else in it.
-    async fn ask_consent_to_loss(&self, loss: Problem) -> Result<(), Stop> {
+    /// Asks for consent to the steps of a plan or a repair, and to their possible loss of private
+    /// data.
+    async fn ask_consent_to_steps(&self, wording: Wording, plan: &Plan) -> Result<(), Stop> {
+        let Some(loss) = self.unaccepted_loss(plan) else {
+            return self
+                .ask_consent(wording, count_destructive(&plan.steps))
+                .await;
+        };
         if self.assume_yes || !terminal::is_interactive() {
             return Err(loss.into());
         }
+        let Wording { verb, noun, .. } = wording;
         let question = format!(
-            "This plan may lose private data ({}). Type `yes` to apply it: ",
+            "This {noun} may lose private data ({}). Type `yes` to {verb} it: ",
             loss.code
         );
         if read_answer(question).await? == "yes" {
@@ -189,12 +196,7 @@ impl UserInterface for Terminal<'_> {
             return Ok(Consent::Nothing);
         }
 
-        if let Some(loss) = self.unaccepted_loss(plan) {
-            self.ask_consent_to_loss(loss).await?;
-        } else {
-            self.ask_consent(PLAN_WORDING, count_destructive(&plan.steps))
-                .await?;
-        }
+        self.ask_consent_to_steps(PLAN_WORDING, plan).await?;
         Ok(Consent::Shown {
             plan: plan.clone().into(),
             allows_destructive: self.allow_destructive,
@@ -261,8 +263,11 @@ impl UserInterface for Terminal<'_> {
                 text.push("\n");
 
                 print_ignoring_errors(text);
-                self.ask_consent(REPAIR_WORDING, count_destructive(cures))
-                    .await
+                let plan = Plan {
+                    steps: cures.to_vec(),
+                    ..Plan::default()
+                };
+                self.ask_consent_to_steps(REPAIR_WORDING, &plan).await
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::{Damage, NodeFault, is_known_to_lack_ledger};
 use crate::action::{Action, Effect, Step};
-use crate::hazard::Harm;
+use crate::hazard::{Harm, Hazard};
 use crate::quorum::Quorum;
 use crate::{Observed, RunScope};
 use fabkube_channel::Membership;
@@ -10,6 +10,7 @@ use fabkube_desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, advice, command};
 use fabkube_network::Role;
+use std::collections::BTreeSet;
 
 /// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
 /// work, or still show damage.
@@ -17,10 +18,23 @@ use fabkube_network::Role;
 pub enum Cure<'a> {
     /// Deletes the databases that a node can rebuild from its own blocks.
     RebuildDatabases(&'a DesiredNode),
-    /// Deletes all ledgers of a node, unless it has the last copy of a block.
+    /// Deletes all ledgers of a node, unless it has the last copy of a block. A peer keeps its
+    /// private data.
     DeleteLedgers(&'a DesiredNode),
+    /// Like [`Self::DeleteLedgers`], but deletes a peer's private data too.
+    DeletePrivateData(StoreDeletion<'a>),
     /// Restores a channel's quorum by copying one consenter's ledger to the others.
     QuorumRecovery(QuorumRecovery<'a>),
+}
+
+/// The deletion of a peer's store of private data.
+#[derive(Clone, Debug)]
+pub struct StoreDeletion<'a> {
+    pub peer: &'a DesiredNode,
+    /// Why the peer cannot keep the store.
+    pub reason: String,
+    /// The possible losses that are known. If the stopped peer shows any other, nothing is deleted.
+    pub losses: BTreeSet<Hazard>,
 }
 
 /// Gives all other consenters of a channel the ledger and the Raft log of one. Raft logs from
@@ -82,11 +96,8 @@ pub fn next_cures<'a>(
             continue;
         };
 
-        let last_cure = applied_cures.iter().rfind(|cure| match cure {
-            Cure::RebuildDatabases(cured_node) | Cure::DeleteLedgers(cured_node) => {
-                cured_node.key == node.key
-            }
-            Cure::QuorumRecovery(_) => false,
+        let last_cure = applied_cures.iter().rfind(|cure| {
+            !matches!(cure, Cure::QuorumRecovery(_)) && cure.main_node().key == node.key
         });
         node_cures.push(choose_node_cure(desired, observed, node, depth, last_cure)?);
     }
@@ -117,10 +128,9 @@ fn next_quorum_recoveries<'a>(
         let Some(survivor_key) = survivor_key else {
             continue;
         };
-        let was_recovered = applied_cures.iter().any(|cure| match cure {
-            Cure::QuorumRecovery(recovery) => recovery.channel == channel.name,
-            Cure::RebuildDatabases(_) | Cure::DeleteLedgers(_) => false,
-        });
+        let was_recovered = applied_cures.iter().any(
+            |cure| matches!(cure, Cure::QuorumRecovery(recovery) if recovery.channel == channel.name),
+        );
         if was_recovered {
             continue;
         }
@@ -148,7 +158,14 @@ fn choose_node_cure<'a>(
         return Ok(Cure::RebuildDatabases(node));
     }
 
-    if matches!(last_cure, Some(Cure::DeleteLedgers(_))) {
+    if node.role == Role::Peer && matches!(last_cure, Some(Cure::DeleteLedgers(_))) {
+        return Ok(Cure::DeletePrivateData(StoreDeletion {
+            peer: node,
+            reason: "it is damaged again with that data".to_owned(),
+            losses: BTreeSet::new(),
+        }));
+    }
+    if last_cure.is_some_and(Cure::empties_node) {
         let message = format!("`{}` is damaged again, although it was emptied", node.key);
         return Err(Problem::new(Code::Damage, message).help("check its disk, and its log"));
     }
@@ -268,17 +285,23 @@ impl<'a> Cure<'a> {
     /// The nodes that must stop during the cure. In a quorum recovery, the survivor comes first.
     pub fn nodes_to_stop(&self) -> Vec<&'a DesiredNode> {
         match self {
-            Self::RebuildDatabases(node) | Self::DeleteLedgers(node) => vec![node],
             Self::QuorumRecovery(recovery) => {
                 [&[recovery.survivor], &recovery.recipients[..]].concat()
             }
+            _ => vec![self.main_node()],
         }
+    }
+
+    /// Whether the cure deletes all blocks of its [`Self::main_node`].
+    pub fn empties_node(&self) -> bool {
+        matches!(self, Self::DeleteLedgers(_) | Self::DeletePrivateData(_))
     }
 
     /// The damaged node, or the survivor of a quorum recovery.
     pub fn main_node(&self) -> &'a DesiredNode {
         match self {
             Self::RebuildDatabases(node) | Self::DeleteLedgers(node) => node,
+            Self::DeletePrivateData(deletion) => deletion.peer,
             Self::QuorumRecovery(recovery) => recovery.survivor,
         }
     }
@@ -294,23 +317,20 @@ impl<'a> Cure<'a> {
                 )
             }
             Self::DeleteLedgers(_) => {
-                let reason =
-                    "it fetches all blocks again; fabkube first checks that an orderer has them";
-                let mut step = Step::new(Action::DisplayOnly, Effect::Remove, "empty", &node.key)
-                    .with_reason(reason);
+                let mut step = emptying_step("empty", desired, node);
                 if node.role == Role::Peer {
-                    step.hazards
-                        .push(Harm::LosesPrivateData.identified_by(&[&node.key.qualified()]));
-                    let alternative = "to keep its private data, restore a backup instead";
-                    step.details.push(alternative.to_owned());
+                    let promise = "it keeps its private data; if it cannot, nothing is deleted yet";
+                    step.details.push(promise.to_owned());
                 }
-                let is_in_shared_channel = desired.channels.iter().any(|channel| {
-                    channel.has_external_consenters && node.channels.contains(&channel.name)
-                });
-                if is_in_shared_channel {
-                    let caveat = "it has to assume that for the orderers of other companies";
-                    step.details.push(caveat.to_owned());
-                }
+                step
+            }
+            Self::DeletePrivateData(StoreDeletion { reason, losses, .. }) => {
+                let mut step = emptying_step("empty, and delete private data", desired, node);
+                step.details.extend([
+                    format!("it cannot keep its private data: {reason}"),
+                    "fabkube first checks which of that data other peers have".to_owned(),
+                ]);
+                step.hazards.extend(losses.iter().cloned());
                 step
             }
             Self::QuorumRecovery(recovery) => recovery.to_step(),
@@ -327,4 +347,23 @@ impl<'a> Cure<'a> {
         }
         step
     }
+}
+
+fn emptying_step(title: &str, desired: &Desired, node: &DesiredNode) -> Step {
+    let mut step = Step::new(Action::DisplayOnly, Effect::Remove, title, &node.key)
+        .with_reason("it fetches all blocks again; fabkube first checks that an orderer has them");
+    let is_in_shared_channel = desired
+        .channels
+        .iter()
+        .any(|channel| channel.has_external_consenters && node.channels.contains(&channel.name));
+    if is_in_shared_channel {
+        let caveat = "it has to assume that for the orderers of other companies";
+        step.details.push(caveat.to_owned());
+    }
+    if node.role == Role::Peer {
+        let channels = node.channels.clone();
+        step.hazards
+            .push(Harm::DeletesLedgers { channels }.identified_by(&[&node.key.qualified()]));
+    }
+    step
 }

@@ -4,10 +4,12 @@
 mod cure;
 mod forks;
 mod purges;
+mod store;
 
-pub use cure::{Cure, QuorumRecovery, next_cures};
+pub use cure::{Cure, QuorumRecovery, StoreDeletion, next_cures};
 pub use forks::first_block_with_differing_hash;
 pub use purges::purge_problem;
+pub use store::reason_not_to_keep_store;
 
 use crate::observed::{ObservedLedger, PodState, QueryResult};
 use crate::quorum::Quorum;

@@ -119,6 +119,11 @@ impl PrivateLedger {
     /// Whether the peer knows of purges, but stores nothing of their collections. A rebuild checks
     /// only the private data that a peer stores (fabric `validation/batch_preparer.go`).
     pub fn has_only_foreign_purges(&self) -> bool {
-        !self.purged.is_empty() && !self.purged.iter().any(|id| self.held.contains_key(id))
+        !self.purged.is_empty() && !self.stores_purged_collection()
+    }
+
+    /// Whether the peer stores data of a collection in which a key was purged.
+    pub(crate) fn stores_purged_collection(&self) -> bool {
+        self.purged.iter().any(|id| self.held.contains_key(id))
     }
 }

@@ -49,6 +49,7 @@ mod unused_servers;
 pub use admissions::proposed_admission_problem;
 pub use draft::Plan;
 pub use guards::{other_ledgers_problem, other_network_problem};
+pub use private_data::{EmptyingCheck, check_emptying};
 pub use unused_servers::UnusedServer;
 
 use crate::damage::Damage;

@@ -326,7 +326,7 @@ impl<'a> Planner<'a> {
 
     /// The possible loss if a peer leaves a channel that the files no longer have, so that none of
     /// our peers keeps its private data.
-    fn dropped_data_hazard(&self, peer: &DesiredNode, channel: &str) -> Option<Hazard> {
+    pub(super) fn dropped_data_hazard(&self, peer: &DesiredNode, channel: &str) -> Option<Hazard> {
         if self.desired.channel(channel).is_some() {
             return None;
         }

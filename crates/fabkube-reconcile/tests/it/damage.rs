@@ -224,10 +224,24 @@ fn a_node_is_emptied_only_after_a_rebuild_has_failed() {
     assert_eq!(case.labels(&[]), ["rebuild databases: a0"]);
     let rebuild = case.cures(&[]).unwrap();
     assert_eq!(case.labels(&rebuild), ["empty: a0"]);
-    assert!(case.cures(&case.cures(&rebuild).unwrap()).is_err());
+    let emptying = case.cures(&rebuild).unwrap();
+    assert_eq!(
+        case.labels(&emptying),
+        ["empty, and delete private data: a0"]
+    );
+    assert!(case.cures(&case.cures(&emptying).unwrap()).is_err());
 
     case.crash("a0", "peer", "panic: runtime error: invalid memory address");
     assert_eq!(case.damaged(), [""; 0]);
+}
+
+#[test]
+fn a_peer_whose_kept_private_data_does_not_fit_its_blocks_is_damaged() {
+    let mut case = agreeing();
+    let panic = "panic: Cannot commit block to the ledger due to hash of pvt data for collection \
+                 [cc:prices] does not match with the corresponding hash in the public data";
+    case.crash("a0", "peer", panic);
+    assert_eq!(case.damaged(), ["a0"]);
 }
 
 #[test]

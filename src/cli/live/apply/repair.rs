@@ -21,7 +21,7 @@ pub(crate) struct Args {
     /// Do not ask before the repair
     #[arg(short, long)]
     yes: bool,
-    /// Allow emptying a peer, which loses the private data that no other peer has
+    /// Allow emptying a peer; a loss of private data also needs `--allow FK1220`
     #[arg(long)]
     allow_destructive: bool,
     /// Repair only the nodes of this organization

@@ -5,8 +5,8 @@ use crate::controller::NetworkClient;
 use fabkube_desired::NamespacedName;
 use fabkube_kubernetes::Error;
 use fabkube_reconcile::observed::{PrivateStore, StoreError};
-use fabkube_reconcile::{Observed, PlanInput, plan};
-use std::collections::BTreeMap;
+use fabkube_reconcile::{Observed, plan};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What earlier observations of this run have found in the volumes of peers.
 #[derive(Default)]
@@ -28,15 +28,20 @@ impl NetworkClient {
         };
         observed.private_data.time = self.cluster.now().unix_timestamp();
         self.add_purged_channels(observed).await?;
-        self.add_unread_stores(input, observed).await;
+        self.add_unread_stores(observed, |observed| plan(input, observed).unread_stores)
+            .await;
         Ok(())
     }
 
-    /// Reads the stores that the plan asks for, one at a time to save memory. It asks for the
+    /// Reads the stores that `find_unread` asks for, one at a time to save memory. It asks for the
     /// holders that leave first, so the others are not read too early to have the newest data.
-    async fn add_unread_stores(&self, input: &PlanInput, observed: &mut Observed) {
+    pub async fn add_unread_stores(
+        &self,
+        observed: &mut Observed,
+        find_unread: impl Fn(&Observed) -> BTreeSet<NamespacedName>,
+    ) {
         loop {
-            let unread_stores = plan(input, observed).unread_stores;
+            let unread_stores = find_unread(observed);
             if unread_stores.is_empty() {
                 return;
             }

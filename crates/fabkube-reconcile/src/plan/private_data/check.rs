@@ -16,6 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) enum Change {
     /// This peer is deleted, or leaves the channel.
     RemovePeer(NamespacedName),
+    /// `repair` empties a peer. That peer has stopped, so only the copies that exist count.
+    EmptyPeer,
     /// Members leave this collection.
     NarrowCollection(CollectionId),
     /// This peer has joined from a snapshot, which has only hashes of private data.
@@ -175,12 +177,14 @@ impl<'a> Check<'_, 'a> {
     /// older transactions, it has only the current keys, and other peers reject such a part.
     fn check_copies(&mut self, data: &RequiredData<'_>, holder_msp_id: Option<&str>) {
         let Self { planner, view, .. } = *self;
+        let can_wait = *data.change != Change::EmptyPeer;
         let mut last_copies = data.places.clone();
         let mut first_blocks = BTreeMap::<&str, u64>::new();
         for peer in self.remaining_holders(data.collection, holder_msp_id) {
             let ledger = match self.ledger(&peer.key) {
                 // A peer that cannot load its ledger serves nothing from its store.
                 Ok(ledger) => planner.observed.ledger(peer, view.name()).and(ledger),
+                Err(_) if !can_wait => continue,
                 Err(error @ StoreError::KeepsChanging) => {
                     return self.note_unreadable(data.change, &peer.key, &error);
                 }
@@ -209,7 +213,7 @@ impl<'a> Check<'_, 'a> {
             for &place in data.places.iter().skip_while(|at| at.block < first_block) {
                 if ledger.is_some_and(|ledger| ledger.writes(data.collection, place).is_some()) {
                     last_copies.remove(&place);
-                } else if is_unknown || self.can_fetch(peer, data.collection, place) {
+                } else if can_wait && (is_unknown || self.can_fetch(peer, data.collection, place)) {
                     last_copies.remove(&place);
                     lacking.insert(place);
                 }
@@ -276,6 +280,7 @@ impl<'a> Check<'_, 'a> {
         let collection = self.collections.get(id);
         if let Some(collection) = collection.filter(|collection| collection.changes_hands())
             && data.ledger.is_some()
+            && *data.change != Change::EmptyPeer
         {
             let problem = handover_problem(id, collection);
             self.refusals.insert(id.clone(), problem);

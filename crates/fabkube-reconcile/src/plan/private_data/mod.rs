@@ -6,8 +6,11 @@
 //! progress, the steps are a possible loss, which needs its own consent.
 
 mod check;
+mod emptying;
 mod holders;
 mod purges;
+
+pub use emptying::{EmptyingCheck, check_emptying};
 
 use super::draft::{Draft, Plan};
 use super::planner::Planner;
@@ -239,7 +242,7 @@ fn add_waits(
         match &wait.change {
             Change::JoinBySnapshot(_) => continue,
             Change::RemovePeer(peer) => _ = combined.kept_peers.insert(peer.clone()),
-            Change::NarrowCollection(_) => {}
+            Change::NarrowCollection(_) | Change::EmptyPeer => {}
         }
         // An org serves no private data once it has left the channel or the collection.
         defer_steps(plan, |step| {
@@ -271,6 +274,8 @@ fn ask_consent_to_losses(
                     step.hazards.push(hazard);
                 }
             }
+            // No step of a plan empties a peer.
+            Change::EmptyPeer => {}
             // No copy is taken away, and a later removal counts this peer only for newer blocks.
             Change::JoinBySnapshot(peer) => plan.warnings.push(
                 Problem::new(

@@ -2,9 +2,11 @@
 
 use super::*;
 use fabkube_desired::CouchDbLocation;
+use fabkube_reconcile::damage::reason_not_to_keep_store;
 use fabkube_reconcile::observed::{
     CollectionId, PrivateLedger, StoreError, TransactionPlace, Writes,
 };
+use fabkube_reconcile::plan::check_emptying;
 use fabkube_reconcile::progress::{self, RunState};
 
 /// A running network in which only `holder` has one private write, before `edit`.
@@ -91,6 +93,26 @@ impl Case {
             .collect()
     }
 
+    /// The possible losses if `repair` deletes the private data of `a1`, and empties the `others`.
+    fn losses_by_emptying_a1(&self, others: &[&str]) -> String {
+        let peer = self.input.desired.node(&key("a1")).unwrap();
+        let others: Vec<_> = others.iter().copied().map(key).collect();
+        let others: Vec<_> = others.iter().collect();
+        let losses = check_emptying(&self.input, &self.observed, peer, &others).losses;
+        losses.iter().map(|loss| loss.harm.to_string()).collect()
+    }
+
+    fn reason_not_to_keep_a1(&self) -> Option<String> {
+        let desired = &self.input.desired;
+        let store = &self.observed.private_data.stores[&key("a1")];
+        reason_not_to_keep_store(desired, desired.node(&key("a1")).unwrap(), store)
+    }
+
+    fn a1(&mut self) -> &mut fabkube_desired::DesiredNode {
+        let nodes = &mut self.input.desired.nodes;
+        nodes.iter_mut().find(|node| node.key == key("a1")).unwrap()
+    }
+
     fn pass_seconds(&mut self, seconds: i64) {
         self.plan();
         self.observed.private_data.time += seconds;
@@ -111,12 +133,81 @@ fn a_peer_stays_until_the_remaining_members_have_its_data() {
 #[test]
 fn a_peer_that_leaves_only_the_channel_waits_too() {
     let mut case = with_only_copy_at("a1", |_| {});
-    let nodes = &mut case.input.desired.nodes;
-    let leaver = nodes.iter_mut().find(|node| node.key == key("a1")).unwrap();
-    leaver.channels.clear();
+    case.a1().channels.clear();
     assert_eq!(case.ready(), [""; 0]);
     case.fetch(&["a0", "b0", "b1"]);
     assert_eq!(case.ready(), ["leave `one`: a1"]);
+}
+
+#[test]
+fn emptying_a_peer_is_a_loss_unless_a_working_peer_has_a_copy_already() {
+    let loss = "may lose private data of `prices` of `cc` in `one`: `a1` has 1 transaction, and no \
+                remaining member is known to have a copy";
+    let mut case = with_only_copy_at("a1", |_| {});
+    assert_eq!(case.losses_by_emptying_a1(&[]), loss);
+
+    case.fetch(&["b0"]);
+    case.fail_to_read("b1", StoreError::KeepsChanging);
+    assert_eq!(case.losses_by_emptying_a1(&[]), "");
+    assert_eq!(case.losses_by_emptying_a1(&["b0"]), loss);
+
+    case.observed.nodes.remove(&key("b0"));
+    assert_eq!(case.losses_by_emptying_a1(&[]), loss);
+
+    case.input.desired.channels.clear();
+    assert!(
+        case.losses_by_emptying_a1(&[])
+            .contains("none of your peers stays")
+    );
+}
+
+#[test]
+fn emptying_a_peer_with_an_unreadable_store_is_a_possible_loss() {
+    let mut case = Case::running();
+    assert_eq!(case.losses_by_emptying_a1(&[]), "");
+    case.fail_to_read("a1", StoreError::Unreadable("damaged".into()));
+    assert!(
+        case.losses_by_emptying_a1(&[])
+            .contains("cannot check `a1` (damaged)")
+    );
+}
+
+#[test]
+fn an_emptied_peer_keeps_only_a_store_that_fabric_can_use_again() {
+    fn purge(case: &mut Case, collection: &str) {
+        let id = CollectionId::new("cc", collection);
+        case.private_ledger("a1").purged.insert(id);
+    }
+    let reason_after = |change: fn(&mut Case)| {
+        let mut case = with_only_copy_at("a1", |_| {});
+        change(&mut case);
+        case.reason_not_to_keep_a1()
+    };
+    assert_eq!(reason_after(|_| {}), None);
+    assert_eq!(reason_after(|case| purge(case, "foreign")), None);
+    let only_peer_of_org = |case: &mut Case| {
+        case.a1().join_by = JoinBy::Snapshot;
+        case.input
+            .desired
+            .nodes
+            .retain(|node| node.key != key("a0"));
+    };
+    assert_eq!(reason_after(only_peer_of_org), None);
+
+    let assert_reason = |change, part| assert!(reason_after(change).unwrap().contains(part));
+    assert_reason(|case| purge(case, "prices"), "purged");
+    assert_reason(|case| case.join_by_snapshot(&["a1"]), "from a snapshot");
+    assert_reason(|case| case.a1().join_by = JoinBy::Snapshot, "joinBy");
+    assert_reason(|case| case.a1().channels.clear(), "out of `one`");
+    assert_reason(|case| case.private_ledger("a1").height = 0, "no entries");
+    assert_reason(
+        |case| case.fail_to_read("a1", StoreError::Unreadable("torn".into())),
+        "torn",
+    );
+    assert_reason(
+        |case| case.input.desired.version = FabricVersion::new(1, 4, 1),
+        "1.4.1",
+    );
 }
 
 #[test]

@@ -18,8 +18,8 @@ const STORE_FOLDER: &str = "pvtdataStore";
 /// The folder that has a folder for each channel that the peer has joined.
 const CHANNELS_FOLDER: &str = "chains/chains";
 
-/// The size of the largest store that is read.
-const MAX_STORE_BYTES: u64 = 1 << 30;
+/// The size of the largest store that is read while its peer runs.
+pub(super) const MAX_STORE_BYTES: u64 = 1 << 30;
 
 const ATTEMPTS: usize = 5;
 
@@ -54,6 +54,7 @@ pub(super) async fn retry_while_changing(
 pub(super) async fn copy_store(
     mut fetch: impl AsyncFnMut(String) -> Result<Option<Vec<u8>>, String>,
     tables: &mut Tables,
+    max_bytes: u64,
 ) -> Result<PrivateStore, String> {
     let channels = lines(fetch(CHANNELS_FOLDER.to_owned()).await?);
     let mut journals = BTreeMap::new();
@@ -72,7 +73,7 @@ pub(super) async fn copy_store(
     let manifest = in_background(move || leveldb::read_manifest(&file)).await?;
     let manifest = manifest.ok_or_else(|| damaged(&name))?;
     let sizes = manifest.tables.iter().map(|table| table.size);
-    if sizes.fold(0, u64::saturating_add) > MAX_STORE_BYTES {
+    if sizes.fold(0, u64::saturating_add) > max_bytes {
         return Err("its store is too large to read".to_owned());
     }
 

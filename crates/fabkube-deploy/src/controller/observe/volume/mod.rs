@@ -80,6 +80,23 @@ impl PeerVolume {
         cluster: &Cluster,
         tables: &mut ArrivedTables,
     ) -> Result<PrivateStore, StoreError> {
+        self.read_store_up_to(copy::MAX_STORE_BYTES, cluster, tables)
+            .await
+    }
+
+    /// Finds out which private data a stopped peer has. Its store may have any size, because it does
+    /// not change meanwhile, and `repair` can keep only a store that it has read.
+    pub async fn read_stopped_store(&self, cluster: &Cluster) -> Result<PrivateStore, StoreError> {
+        self.read_store_up_to(u64::MAX, cluster, &mut ArrivedTables::default())
+            .await
+    }
+
+    async fn read_store_up_to(
+        &self,
+        max_bytes: u64,
+        cluster: &Cluster,
+        tables: &mut ArrivedTables,
+    ) -> Result<PrivateStore, StoreError> {
         copy::retry_while_changing(&mut tables.0, async |tables| {
             let mut stream = match cluster.exec_duplex(self.script(SEND_FILES_SCRIPT)).await {
                 Err(Error::NotFound(_)) => return Err("it does not run".to_owned()),
@@ -92,7 +109,7 @@ impl PeerVolume {
                     .await
                     .map_err(|error| error.to_string())
             };
-            copy::copy_store(fetch, tables).await
+            copy::copy_store(fetch, tables, max_bytes).await
         })
         .await
     }

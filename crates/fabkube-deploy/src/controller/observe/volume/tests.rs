@@ -90,6 +90,7 @@ async fn read(files: &Files) -> Result<PrivateStore, String> {
     copy_store(
         async |path| Ok(files.get(&path).cloned()),
         &mut Tables::new(),
+        u64::MAX,
     )
     .await
 }
@@ -225,7 +226,7 @@ async fn a_store_is_read_while_it_changes_and_no_table_is_fetched_twice() {
                 }
                 Ok(file)
             };
-            copy_store(fetch, tables).await
+            copy_store(fetch, tables, u64::MAX).await
         })
         .await
     };

@@ -8,8 +8,11 @@ use fabkube_desired::{DesiredNode, NamespacedName};
 use fabkube_diagnostics::{Code, Problem};
 use fabkube_kubernetes::{StatefulSet, VOLUME_HELPER};
 use fabkube_network::Role;
+use fabkube_reconcile::PlanInput;
 use fabkube_reconcile::damage::{Cure, QuorumRecovery};
+use fabkube_reconcile::hazard::Hazard;
 use fabric_proto::block::last_stored_block;
+use std::collections::BTreeSet;
 
 /// A script that deletes the paths in its arguments from the volume, or everything if it has no
 /// arguments. Each path disappears at once, so that an interruption leaves no half of a database.
@@ -32,6 +35,9 @@ macro_rules! script_in_folder {
         )
     };
 }
+
+// After the macro, which it uses.
+mod emptying;
 
 /// A script that prints the last two block files in the folder `$1`. The last one can be empty.
 const LAST_BLOCK_FILES_SCRIPT: &str = script_in_folder!(
@@ -65,10 +71,6 @@ const PEER_DATABASES: [&str; 5] = [
     "ledgersData/chains/index",
 ];
 
-/// The folders that are deleted to empty a peer. Installed packages stay. Snapshots go, because
-/// they could pass a fork on to another peer.
-const PEER_LEDGERS: [&str; 3] = ["snapshots", "transientstore", "ledgersData"];
-
 const ORDERER_INDEX_DIR: &str = "index";
 
 /// The volume with the data of a peer's CouchDB.
@@ -91,6 +93,12 @@ pub(crate) enum RepairOutcome {
     HasPurge,
     /// A peer's blocks could not be searched for a purge, for this reason. Nothing has changed.
     SearchFailed(String),
+    /// A peer can only be emptied together with its private data, for this `reason` and with these
+    /// possible `losses`. The cure does not cover that, so nothing has changed.
+    NeedsConsent {
+        reason: String,
+        losses: BTreeSet<Hazard>,
+    },
 }
 
 /// The folder that has one folder with block files for each channel.
@@ -125,6 +133,7 @@ impl VolumeRun<'_> {
     /// failure. The user has accepted `accepted_cures` with it. `stop_signal` interrupts it.
     pub(crate) async fn apply_cure(
         &self,
+        input: &PlanInput,
         cure: &Cure<'_>,
         accepted_cures: &[Cure<'_>],
         journal: &Journal,
@@ -155,10 +164,14 @@ impl VolumeRun<'_> {
                 Cure::RebuildDatabases(node) => {
                     self.discard_databases(node, first_stateful_set).await?
                 }
-                Cure::DeleteLedgers(node) => {
-                    self.discard_ledgers(node, first_stateful_set, accepted_cures)
+                Cure::DeleteLedgers(node) if node.role == Role::Orderer => {
+                    self.empty_orderer(node, first_stateful_set, accepted_cures)
                         .await?;
                     RepairOutcome::Repaired
+                }
+                Cure::DeleteLedgers(_) | Cure::DeletePrivateData(_) => {
+                    Box::pin(self.empty_peer(input, cure, first_stateful_set, accepted_cures))
+                        .await?
                 }
                 Cure::QuorumRecovery(recovery) => {
                     // The survivor is the first of the nodes to stop.
@@ -201,11 +214,7 @@ impl VolumeRun<'_> {
                 return Ok(RepairOutcome::LacksBlocks);
             }
 
-            let volume = PeerVolume {
-                pod: helper_pod.clone(),
-                container: VOLUME_HELPER,
-                path: "/volume",
-            };
+            let volume = volume_in(helper_pod);
             match self
                 .live
                 .purged_channels(&volume, AfterSearch::Rebuild)
@@ -224,83 +233,6 @@ impl VolumeRun<'_> {
             Ok(RepairOutcome::Repaired)
         })
         .await
-    }
-
-    /// Deletes all ledgers of a stopped node. Fails before it deletes anything if the node may have
-    /// the last copy of a block.
-    async fn discard_ledgers(
-        &self,
-        node: &DesiredNode,
-        stateful_set: &StatefulSet,
-        accepted_cures: &[Cure<'_>],
-    ) -> Result<(), Error> {
-        self.with_data_helper_pod(stateful_set, async |helper_pod: &NamespacedName| {
-            let list_channels_script = script_in_folder!("ls");
-            let channels = self
-                .exec(
-                    helper_pod,
-                    list_channels_script,
-                    &[chains_folder(node.role)],
-                )
-                .await?;
-            for channel in channels.lines() {
-                let Some(block) = self.last_block(helper_pod, node.role, channel).await? else {
-                    continue;
-                };
-                if !self
-                    .block_survives_cures(channel, &block, accepted_cures)
-                    .await
-                {
-                    return Err(last_copy_error(&node.key, channel, block.number));
-                }
-            }
-
-            match node.role {
-                Role::Peer => {
-                    self.discard_couchdb_and_paths(stateful_set, helper_pod, &PEER_LEDGERS)
-                        .await
-                }
-                Role::Orderer => {
-                    self.discard_paths(stateful_set, helper_pod, WHOLE_VOLUME)
-                        .await
-                }
-            }
-        })
-        .await
-    }
-
-    /// Whether a block survives `accepted_cures`: an orderer that is not emptied has it, or the
-    /// channel's orderers belong to other companies. Nodes fetch blocks only from orderers.
-    async fn block_survives_cures(
-        &self,
-        channel: &str,
-        block: &StoredBlock,
-        accepted_cures: &[Cure<'_>],
-    ) -> bool {
-        let desired = &self.live.desired;
-        for node in &desired.nodes {
-            let will_be_emptied = accepted_cures.iter().any(|cure| match cure {
-                Cure::DeleteLedgers(emptied_node) => emptied_node.key == node.key,
-                _ => false,
-            });
-            if node.role != Role::Orderer || will_be_emptied {
-                continue;
-            }
-            // The first orderer that has a block with this number decides.
-            if let Ok(blocks) = self.live.block_stream(node, channel)
-                && let Ok(hashes) = blocks.hashes(block.number).await
-            {
-                return block.is_hash_unknown() || hashes.header == block.header_hash;
-            }
-        }
-
-        // Other companies' orderers cannot be queried. If there are any, assume they have it.
-        desired.channel(channel).is_some_and(|desired_channel| {
-            let has_no_own_orderer = desired
-                .nodes_of(desired_channel)
-                .all(|node| node.role == Role::Peer);
-            desired_channel.has_external_consenters || has_no_own_orderer
-        })
     }
 
     /// Copies the survivor's ledger of a channel, and its Raft log, to the other consenters. Fails
@@ -474,6 +406,14 @@ impl VolumeRun<'_> {
     ) -> Result<(), Error> {
         self.check_still_stopped(set).await?;
         self.run_script(pod, DISCARD_SCRIPT, paths).await
+    }
+}
+
+fn volume_in(helper_pod: &NamespacedName) -> PeerVolume {
+    PeerVolume {
+        pod: helper_pod.clone(),
+        container: VOLUME_HELPER,
+        path: "/volume",
     }
 }
 

@@ -1,0 +1,61 @@
+//! Decides whether an emptied peer can keep its store of private data.
+//!
+//! If that store is ahead of the blocks, Fabric takes the private data of each block that it fetches
+//! from there (fabric `gossip/privdata/coordinator.go`, StoreBlock). It crashes if that data does not
+//! have the hash in the block (`validation/batch_preparer.go`).
+
+use crate::observed::{PrivateLedger, PrivateStore, StoreError};
+use fabkube_desired::{Desired, DesiredNode};
+use fabkube_network::{FabricVersion, JoinBy, Role};
+
+/// The first release with `peer node reset`, for which Fabric learned to use a store again.
+const FIRST_TO_REUSE_STORES: FabricVersion = FabricVersion::new(1, 4, 2);
+
+/// Why a peer cannot use its `store` again after it was emptied; `None` if it can.
+pub fn reason_not_to_keep_store(
+    desired: &Desired,
+    peer: &DesiredNode,
+    store: &Result<PrivateStore, StoreError>,
+) -> Option<String> {
+    match store {
+        _ if desired.version < FIRST_TO_REUSE_STORES => {
+            Some(format!("Fabric {} cannot use it again", desired.version))
+        }
+        Err(StoreError::Unreadable(reason)) => Some(reason.clone()),
+        Err(StoreError::KeepsChanging) => Some("its store cannot be read".to_owned()),
+        Ok(store) => store
+            .iter()
+            .find_map(|(channel, ledger)| reason_in_channel(desired, peer, channel, ledger)),
+    }
+}
+
+fn reason_in_channel(
+    desired: &Desired,
+    peer: &DesiredNode,
+    channel: &String,
+    ledger: &PrivateLedger,
+) -> Option<String> {
+    let has_snapshot_source = desired.nodes.iter().any(|other| {
+        other.role == Role::Peer
+            && other.org == peer.org
+            && other.key != peer.key
+            && other.channels.contains(channel)
+    });
+    let reason = if !peer.channels.contains(channel) {
+        // The entries would stay, and break a later channel with this name.
+        format!("your files take it out of `{channel}`")
+    } else if ledger.height == 0 {
+        format!("its store has no entries for `{channel}`")
+    } else if ledger.snapshot_height > 0 {
+        // Of older transactions, it has only the keys that were still current.
+        format!("it has started `{channel}` from a snapshot")
+    } else if ledger.stores_purged_collection() {
+        format!("private data was purged in `{channel}`")
+    } else if peer.join_by == JoinBy::Snapshot && has_snapshot_source {
+        // A snapshot skips the blocks whose private data would come from the store.
+        "it has `joinBy: snapshot`; with `joinBy: genesis`, it keeps that data".to_owned()
+    } else {
+        return None;
+    };
+    Some(reason)
+}
