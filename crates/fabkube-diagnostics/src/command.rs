@@ -139,6 +139,16 @@ impl ProjectSelection {
         self
     }
 
+    /// Replaces the values of these options by `...`, for a text that others read.
+    pub fn without_values_of(mut self, names: &[&str]) -> Self {
+        for option in &mut self.options {
+            if names.contains(&option.name) {
+                "...".clone_into(&mut option.value);
+            }
+        }
+        self
+    }
+
     /// The options that select the project, quoted for a shell, each with a leading space.
     pub fn shell_options(&self) -> String {
         self.options.iter().map(ToString::to_string).collect()

@@ -1,92 +1,154 @@
 //! What a cluster would answer if it had exactly some manifests. `fabkube diff` asks no cluster.
 
 use crate::inventory::keep_live_claim_templates;
-use crate::labels::{NETWORK_LABEL, label_value};
+use crate::labels::{NETWORK_LABEL, array_items, label_value};
 use crate::manifests::PRUNED_KINDS;
+use crate::objects;
 use crate::workloads::{is_managed_by_fabkube, to_observed_workload};
-use crate::{diff, objects};
-use fabkube_desired::{NamespacedName, ObjectKey};
-use fabkube_network::names;
+use fabkube_desired::NamespacedName;
+use fabkube_network::{names, parse_quantity};
 use fabkube_reconcile::observed::{ObjectChange, ObjectState, ObservedPod, ObservedWorkload};
 use fabkube_render::Manifest;
 use serde::Deserialize;
 use serde_json::Value;
-use std::collections::BTreeMap;
 
-/// The fields that Kubernetes never changes, by kind, as JSON pointers. `apply` recreates a
-/// StatefulSet only for its claim templates.
-const IMMUTABLE_FIELDS: [(&str, &str); 12] = [
-    ("Deployment", "/spec/selector"),
-    ("EndpointSlice", "/addressType"),
-    ("Job", "/spec/template"),
-    ("PersistentVolumeClaim", "/spec/accessModes"),
-    ("PersistentVolumeClaim", "/spec/storageClassName"),
-    ("RoleBinding", "/roleRef"),
-    ("Secret", "/type"),
-    ("Service", "/spec/clusterIP"),
-    ("Service", "/spec/loadBalancerClass"),
-    ("StatefulSet", "/spec/podManagementPolicy"),
-    ("StatefulSet", "/spec/selector"),
-    ("StatefulSet", "/spec/serviceName"),
+/// The fields that Kubernetes never changes, by kind, separated by spaces.
+const IMMUTABLE_FIELDS: [(&str, &str); 13] = [
+    ("ClusterRoleBinding", "roleRef"),
+    ("DaemonSet", "spec.selector"),
+    ("Deployment", "spec.selector"),
+    ("EndpointSlice", "addressType"),
+    (
+        "Job",
+        "spec.template spec.selector spec.completions spec.completionMode spec.podFailurePolicy",
+    ),
+    (
+        "PersistentVolumeClaim",
+        "spec.accessModes spec.storageClassName spec.volumeMode spec.volumeName spec.selector \
+         spec.dataSource",
+    ),
+    ("PriorityClass", "value preemptionPolicy"),
+    ("ReplicaSet", "spec.selector"),
+    ("RoleBinding", "roleRef"),
+    ("Secret", "type"),
+    ("Service", "spec.clusterIP spec.loadBalancerClass"),
+    (
+        "StatefulSet",
+        "spec.podManagementPolicy spec.selector spec.serviceName",
+    ),
+    (
+        "StorageClass",
+        "provisioner parameters reclaimPolicy volumeBindingMode",
+    ),
 ];
 
-/// The state of each object in `wanted`, and of those that only `deployed` has and `apply` deletes.
-pub fn object_states(
-    deployed: &BTreeMap<ObjectKey, Manifest>,
-    wanted: &BTreeMap<ObjectKey, Manifest>,
-) -> BTreeMap<ObjectKey, ObjectState> {
-    let mut states = BTreeMap::new();
-    for (key, manifest) in wanted {
-        let state = match deployed.get(key) {
-            None => ObjectState::Missing,
-            Some(old) if old.text() == manifest.text() => ObjectState::Same,
-            Some(old) => compare(&key.kind, &to_json(old), &to_json(manifest)),
-        };
-        states.insert(key.clone(), state);
-    }
+/// The fields that never change in a ConfigMap or a Secret with `immutable: true`.
+const FROZEN_FIELDS: &str = "immutable data binaryData";
 
-    for (key, manifest) in deployed {
-        if !wanted.contains_key(key) && PRUNED_KINDS.iter().any(|(kind, _)| *kind == key.kind) {
-            let object = to_json(manifest);
-            let state = ObjectState::Extra {
-                org: label_value(&object, "org").to_owned(),
-                component: label_value(&object, names::COMPONENT_LABEL).to_owned(),
-            };
-            states.insert(key.clone(), state);
+/// The fields of a claim template that not even `apply` changes, as JSON pointers. It recreates a
+/// StatefulSet only for the names, labels, sizes and classes of its templates.
+const FIXED_CLAIM_FIELDS: [&str; 2] = ["/metadata/annotations", "/spec"];
+
+/// The state of an object that the manifests no longer have; `None` if `apply` never deletes it.
+pub fn state_of_removed(manifest: &Manifest) -> Option<ObjectState> {
+    let is_pruned = PRUNED_KINDS.iter().any(|(kind, _)| *kind == manifest.kind);
+    is_pruned.then(|| {
+        let object = to_json(manifest);
+        ObjectState::Extra {
+            org: label_value(&object, "org").to_owned(),
+            component: label_value(&object, names::COMPONENT_LABEL).to_owned(),
         }
-    }
-    states
+    })
 }
 
-fn compare(kind: &str, old: &Value, new: &Value) -> ObjectState {
+/// The state of the object `old`, whose new manifest differs in the fields with these paths.
+pub fn state_of_changed(old: &Value, new: &Value, fields: Vec<String>) -> ObjectState {
     let old_network = label_value(old, NETWORK_LABEL);
-    if kind == "StatefulSet" && old_network != label_value(new, NETWORK_LABEL) {
+    if new["kind"] == "StatefulSet" && old_network != label_value(new, NETWORK_LABEL) {
         return ObjectState::InOtherNetwork(old_network.to_owned());
     }
-    for (immutable_kind, pointer) in IMMUTABLE_FIELDS {
-        let is_replaced = match pointer {
-            // Each version of fabkube's own Job has another name.
-            "/spec/template" => old["metadata"]["name"] != new["metadata"]["name"],
-            "/spec/loadBalancerClass" => old["spec"]["type"] != new["spec"]["type"],
-            _ => false,
-        };
-        if immutable_kind == kind && !is_replaced && old.pointer(pointer) != new.pointer(pointer) {
-            return ObjectState::Rejected {
-                reason: format!("`{}` is immutable", pointer[1..].replace('/', ".")),
-                applying_tool: None,
-            };
-        }
+
+    let outdated_claim_templates = keep_live_claim_templates(old, new).outdated_claim_templates;
+    let mut rejection = reason_for_rejection(old, new);
+    if outdated_claim_templates.is_none() && changes_fixed_claim_field(old, new) {
+        rejection = Some("`spec.volumeClaimTemplates` is immutable".to_owned());
+    }
+    match rejection {
+        Some(reason) => ObjectState::Rejected {
+            reason,
+            applying_tool: None,
+        },
+        None => ObjectState::Changed(ObjectChange {
+            fields,
+            outdated_claim_templates,
+            ..ObjectChange::default()
+        }),
+    }
+}
+
+/// Why Kubernetes would refuse to update `old`.
+fn reason_for_rejection(old: &Value, new: &Value) -> Option<String> {
+    // Each version of fabkube's own Job has another name.
+    if old["metadata"]["name"] != new["metadata"]["name"] {
+        return None;
     }
 
-    let fields = diff::describe(&diff::changed_fields(old, new), kind);
-    if fields.is_empty() {
-        return ObjectState::Same;
+    let kind = new["kind"].as_str().unwrap_or_default();
+    let is_frozen = matches!(kind, "ConfigMap" | "Secret") && old["immutable"] == true;
+    let is_changed = |field: &&str| {
+        let pointer = format!("/{}", field.replace('.', "/"));
+        let goes_with_type =
+            *field == "spec.loadBalancerClass" && old["spec"]["type"] != new["spec"]["type"];
+        !goes_with_type && old.pointer(&pointer) != new.pointer(&pointer)
+    };
+    let changed_field = IMMUTABLE_FIELDS
+        .iter()
+        .filter(|(immutable_kind, _)| *immutable_kind == kind)
+        .map(|(_, fields)| *fields)
+        .chain(is_frozen.then_some(FROZEN_FIELDS))
+        .flat_map(str::split_whitespace)
+        .find(is_changed);
+    if let Some(field) = changed_field {
+        return Some(format!("`{field}` is immutable"));
     }
-    ObjectState::Changed(ObjectChange {
-        fields,
-        outdated_claim_templates: keep_live_claim_templates(old, new).outdated_claim_templates,
-        ..ObjectChange::default()
-    })
+
+    let size =
+        |claim: &Value| parse_quantity(claim["spec"]["resources"]["requests"]["storage"].as_str()?);
+    if kind == "PersistentVolumeClaim" && size(new) < size(old) {
+        return Some("a volume cannot shrink".to_owned());
+    }
+    (kind == "Pod" && fixed_part_of_pod(old) != fixed_part_of_pod(new))
+        .then(|| "a pod can change only its images and tolerations".to_owned())
+}
+
+fn fixed_part_of_pod(pod: &Value) -> Value {
+    let mut spec = pod["spec"].clone();
+    if let Value::Object(fields) = &mut spec {
+        fields.retain(|key, _| key != "tolerations" && key != "activeDeadlineSeconds");
+        let items = fields.values_mut().filter_map(Value::as_array_mut);
+        for container in items.flatten().filter_map(Value::as_object_mut) {
+            container.retain(|key, _| key != "image");
+        }
+    }
+    spec
+}
+
+/// Whether the claim templates of a StatefulSet differ in one of [`FIXED_CLAIM_FIELDS`].
+fn changes_fixed_claim_field(old: &Value, new: &Value) -> bool {
+    let fixed_parts = |object: &Value| -> Vec<Value> {
+        let mut parts = Vec::new();
+        for claim in array_items(&object["spec"]["volumeClaimTemplates"]) {
+            for pointer in FIXED_CLAIM_FIELDS {
+                let fields = claim.pointer(pointer).and_then(Value::as_object);
+                let mut fields = fields.cloned().unwrap_or_default();
+                // One size has several spellings.
+                fields.retain(|key, value| key != "resources" && !value.is_null());
+                parts.push(fields.into());
+            }
+        }
+        parts
+    };
+    fixed_parts(old) != fixed_parts(new)
 }
 
 /// A workload that runs as its manifest says, with one ready pod. `None` for other objects, and for

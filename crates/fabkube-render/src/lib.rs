@@ -5,6 +5,7 @@
 //! writes that. [`profile`], [`graph`] and [`cluster_config`] generate the other outputs.
 
 mod binary_file;
+mod comparable;
 mod context;
 mod ejected;
 mod engine;
@@ -32,6 +33,7 @@ pub mod output;
 pub mod profile;
 
 pub use binary_file::BinaryFile;
+pub use comparable::{ComparableManifest, Fields};
 pub use context::{
     BundleText, ConfigMapData, Descriptions, MAX_CONFIG_MAP_SIZE, Masking, ScopeBuilder, Scripts,
     config_map_parts,
@@ -39,7 +41,7 @@ pub use context::{
 pub use external_secrets::secret_store_entry;
 pub use manifest::Manifest;
 pub use object::Object;
-pub use print::{SecretsMode, into_comparable_manifests, into_manifests};
+pub use print::{SecretsMode, into_manifests};
 pub use scope::{Scope, ScopeKind};
 pub(crate) use templates::SOURCE_HEADER;
 pub use templates::{Template, TemplateOrigin, Templates};

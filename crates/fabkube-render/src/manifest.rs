@@ -170,7 +170,7 @@ fn section_range(text: &str, indentation: &str, key: &str) -> Range<usize> {
     start..text.len().min(start + header_line.len() + body_length)
 }
 
-fn parse(text: &str) -> Value {
+pub(crate) fn parse(text: &str) -> Value {
     let mut documents = fabkube_yaml::parse_documents(text).unwrap_or_default();
     documents.pop().unwrap_or_default()
 }

@@ -81,19 +81,6 @@ pub fn into_manifests(
     Ok(manifests)
 }
 
-/// Turns objects into manifests in the same order, to compare them without private keys. Only the
-/// private values of Secrets are redacted: redacted pods lack the checksums that restart them.
-pub fn into_comparable_manifests(objects: Vec<Object>) -> Vec<Manifest> {
-    objects
-        .into_par_iter()
-        .map(|object| {
-            let mut manifest = object.manifest;
-            object.secret_data.redact(&mut manifest, str::to_owned);
-            manifest
-        })
-        .collect()
-}
-
 fn deployable_manifest(object: Object, secrets_mode: SecretsMode) -> Result<Manifest, Problem> {
     let mut manifest = object.manifest;
     if secrets_mode == SecretsMode::External {
@@ -122,7 +109,7 @@ fn fits_last_applied_annotation(object: &Object, size: usize) -> bool {
     json.len() + object.secret_data.size + 1024 <= MAX_ANNOTATIONS_SIZE
 }
 
-fn size_problem(object: &Object) -> Option<Problem> {
+pub(crate) fn size_problem(object: &Object) -> Option<Problem> {
     let text_size = object.manifest.text_with_placeholders().len();
     let size = text_size + object.manifest.binary_size() + object.secret_data.size;
     if size > MAX_OBJECT_SIZE {

@@ -71,6 +71,22 @@ impl RedundantValues {
         self.digests.is_empty() && self.lists.is_empty() && !self.has_config_checksum
     }
 
+    /// These values without the lists.
+    pub(crate) fn only_digests(&self) -> Self {
+        Self {
+            lists: Vec::new(),
+            ..self.clone()
+        }
+    }
+
+    /// A name without the recorded digest at its end, if it has one.
+    pub(crate) fn name_without_digest<'a>(&self, name: &'a str) -> &'a str {
+        self.digests
+            .iter()
+            .find_map(|digest| name.strip_suffix(digest)?.strip_suffix('-'))
+            .unwrap_or(name)
+    }
+
     /// Replaces the recorded digests and lists in an object by short notes.
     pub(crate) fn leave_out(&self, object: &mut Value) {
         if self.has_config_checksum {

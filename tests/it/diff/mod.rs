@@ -2,8 +2,12 @@
 
 mod base;
 mod edits;
+mod refusals;
 mod renewal;
+mod reports;
+mod shared;
 mod verdicts;
+mod warnings;
 
 use crate::support::{Project, Ran};
 use serde_json::Value;
@@ -211,6 +215,8 @@ fn a_doubt_never_gives_the_pipe() {
     let pair = edited();
     pair.head
         .write(".fabkube-version", &pair.head.stdout("version"));
+    // The first pin of a project is no upgrade.
+    pair.diff("--accept pipe").ok();
     pair.base.write(".fabkube-version", "60c87f4c0\n");
     assert_unknown(&pair, "another `.fabkube-version`");
     pair.head.write(".fabkube-version", "v9.0.0");

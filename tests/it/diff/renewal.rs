@@ -139,3 +139,23 @@ fn a_renewal_after_the_expiry_has_a_verdict() {
     let diff = pair.json();
     assert_eq!(diff["onlyRenewal"], true, "{diff:#}");
 }
+
+#[test]
+fn an_edit_of_a_partner_makes_it_more_than_a_renewal() {
+    const MILL: &str = "crypto-config/peerOrganizations/mill.example.com";
+    let base = Project::other_sample_with_stores("parties/harbor");
+    base.ok("render");
+    let pair = Pair::of(base);
+    pair.head.ok("crypto renew --node peer0.harbor.example.com");
+    assert_eq!(pair.json()["onlyRenewal"], true);
+
+    let user = "User1@mill.example.com";
+    let certificate = Project::other_sample_with_stores("parties/mill").read(&format!(
+        "{MILL}/users/{user}/msp/signcerts/{user}-cert.pem"
+    ));
+    pair.head
+        .write(&format!("{MILL}/msp/admincerts/user.pem"), &certificate);
+    let diff = pair.json();
+    assert_eq!(diff["renewedCertificates"], 2, "{diff:#}");
+    assert_eq!(diff["onlyRenewal"], false);
+}

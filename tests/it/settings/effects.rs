@@ -21,7 +21,7 @@ const REFUSALS: [Code; 2] = [Code::InapplicableSetting, Code::RangesWithoutBalan
 
 /// The content of `effects.yaml`.
 #[derive(Deserialize)]
-struct Expectations {
+pub(super) struct Expectations {
     /// Valid values, by the end of a setting's path.
     values: BTreeMap<String, Value>,
     /// Why a setting is not tried, by its path, or by `PATH in MODE`.
@@ -29,16 +29,21 @@ struct Expectations {
 }
 
 /// A setting with a valid value.
-struct Trial<'a> {
-    setting: &'a Setting,
-    value: Value,
+pub(super) struct Trial<'a> {
+    pub setting: &'a Setting,
+    pub value: Value,
     /// The setting's own number, if the value has it.
     marker: Option<String>,
 }
 
 impl Expectations {
     /// The trials of one section, without the settings that the mode sets to the same value.
-    fn trials<'a>(&self, mode: &Mode, section: &str, settings: &'a [Setting]) -> Vec<Trial<'a>> {
+    pub(super) fn trials<'a>(
+        &self,
+        mode: &Mode,
+        section: &str,
+        settings: &'a [Setting],
+    ) -> Vec<Trial<'a>> {
         settings
             .iter()
             .filter(|setting| setting.is_in(section) && !self.is_exception(setting, mode))

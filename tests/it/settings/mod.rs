@@ -2,6 +2,7 @@
 //! `modes.yaml` lists the networks on which they do so.
 
 mod captured;
+mod diff;
 mod effects;
 mod junk;
 

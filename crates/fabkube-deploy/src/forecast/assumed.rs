@@ -22,13 +22,13 @@ const HEIGHT: u64 = 100;
 /// The most plans for the bookkeeping of BASE. Some steps appear only after others.
 const MAX_ROUNDS: usize = 6;
 
-/// What a plan for `head` would observe if `base` ran. Fails with the reason why no healthy network
-/// can equal `base`.
+/// What a plan for `head` would observe if `base` ran, except for the states of objects. Fails with
+/// the reason why no healthy network can equal `base`.
 pub(super) fn observe(base: &Side, head: &Side) -> Result<Observed, String> {
     let configs = running_configs(base)?;
     let mut observed = Observed::default();
-    for (object, manifest) in &base.manifests.network {
-        if let Some(workload) = offline::healthy_workload(&object.key, manifest) {
+    for (object, comparable) in &base.manifests.network {
+        if let Some(workload) = offline::healthy_workload(&object.key, &comparable.manifest) {
             observed.workloads.insert(object.key.clone(), workload);
         }
     }
@@ -38,8 +38,6 @@ pub(super) fn observe(base: &Side, head: &Side) -> Result<Observed, String> {
     write_records(base, &mut observed)?;
 
     ask_nodes(base, &configs, head, &mut observed);
-    observed.inventory.objects =
-        offline::object_states(&base.manifests.network, &head.manifests.network);
     Ok(observed)
 }
 

@@ -3,10 +3,59 @@
 use super::{Change, Forecast, Verdict};
 use fabkube_desired::ObjectKey;
 use fabkube_diagnostics::{Code, Problem, advice, command};
+use fabkube_reconcile::action::{Action, Step};
+use fabkube_reconcile::{Observed, Plan};
 use fabkube_render::Templates;
 use std::collections::BTreeSet;
 
 impl Change {
+    /// The questions about a plan that only the running network can answer.
+    pub(super) fn open_questions(&self, plan: &Plan, observed: &Observed) -> Vec<&'static str> {
+        let input = &self.head.input;
+        let has_step = |is_wanted: &dyn Fn(&Step) -> bool| plan.changes().any(is_wanted);
+        let names_first_class = observed.changed_volumes(&input.project).any(|volume| {
+            let claim =
+                &observed.inventory.claims[&volume.workload.claim_for_template(volume.name)];
+            claim.storage_class.is_none() && volume.storage.class.is_some()
+        });
+        let is_shared = |name: &String| {
+            let channel = input.desired.channel(name);
+            channel.is_some_and(|channel| !channel.external_msp_ids.is_empty())
+        };
+
+        let questions = [
+            (
+                has_step(&|step| !step.awaited_orgs.is_empty()),
+                "whether other companies sign and approve",
+            ),
+            (
+                plan.unread_channels.iter().any(is_shared) && plan.refusals.is_empty(),
+                "what other companies have set in a channel that is new to you",
+            ),
+            (
+                self.base.is_some()
+                    && has_step(&|step| matches!(step.action, Action::CallLifecycle { .. })),
+                "the sequence numbers of chaincodes",
+            ),
+            (
+                has_step(&|step| matches!(step.action, Action::GrowVolume { .. })),
+                "whether the volumes can grow",
+            ),
+            (
+                names_first_class,
+                "whether the volumes already have that class, as the cluster's default",
+            ),
+            (
+                self.changes_state_database(),
+                "whether private data was ever purged, which rules out another state database",
+            ),
+        ];
+        questions
+            .into_iter()
+            .filter_map(|(is_open, question)| is_open.then_some(question))
+            .collect()
+    }
+
     /// Names the objects that leave the manifests, but that `apply` does not delete. The plan knows
     /// only the `planned_objects`.
     pub(super) fn add_leftovers(
@@ -18,7 +67,10 @@ impl Change {
             .base
             .iter()
             .flat_map(|base| base.manifests.network.keys());
-        for object in deployed.filter(|object| !planned_objects.contains(object)) {
+        let is_left = |object: &&ObjectKey| {
+            !planned_objects.contains(object) && self.head.manifests.get(object).is_none()
+        };
+        for object in deployed.filter(is_left) {
             let ObjectKey { kind, key } = object;
             let message = format!("the manifests no longer have the {kind} `{key}`");
             let (verdict, help) = if kind == "Namespace" {
@@ -78,11 +130,13 @@ impl Change {
         }
         // The rules for upgrades know only `fabric.version`.
         let is_new = |warning: &&Problem| {
-            base.image_warnings
-                .iter()
-                .all(|old| old.message != warning.message)
+            warning.code == Code::ImageVersionDiffers
+                && base
+                    .warnings
+                    .iter()
+                    .all(|old| old.message != warning.message)
         };
-        doubts.extend(self.head.image_warnings.iter().filter(is_new).cloned());
+        doubts.extend(self.head.warnings.iter().filter(is_new).cloned());
         doubts
     }
 }

@@ -1,33 +1,41 @@
 //! Plans the step from one version of a project to another, without a cluster and without private
 //! keys: `fabkube diff`. The planner decides as for `apply`, but its observation is assumed.
 //!
-//! - `assumed` makes that observation from the earlier files, which are called BASE.
+//! - `side` builds each version. The earlier one is called BASE.
+//! - `differences` compares their objects exactly, with `fields`.
+//! - `assumed` makes the planner's observation from BASE.
+//! - `steps` gives each difference a step, for which `lines` puts the values into words.
+//! - `shared` keeps input that is not in the repository out of the result.
+//! - `warnings` finds the warnings that BASE lacks.
 //! - `doubts` finds what the plan does not show.
 //! - `pipe` says why `kubectl apply` would not be enough.
 //! - `renewal` counts the renewed certificates, and tells whether anything else changes.
 
 mod assumed;
+mod differences;
 mod doubts;
+mod fields;
+mod lines;
 mod pipe;
 mod renewal;
+mod shared;
+mod side;
+mod steps;
+mod warnings;
 
 pub use renewal::Renewal;
+pub use shared::SharedInput;
 
 use crate::target::{generation_steps, image_steps};
+use differences::Differences;
 use fabkube_channel::KeptBlock;
-use fabkube_crypto::Wallet;
-use fabkube_desired::{ManifestChecksums, ObjectKey, ProjectFacts};
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, advice, command};
-use fabkube_pipeline::{
-    Build, BuildMode, BuildOptions, ComparableManifests, DraftPolicy, Footprints,
-};
+use fabkube_pipeline::{BuildOptions, DraftPolicy, Footprints};
 use fabkube_project::Project;
-use fabkube_project::lock::Replacements;
 use fabkube_reconcile::action::{Action, Step};
-use fabkube_reconcile::observed::ObjectState;
-use fabkube_reconcile::{CliRun, Observed, Plan, PlanInput, RunLimits, RunMode};
+use fabkube_reconcile::{Observed, Plan, RunMode};
 use fabkube_render::Templates;
-use std::collections::BTreeMap;
+use side::{Side, build_base, public_wallets, with_severity};
 
 /// What it takes to deploy a change. Later variants are worse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -56,6 +64,8 @@ pub struct Forecast {
     pub plan: Plan,
     /// The problems behind the verdicts `unknown` and `impossible`, and objects that stay behind.
     pub problems: Vec<Problem>,
+    /// The warnings of the user's files that BASE lacks.
+    pub new_warnings: Vec<Problem>,
     /// The questions that only the running network can answer.
     pub open_questions: Vec<&'static str>,
     pub renewal: Renewal,
@@ -69,6 +79,7 @@ impl Forecast {
             reason: reason.into(),
             plan: Plan::default(),
             problems: Vec::new(),
+            new_warnings: Vec::new(),
             open_questions: Vec::new(),
             renewal: Renewal::default(),
         }
@@ -89,6 +100,13 @@ impl Forecast {
             self.renewal.changes_nothing_else = false;
             self.problems.push(cause);
         }
+    }
+
+    /// The new warnings that a person has to accept before a deployment.
+    pub fn blocking_warnings(&self) -> impl Iterator<Item = &Problem> {
+        self.new_warnings
+            .iter()
+            .filter(|warning| !warnings::NEVER_BLOCKING.contains(&warning.code))
     }
 
     fn impossible(problems: Vec<Problem>) -> Self {
@@ -118,113 +136,12 @@ impl Files {
     }
 }
 
-/// One version of a project, built without private keys.
-struct Side {
-    build: Build,
-    manifests: ComparableManifests,
-    input: PlanInput,
-    /// The content of the project's YAML files and templates, by their paths.
-    input_files: BTreeMap<String, Option<Vec<u8>>>,
-    /// The warnings about nodes whose image has another version of Fabric than the files.
-    image_warnings: Vec<Problem>,
-}
-
-impl Side {
-    /// `deployed` is the build whose channels run: that of BASE, or `None` for a new network.
-    fn input(
-        build: &Build,
-        deployed: Option<&Build>,
-        problems: &mut Problems,
-    ) -> Result<PlanInput, Stop> {
-        let network = &build.generated.network;
-        let bundle = build.public_bundle();
-        let additional_admins = network.orgs.iter().flat_map(|org| {
-            org.users
-                .iter()
-                .filter(|user| user.is_additional_admin())
-                .map(|_| org.msp_id.clone())
-        });
-        let run = CliRun {
-            limits: RunLimits {
-                signer_msp_ids: network.orgs.iter().map(|org| org.msp_id.clone()).collect(),
-                additional_admins: additional_admins.collect(),
-                creation_problems: build
-                    .faults
-                    .iter()
-                    .filter_map(|(name, faults)| Some((name.clone(), faults.refusal.clone()?)))
-                    .collect(),
-                ..RunLimits::default()
-            },
-            project: ProjectFacts {
-                user_templates: build.user_templates(),
-                ..ProjectFacts::new(network, &public_wallets(build))
-            },
-            checksums: ManifestChecksums::default(),
-            backup_key: bundle.facts.backup_key.clone(),
-        };
-        let running_channels = deployed
-            .iter()
-            .flat_map(|deployed| &deployed.generated.network.channels)
-            .map(|channel| channel.name.as_str())
-            .collect();
-        let channel_facts = build.channel_facts(&running_channels, problems)?;
-        Ok(PlanInput::for_cli(bundle, channel_facts, run))
-    }
-
-    fn new(
-        input: PlanInput,
-        build: Build,
-        project: &Project,
-        problems: &Problems,
-    ) -> Result<Self, Stop> {
-        let project_dir = project.open_dir()?;
-        let mut input_files = BTreeMap::new();
-        for file in &build.generated.stores.new_lock.files {
-            input_files.insert(file.clone(), project_dir.read(file.as_ref())?);
-        }
-        let image_warnings = problems
-            .iter()
-            .filter(|problem| problem.code == Code::ImageVersionDiffers);
-
-        let mut manifests = build.comparable_manifests();
-        // Each Job is compared with its predecessor, which has another name.
-        for (mut object, manifest) in std::mem::take(&mut manifests.jobs) {
-            if object.kind == "Job" {
-                object.key.name.clear();
-            }
-            manifests.jobs.insert(object, manifest);
-        }
-        Ok(Self {
-            build,
-            manifests,
-            input,
-            input_files,
-            image_warnings: image_warnings.cloned().collect(),
-        })
-    }
-
-    /// The unfinished replacements of CAs.
-    fn ca_rotations(&self) -> &Replacements {
-        &self.build.generated.stores.old_lock.ca_rotations
-    }
-
-    /// Whether an object is one of the ConfigMaps that only describe channels and chaincodes.
-    fn is_description(&self, object: &ObjectKey) -> bool {
-        let manifest = self.manifests.network.get(object);
-        manifest.is_some_and(|manifest| manifest.template.starts_with("descriptions/"))
-    }
-}
-
-fn public_wallets(build: &Build) -> Vec<Wallet> {
-    let orgs = &build.generated.material.public().orgs;
-    orgs.iter().map(Wallet::public).collect()
-}
-
 /// The change from BASE to the user's files.
 struct Change {
     /// `None` for a new network.
     base: Option<Side>,
     head: Side,
+    differences: Differences,
     /// The genesis blocks of BASE that the files have replaced, and that `apply` takes back.
     running_blocks: Vec<KeptBlock>,
     /// The name of a script or a template of the Job that the user has changed or added.
@@ -237,9 +154,11 @@ struct Change {
 pub fn forecast(
     base: Option<&Files>,
     head: &Files,
+    shared: &SharedInput,
     footprints: &Footprints,
     mut problems: Problems,
 ) -> Result<Forecast, Stop> {
+    let base_root = base.map(warnings::root_of).transpose()?;
     let base_result = base.map(|files| build_base(files, footprints)).transpose();
     let (base, base_problem) = match base_result {
         Ok(base) => (base, None),
@@ -247,56 +166,21 @@ pub fn forecast(
     };
 
     let result = Change::build(base, head, footprints, &mut problems);
-    let change = match problems.report_refusal(result) {
-        Err(Stop::Reported) => return Ok(Forecast::impossible(errors_in(&problems))),
-        result => result?,
-    };
-    Ok(match base_problem {
-        Some(problem) => Forecast::unknown(problem),
-        None => change.forecast()?,
-    })
-}
-
-fn errors_in(problems: &Problems) -> Vec<Problem> {
-    problems
-        .iter()
-        .filter(|problem| problem.severity == Severity::Error)
-        .cloned()
-        .collect()
-}
-
-/// Builds BASE as it is. It runs, so the checks of deployments do not apply to it.
-fn build_base(files: &Files, footprints: &Footprints) -> Result<Side, Problem> {
-    let build = |problems: &mut Problems| {
-        let options = BuildOptions {
-            mode: BuildMode::Frozen,
-            ..BuildOptions::for_review(&files.project)
-        };
-        let templates = files.templates(problems)?;
-        let network = options.load_environment(footprints, problems)?;
-        let build =
-            fabkube_pipeline::build_without_deploy_checks(options, network, &templates, problems)?;
-        // An object of a missing template would not be seen to disappear.
-        let held_back = problems.take_deployment_errors();
-        let is_missing_file = |problem: &&Problem| problem.code == Code::InputFileGone;
-        if let Some(missing) = problems.iter().chain(&held_back).find(is_missing_file) {
-            return Err(Stop::Internal(missing.message.clone()));
+    let mut forecast = match (problems.report_refusal(result), base_problem) {
+        (Err(Stop::Reported), _) => Forecast::impossible(with_severity(&problems, Severity::Error)),
+        (Err(stop), _) => return Err(stop),
+        (Ok(_), Some(problem)) => Forecast::unknown(problem),
+        (Ok(change), None) => {
+            let mut forecast = change.forecast(shared)?;
+            forecast.new_warnings = change.new_warnings(base_root.as_deref());
+            forecast
+                .new_warnings
+                .retain(|warning| !forecast.problems.contains(warning));
+            forecast
         }
-        let input = Side::input(&build, Some(&build), problems)?;
-        Side::new(input, build, &files.project, problems)
     };
-
-    // The change may be the renewal that ends an outage.
-    let mut problems = Problems::ignoring(Code::NodeNotValidToday);
-    let result = build(&mut problems);
-    problems.report_refusal(result).map_err(|stop| {
-        let cause = match errors_in(&problems).first() {
-            Some(error) => format!("{} ({})", error.message, error.code),
-            None => stop.to_string(),
-        };
-        let base_dir = files.project.display_dir().display().to_string();
-        unusable_base_problem(&cause.replace(&base_dir, ""))
-    })
+    shared.conceal(&mut forecast);
+    Ok(forecast)
 }
 
 fn unusable_base_problem(cause: &str) -> Problem {
@@ -352,6 +236,12 @@ impl Change {
         let deployed = base.as_ref().map(|base| &base.build);
         let input = Side::input(&build, deployed, problems)?;
         let mut head = Side::new(input, build, &head.project, problems)?;
+        // `apply` needs none of the Job's objects, however large they are.
+        for comparable in head.manifests.network.values() {
+            problems.extend(comparable.size_problem.clone());
+        }
+        problems.stop_on_errors()?;
+
         let limits = &mut head.input.limits;
         limits.mode = RunMode::WithManifests(head.manifests.network.keys().cloned().collect());
         if let Some(base) = &base {
@@ -360,6 +250,7 @@ impl Change {
             limits.signer_msp_ids.extend(former_signers);
         }
         Ok(Self {
+            differences: Differences::new(base.as_ref(), &head),
             base,
             head,
             running_blocks,
@@ -367,7 +258,7 @@ impl Change {
         })
     }
 
-    fn forecast(&self) -> Result<Forecast, Stop> {
+    fn forecast(&self, shared: &SharedInput) -> Result<Forecast, Stop> {
         let mut observed = Observed::default();
         if let Some(base) = &self.base {
             if let Some(problem) = self.head.build.impossible_edit_since(&base.build) {
@@ -377,6 +268,7 @@ impl Change {
                 Ok(observed) => observed,
                 Err(cause) => return Ok(Forecast::unknown(unusable_base_problem(&cause))),
             };
+            observed.inventory.objects = self.differences.states(base, &self.head);
         }
 
         let mut plan = fabkube_reconcile::plan(&self.head.input, &observed);
@@ -396,25 +288,21 @@ impl Change {
             });
         }
 
-        let steps = self.visible_steps(&plan, &observed);
-        let job_states = self.job_states();
-        let renewal = Renewal::find(self, &steps, &observed.inventory.objects, &job_states);
-        let changes_manifests = observed
-            .inventory
-            .objects
-            .values()
-            .chain(job_states.values())
-            .any(|state| *state != ObjectState::Same);
+        let steps = self.deciding_steps(&plan, &observed);
+        let renewal = Renewal::find(self, &steps);
         let observed_objects = observed.inventory.objects.keys().cloned().collect();
         let mut forecast = Forecast {
             open_questions,
             ..Forecast::new(Verdict::None, "the manifests stay the same")
         };
-        if changes_manifests || !steps.is_empty() || renewal.count > 0 {
+        forecast.plan.steps = self.explained_steps(steps.clone(), &observed, shared);
+        if !self.differences.is_empty() || !steps.is_empty() || renewal.count > 0 {
             (forecast.verdict, forecast.reason) = self.judge(&steps, observed)?;
         }
+        if forecast.verdict == Verdict::Pipe {
+            Self::mark_objects_left_by_pipe(&mut forecast.plan.steps);
+        }
         forecast.renewal = renewal;
-        forecast.plan.steps = steps;
 
         // An obstacle is a difference that no step resolves, and a healthy network has none.
         if let Some(obstacle) = plan.obstacles.into_iter().next() {
@@ -446,9 +334,10 @@ impl Change {
                 "`fabkube apply` replaces a CA in stages, and the last one drops the old CA";
             return Ok((Verdict::Destructive, reason.to_owned()));
         }
+        let reason_for_pipe = self.reason_for_pipe(&observed);
         Ok(match self.obstacle_to_pipe(steps, observed)? {
             Some(reason) => (Verdict::Apply, reason),
-            None => (Verdict::Pipe, self.reason_for_pipe(steps)),
+            None => (Verdict::Pipe, reason_for_pipe),
         })
     }
 
@@ -467,8 +356,9 @@ impl Change {
         Forecast::impossible(refusals)
     }
 
-    /// The changes of a plan as `fabkube plan` has them, without the ConfigMaps that only describe.
-    fn visible_steps(&self, plan: &Plan, observed: &Observed) -> Vec<Step> {
+    /// The steps that decide the verdict: the changes of a plan as `fabkube plan` has them, without
+    /// the ConfigMaps that only describe.
+    fn deciding_steps(&self, plan: &Plan, observed: &Observed) -> Vec<Step> {
         let is_description = |step: &Step| match &step.action {
             Action::Apply(object) => self.head.is_description(object),
             Action::Delete(object) => self.base.iter().any(|base| base.is_description(object)),
@@ -485,63 +375,16 @@ impl Change {
             &generated.stores.additions,
             &self.running_blocks,
         ));
-        let servers = generated.network.servers_with_builds().filter(|server| {
-            let running = observed.workloads.get(&(&server.workload).into());
-            running.is_none_or(|workload| workload.image != server.image.reference)
-        });
-        steps.extend(image_steps(servers));
+        steps.extend(self.image_steps(observed));
         steps
     }
 
-    /// The states of the objects that only Jobs need.
-    fn job_states(&self) -> BTreeMap<ObjectKey, ObjectState> {
-        let no_jobs = BTreeMap::new();
-        let deployed = self
-            .base
-            .as_ref()
-            .map_or(&no_jobs, |base| &base.manifests.jobs);
-        fabkube_kubernetes::offline::object_states(deployed, &self.head.manifests.jobs)
-    }
-
-    fn open_questions(&self, plan: &Plan, observed: &Observed) -> Vec<&'static str> {
-        let input = &self.head.input;
-        let has_step = |is_wanted: &dyn Fn(&Step) -> bool| plan.changes().any(is_wanted);
-        let names_first_class = observed.changed_volumes(&input.project).any(|volume| {
-            let claim =
-                &observed.inventory.claims[&volume.workload.claim_for_template(volume.name)];
-            claim.storage_class.is_none() && volume.storage.class.is_some()
-        });
-
-        let questions = [
-            (
-                has_step(&|step| !step.awaited_orgs.is_empty()),
-                "whether other companies sign and approve",
-            ),
-            (
-                !plan.unread_channels.is_empty() && plan.refusals.is_empty(),
-                "what other companies have set in a channel that is new to you",
-            ),
-            (
-                self.base.is_some()
-                    && has_step(&|step| matches!(step.action, Action::CallLifecycle { .. })),
-                "the sequence numbers of chaincodes",
-            ),
-            (
-                has_step(&|step| matches!(step.action, Action::GrowVolume { .. })),
-                "whether the volumes can grow",
-            ),
-            (
-                names_first_class,
-                "whether the volumes already have that class, as the cluster's default",
-            ),
-            (
-                self.changes_state_database(),
-                "whether private data was ever purged, which rules out another state database",
-            ),
-        ];
-        questions
-            .into_iter()
-            .filter_map(|(is_open, question)| is_open.then_some(question))
-            .collect()
+    /// The steps that build the images of chaincodes that do not run yet.
+    fn image_steps(&self, observed: &Observed) -> Vec<Step> {
+        let network = &self.head.build.generated.network;
+        image_steps(network.servers_with_builds().filter(|server| {
+            let running = observed.workloads.get(&(&server.workload).into());
+            running.is_none_or(|workload| workload.image != server.image.reference)
+        }))
     }
 }

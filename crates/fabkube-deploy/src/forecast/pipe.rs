@@ -1,8 +1,9 @@
 //! Why `fabkube render | kubectl apply -f -` would not carry out a change.
 
 use super::Change;
+use super::steps::left_behind;
 use fabkube_desired::{NamespacedName, ObjectKey};
-use fabkube_diagnostics::Stop;
+use fabkube_diagnostics::{Code, Stop};
 use fabkube_kubernetes::offline;
 use fabkube_network::agent::AgentConfig;
 use fabkube_network::names;
@@ -42,13 +43,15 @@ impl Change {
         }
     }
 
-    pub(super) fn reason_for_pipe(&self, steps: &[Step]) -> String {
-        let builds_image = steps.iter().any(|step| step.title == "build image");
-        let condition = if builds_image {
-            ", after `fabkube chaincode build`"
-        } else {
-            ""
-        };
+    pub(super) fn reason_for_pipe(&self, observed: &Observed) -> String {
+        let mut condition = String::new();
+        if !self.image_steps(observed).is_empty() {
+            condition += ", after `fabkube chaincode build`";
+        }
+        let additions = &self.head.build.generated.stores.additions;
+        if self.base.is_some() && !(additions.keys.is_empty() && additions.blocks.is_empty()) {
+            condition += "; with `--frozen`, first commit the files that `render` generates";
+        }
         match self.agent_name() {
             Some(agent) => format!("kubectl and {agent} can take each step{condition}"),
             None => format!("it changes only Kubernetes objects{condition}"),
@@ -69,6 +72,10 @@ impl Change {
             }
         }
 
+        if let Some(refusal) = self.refusal_by_kubectl() {
+            return Ok(Some(refusal));
+        }
+
         let agent = self.agent_name();
         let cannot = |task| Some(format!("{} cannot {task}", agent.unwrap_or("kubectl")));
         if !self.running_blocks.is_empty() {
@@ -81,6 +88,17 @@ impl Change {
         }
         if !self.head.ca_rotations().is_empty() {
             return Ok(cannot("replace a CA"));
+        }
+
+        if let Some(channel) = self.returning_channel() {
+            return Ok(cannot(&format!(
+                "bring back the removed channel `{channel}`"
+            )));
+        }
+        if let Some(secret) = self.dropped_secret_of_job() {
+            return Ok(cannot(&format!(
+                "delete an administrator's keys (Secret: {secret})"
+            )));
         }
 
         let mut needs_agent = false;
@@ -101,6 +119,61 @@ impl Change {
             return Ok(self.objection_of_agents(observed));
         }
         Ok(None)
+    }
+
+    /// Why kubectl would refuse an object that `apply` accepts, or does not need.
+    fn refusal_by_kubectl(&self) -> Option<String> {
+        // Whoever has deployed such an object already uses `kubectl apply --server-side`.
+        let had_large_object = self
+            .base
+            .iter()
+            .flat_map(|base| base.manifests.iter())
+            .any(|(_, comparable)| comparable.size_problem.is_some());
+        self.head.manifests.iter().find_map(|(object, comparable)| {
+            if let Some(problem) = &comparable.size_problem
+                && (problem.code == Code::ObjectTooLarge || !had_large_object)
+            {
+                return Some(problem.message.clone());
+            }
+            let ObjectKey { kind, key } = object;
+            match &self.differences.edit_of(object)?.state {
+                ObjectState::Rejected { reason, .. } => Some(format!(
+                    "kubectl cannot update the {kind} `{key}`: {reason}"
+                )),
+                _ => None,
+            }
+        })
+    }
+
+    /// A channel of the files that BASE has removed. Its record stays in the cluster, and stops the
+    /// Job (`unfinished` in `check_record`).
+    fn returning_channel(&self) -> Option<&String> {
+        let lock = &self.base.as_ref()?.build.generated.stores.new_lock;
+        let desired = &self.head.input.desired;
+        lock.removed_channels
+            .iter()
+            .find(|name| desired.channel(name).is_some())
+    }
+
+    /// A Secret that only the Job of BASE has needed.
+    fn dropped_secret_of_job(&self) -> Option<&NamespacedName> {
+        let job_objects = &self.base.as_ref()?.manifests.jobs;
+        job_objects
+            .keys()
+            .find(|object| object.kind == "Secret" && self.head.manifests.get(object).is_none())
+            .map(|object| &object.key)
+    }
+
+    /// Corrects the deletions of a change that the pipe deploys. Agents delete only chaincode
+    /// servers and Services, and kubectl deletes nothing.
+    pub(super) fn mark_objects_left_by_pipe(steps: &mut [Step]) {
+        for step in steps {
+            if let Action::Delete(object) = &step.action
+                && !matches!(object.kind.as_str(), "Deployment" | "Service")
+            {
+                *step = left_behind(object);
+            }
+        }
     }
 
     fn actor_of(&self, step: &Step, objects: &BTreeMap<ObjectKey, ObjectState>) -> Actor {
@@ -181,11 +254,11 @@ impl Change {
     /// The first problem of an agent that runs fabkube, once kubectl has applied the manifests.
     fn objection_of_agents(&self, mut observed: Observed) -> Option<String> {
         let states = std::mem::take(&mut observed.inventory.objects);
-        for (object, manifest) in &self.head.manifests.network {
+        for (object, comparable) in &self.head.manifests.network {
             if states
                 .get(object)
                 .is_none_or(|state| *state == ObjectState::Missing)
-                && let Some(workload) = offline::healthy_workload(&object.key, manifest)
+                && let Some(workload) = offline::healthy_workload(&object.key, &comparable.manifest)
             {
                 observed.workloads.insert(object.key.clone(), workload);
             }

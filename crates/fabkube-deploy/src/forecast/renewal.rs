@@ -1,21 +1,23 @@
 //! Counts the certificates that a change renews, and tells whether it does anything else. Only such
 //! a change is safe to merge unread, so every other difference counts, however harmless.
 
+use super::differences::Difference;
+use super::fields::{Edit as FieldEdit, FieldChange};
 use super::{Change, Side};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_channel::Edit;
 use fabkube_crypto::{Certificate, MspFolder, OrgCerts};
-use fabkube_desired::ObjectKey;
+use fabkube_diagnostics::Problems;
+use fabkube_network::OrgKind;
 use fabkube_reconcile::action::{Action, Effect, Step};
-use fabkube_reconcile::observed::ObjectState;
 use fabkube_render::Manifest;
-use std::collections::BTreeMap;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
-/// The templates whose objects repeat certificates or their dates, besides those of Secrets.
-const TEMPLATES_WITH_CERTIFICATES: [&str; 5] = [
-    "agent/configmap.yaml.j2",
+/// The templates whose objects describe certificates, or repeat their dates.
+const DESCRIBING_TEMPLATES: [&str; 3] = [
     "descriptions/configmap.yaml.j2",
-    "job/configmap.yaml.j2",
     "network/prometheusrule.yaml.j2",
     "org/prometheusrule.yaml.j2",
 ];
@@ -33,13 +35,8 @@ pub struct Renewal {
 }
 
 impl Renewal {
-    /// Compares both sides of a change. `objects` and `job_objects` have the states of all objects.
-    pub(super) fn find(
-        change: &Change,
-        steps: &[Step],
-        objects: &BTreeMap<ObjectKey, ObjectState>,
-        job_objects: &BTreeMap<ObjectKey, ObjectState>,
-    ) -> Self {
+    /// Compares both sides of a change, whose plan has these steps.
+    pub(super) fn find(change: &Change, steps: &[Step]) -> Self {
         let head = &change.head;
         let Some(base) = &change.base else {
             return Self::default();
@@ -65,14 +62,25 @@ impl Renewal {
         let only_extends = renewals
             .values()
             .all(|(old, new)| !new.is_ca && new.not_after >= old.not_after);
-        let manifests = &head.manifests;
+        // `has_same_identities` checks that the administrators stay the same.
+        let admins = msps(base).chain(msps(head)).flat_map(|msp| &msp.admincerts);
+        let renewed_files = renewals
+            .values()
+            .flat_map(|(old, new)| [&old.pem, &new.pem])
+            .chain(admins.map(|file| &file.bytes));
+        let renewed = Renewed(
+            renewed_files
+                .filter_map(|file| pem_blocks(file).into_iter().next())
+                .collect(),
+        );
         let changes_nothing_else = only_extends
-            && steps.iter().all(is_step_of_renewal)
+            && steps.iter().all(|step| is_step_of_renewal(step, head))
             && base.input_files == head.input_files
-            && changes_only_certificates(objects, &manifests.network)
-            && changes_only_certificates(job_objects, &manifests.jobs)
+            && renewed.explains_objects(change)
+            && renewed.explains_channels(base, head)
             && has_same_network(base, head)
-            && has_same_identities(base, head);
+            && has_same_identities(base, head)
+            && has_same_partners(base, head);
         Self {
             count: renewals.len(),
             changes_nothing_else,
@@ -153,63 +161,124 @@ fn updates_msp(step: &Step) -> bool {
         if keys.iter().any(|key| key.is_value_named("MSP")))
 }
 
-fn is_step_of_renewal(step: &Step) -> bool {
+/// Whether the MSP folders of other companies stay the same.
+fn has_same_partners(base: &Side, head: &Side) -> bool {
+    let read = |side: &Side| -> Option<Vec<MspFolder>> {
+        [OrgKind::Orderer, OrgKind::Peer]
+            .into_iter()
+            .flat_map(|kind| side.build.generated.network.external_members(kind))
+            .map(|(_, dir)| MspFolder::read_external(dir, &mut Problems::new()).ok())
+            .collect()
+    };
+    read(base).is_some_and(|msps| Some(msps) == read(head))
+}
+
+fn is_step_of_renewal(step: &Step, head: &Side) -> bool {
     let is_expected = match &step.action {
         Action::Apply(_) | Action::Restart { .. } => true,
         Action::UpdateConfig {
+            channel,
             edit: Edit::Settings(keys),
             ..
-        } => keys
-            .iter()
-            .all(|key| key.is_consenter() || key.is_value_named("MSP")),
+        } => {
+            let channel = head.build.generated.network.channel(channel);
+            let own_groups: Vec<_> = channel
+                .iter()
+                .flat_map(|channel| channel.config.orgs())
+                .filter(|(_, org)| org.local_org_id().is_some())
+                .map(|(_, org)| Some(&org.name))
+                .collect();
+            keys.iter().all(|key| {
+                key.is_consenter()
+                    || (key.is_value_named("MSP") && own_groups.contains(&key.group.last()))
+            })
+        }
         _ => false,
     };
     is_expected && step.hazards.is_empty() && step.effect == Effect::Change
 }
 
-/// Whether objects change only in certificates, and in the checksums that follow from them.
-fn changes_only_certificates(
-    states: &BTreeMap<ObjectKey, ObjectState>,
-    manifests: &BTreeMap<ObjectKey, Manifest>,
-) -> bool {
-    states.iter().all(|(object, state)| match state {
-        ObjectState::Same => true,
-        ObjectState::Changed(change) => manifests.get(object).is_some_and(|manifest| {
-            change
-                .fields
-                .iter()
-                .all(|field| follows_from_certificates(manifest, field))
-        }),
-        _ => false,
-    })
-}
+/// The old and new versions of our own renewed certificates, as [`pem_blocks`] returns them.
+struct Renewed(BTreeSet<String>);
 
-/// Whether a renewal can change the field that a line of [`ObjectState::Changed`] names.
-fn follows_from_certificates(manifest: &Manifest, field: &str) -> bool {
-    if field.contains("annotations.checksum/") || field.ends_with("env[CHECKSUM].value") {
-        return true;
-    }
-    // Without NodeOUs, nodes and Jobs mount one more certificate of the administrator.
-    if field.contains(".secret.items[") {
-        return true;
-    }
-    if field.contains(".args[") {
-        // An agent gets the checksum of its bundle as an argument.
-        let text = manifest.text();
-        let index = text
-            .lines()
-            .skip_while(|line| line.trim() != "args:")
-            .skip(1)
-            .position(|line| line.trim().starts_with("- --checksum="));
-        return index.is_some_and(|index| field.ends_with(&format!(".args[{index}]")));
+impl Renewed {
+    /// Whether two files have the same PEM blocks, apart from these certificates.
+    fn explains_files(&self, old: &[u8], new: &[u8]) -> bool {
+        let [old, new] =
+            [old, new].map(|file| pem_blocks(file).into_iter().collect::<BTreeSet<_>>());
+        old.symmetric_difference(&new)
+            .all(|block| self.0.contains(block))
     }
 
-    match manifest.kind.as_str() {
-        "Secret" => field.contains(".pem") || field.contains(".crt"),
-        "Job" => field.starts_with("metadata.name:"),
-        _ => {
-            TEMPLATES_WITH_CERTIFICATES.contains(&manifest.template.as_str())
-                && !field.starts_with("metadata.")
+    /// Whether all channels keep their blocks, and get no other certificates than these.
+    fn explains_channels(&self, base: &Side, head: &Side) -> bool {
+        let [old, new] = [base, head].map(|side| &side.build.public_bundle().payload);
+        let has_same_newest_block = |channel: &str| {
+            let [old_block, new_block] = [base, head].map(|side| {
+                let block = side.build.generated.artifacts.newest_block(channel);
+                block.map(|block| &block.bytes)
+            });
+            old_block == new_block
+        };
+        old.genesis_artifacts == new.genesis_artifacts
+            && new.configs.iter().all(|(channel, config)| {
+                has_same_newest_block(channel)
+                    && old.configs.get(channel).is_some_and(|old_config| {
+                        self.explains_files(&old_config.to_bytes(), &config.to_bytes())
+                    })
+            })
+    }
+
+    /// Whether objects change only in these certificates, and in what follows from them.
+    fn explains_objects(&self, change: &Change) -> bool {
+        change.differences.iter().all(|(object, difference)| {
+            match (difference, change.head.manifests.get(object)) {
+                (Difference::Edited(edit), Some(comparable)) => edit
+                    .own_changes
+                    .iter()
+                    .all(|field| self.explains_field(&comparable.manifest, field)),
+                _ => false,
+            }
+        })
+    }
+
+    fn explains_field(&self, manifest: &Manifest, field: &FieldChange) -> bool {
+        let keys: Vec<_> = field.path.keys().collect();
+        match (&keys[..], &field.edit) {
+            (["data", _], FieldEdit::Value { old, new }) if manifest.is_secret() => {
+                match (pem_file(old.as_ref()), pem_file(new.as_ref())) {
+                    (Some(old), Some(new)) => self.explains_files(&old, &new),
+                    _ => false,
+                }
+            }
+            // Without NodeOUs, nodes and Jobs mount one more certificate of the administrator.
+            _ if keys.windows(2).any(|pair| pair == ["secret", "items"]) => {
+                !manifest.is_from_added_template()
+            }
+            (["data" | "spec", ..], _) => DESCRIBING_TEMPLATES.contains(&&*manifest.template),
+            _ => false,
         }
     }
+}
+
+/// The content of a Secret's entry, which is empty if the entry is missing. `None` if it is private,
+/// or has no PEM.
+fn pem_file(entry: Option<&Value>) -> Option<Vec<u8>> {
+    let Some(entry) = entry else {
+        return Some(Vec::new());
+    };
+    let file = BASE64_STANDARD.decode(entry.as_str()?).ok()?;
+    (!pem_blocks(&file).is_empty()).then_some(file)
+}
+
+/// The text of each PEM block in a file or a protobuf message, without white space.
+fn pem_blocks(bytes: &[u8]) -> Vec<String> {
+    String::from_utf8_lossy(bytes)
+        .split("-----BEGIN")
+        .skip(1)
+        .map(|rest| {
+            let block = rest.split("-----END").next().unwrap_or(rest);
+            block.split_whitespace().collect()
+        })
+        .collect()
 }

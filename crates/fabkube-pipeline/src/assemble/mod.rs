@@ -27,7 +27,7 @@ use fabkube_desired::Desired;
 use fabkube_desired::{Bundle, ChannelFacts, ManifestChecksums, ObjectKey};
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, ValuesFile, advice};
 use fabkube_network::Network;
-use fabkube_render::{Manifest, Object, Renderer, SecretsMode, Templates};
+use fabkube_render::{ComparableManifest, Manifest, Object, Renderer, SecretsMode, Templates};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The keys, blocks and rendered objects of a network, in memory: the result of [`build`]. To keep
@@ -49,9 +49,19 @@ pub struct Build {
 #[derive(Default)]
 pub struct ComparableManifests {
     /// The objects that `apply` creates.
-    pub network: BTreeMap<ObjectKey, Manifest>,
-    /// The Jobs, and the objects that only they need.
-    pub jobs: BTreeMap<ObjectKey, Manifest>,
+    pub network: BTreeMap<ObjectKey, ComparableManifest>,
+    /// The Jobs, whose keys lack the digests of their names, and the objects that only they need.
+    pub jobs: BTreeMap<ObjectKey, ComparableManifest>,
+}
+
+impl ComparableManifests {
+    pub fn get(&self, object: &ObjectKey) -> Option<&ComparableManifest> {
+        self.network.get(object).or_else(|| self.jobs.get(object))
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (&ObjectKey, &ComparableManifest)> {
+        self.network.iter().chain(&self.jobs)
+    }
 }
 
 /// Builds the keys, the blocks, the lock file and all objects of a network. Reports all problems,
@@ -359,18 +369,28 @@ impl Build {
         fabkube_render::into_manifests(objects, secrets, &self.generated.network, problems)
     }
 
-    /// The manifests of all objects, for a comparison with another build. They need no private
-    /// keys: Secrets are redacted, and all other objects are complete.
+    /// The manifests that `render` prints, for a comparison with another build.
     pub fn comparable_manifests(&self) -> ComparableManifests {
+        let has_jobs = self.generated.network.agents.has_jobs;
         let (job_objects, network_objects) = self
             .objects
             .iter()
+            .filter(|object| has_jobs || !object.is_for_jobs)
             .cloned()
             .partition(|object| object.is_for_jobs);
+        let with_key = |comparable: ComparableManifest| {
+            let manifest = &comparable.manifest;
+            let namespace = manifest.namespace.as_deref().unwrap_or_default();
+            let name = if manifest.belongs_to_job() {
+                comparable.lasting_name()
+            } else {
+                &manifest.name
+            };
+            (ObjectKey::new(&manifest.kind, namespace, name), comparable)
+        };
         let by_key = |objects: Vec<Object>| {
-            let keys: Vec<_> = objects.iter().map(object_key).collect();
-            let manifests = fabkube_render::into_comparable_manifests(objects);
-            keys.into_iter().zip(manifests).collect()
+            let manifests = ComparableManifest::from_objects(objects);
+            manifests.into_iter().map(with_key).collect()
         };
         ComparableManifests {
             network: by_key(network_objects),

@@ -166,6 +166,11 @@ impl Base {
         Err(Problem::new(Code::UnusableBase, message).help(help))
     }
 
+    /// Whether a path from the command line applies to both sides, because BASE cannot have it.
+    pub(super) fn shares(&self, path: &Path) -> bool {
+        self.path_in_base(path) == path
+    }
+
     /// The copy in BASE of a path from the command line. A path that BASE cannot have stays as it
     /// is, and so applies to both sides.
     fn path_in_base(&self, path: &Path) -> PathBuf {
@@ -262,7 +267,9 @@ pub(super) fn other_version_problem(
     head: &Project,
 ) -> Result<Option<Problem>, Stop> {
     let name_in = |project| Ok::<_, Stop>(version::read(project)?.map(|pinned| pinned.name));
-    if name_in(base)? == name_in(head)? {
+    let base_name = name_in(base)?;
+    // A project's first pin names the fabkube that it has used so far.
+    if base_name.is_none() || base_name == name_in(head)? {
         return Ok(None);
     }
     let message = format!("BASE has another `{VERSION_FILE}`, so more nodes may restart");

@@ -2,6 +2,7 @@
 //! the planner, but no cluster.
 
 mod base;
+mod groups;
 mod report;
 
 use crate::cli::project_args::ProjectArgs;
@@ -9,8 +10,9 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::{Exit, print, report as messages};
 use base::Base;
 use clap::ValueEnum;
-use fabkube_deploy::forecast::{Files, Forecast, Verdict, forecast};
-use fabkube_diagnostics::{Problems, Severity, Stop, WarningPolicy};
+use fabkube_deploy::forecast::{Files, Forecast, SharedInput, Verdict, forecast};
+use fabkube_diagnostics::words::list_all;
+use fabkube_diagnostics::{Problem, Problems, Severity, Stop, WarningPolicy};
 use fabkube_pipeline::Footprints;
 use fabkube_project::{Project, version};
 use report::{NetworkForecast, Report};
@@ -20,9 +22,9 @@ pub(crate) struct Args {
     /// The files that the network runs with: a git revision, or the folder of a project
     #[arg(default_value = "HEAD")]
     base: String,
-    /// Exit with 1 if the verdict is worse than this one
-    #[arg(long, value_enum, value_name = "VERDICT", ignore_case = true, default_value_t = Accepted::Destructive)]
-    accept: Accepted,
+    /// Exit with 1 if the verdict is worse than this one, or if the change brings a new warning
+    #[arg(long, value_enum, value_name = "VERDICT", ignore_case = true)]
+    accept: Option<Accepted>,
     /// The output format
     #[arg(short, long, value_enum, ignore_case = true, default_value_t = Format::Text)]
     output: Format,
@@ -48,11 +50,29 @@ enum Format {
     Markdown,
 }
 
+/// What the forecasts of all networks have in common.
+struct Comparison<'a> {
+    shared: SharedInput,
+    footprints: Footprints,
+    project_args: &'a ProjectArgs,
+}
+
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
+        let projects = project_args.environment_projects()?;
+        let base = Base::open(&self.base, &project_args.project())?;
+        let comparison = Comparison {
+            shared: match (&base, projects.first()) {
+                (Ok(base), Some(project)) => self.shared_input(base, project),
+                _ => SharedInput::default(),
+            },
+            footprints: Footprints::default(),
+            project_args,
+        };
         let report = Report {
             base: &self.base,
-            networks: self.forecast_networks(project_args)?,
+            networks: self.forecast_networks(&base, &projects, &comparison)?,
+            shared_names: &comparison.shared.names,
             project_args,
         };
         print(match self.output {
@@ -62,13 +82,22 @@ impl Args {
         })?;
 
         let accepted = match self.accept {
-            Accepted::Pipe => Verdict::Pipe,
-            Accepted::Apply => Verdict::Apply,
-            Accepted::Destructive => Verdict::Destructive,
+            Some(Accepted::Pipe) => Verdict::Pipe,
+            Some(Accepted::Apply) => Verdict::Apply,
+            Some(Accepted::Destructive) | None => Verdict::Destructive,
         };
         let verdict = report.verdict();
         if verdict <= accepted {
-            return Ok(());
+            let codes = report.blocking_codes();
+            if self.accept.is_none() || codes.is_empty() {
+                return Ok(());
+            }
+            messages::print_error_or_warning(format!(
+                "error: this change brings new warnings: correct them, or accept them with \
+                 `allow: [{}]` in values.yaml, or with `--allow`",
+                list_all(codes.iter())
+            ));
+            return Err(Exit::REFUSED.into());
         }
         // The report may have gone to a file, so the log of CI needs the reason too.
         if !matches!(self.output, Format::Text) {
@@ -85,15 +114,26 @@ impl Args {
         .into())
     }
 
-    fn forecast_networks(&self, project_args: &ProjectArgs) -> Result<Vec<NetworkForecast>, Stop> {
-        let projects = project_args.environment_projects()?;
-        let base = Base::open(&self.base, &project_args.project())?;
+    fn shared_input(&self, base: &Base, project: &Project) -> SharedInput {
+        let mut shared = SharedInput::new(project, |path| base.shares(path));
+        if let Some(dir) = &self.templates.templates
+            && base.shares(dir)
+        {
+            shared.names.push(dir.display().to_string());
+        }
+        shared
+    }
 
-        let footprints = Footprints::default();
+    fn forecast_networks(
+        &self,
+        base: &Result<Base, Problem>,
+        projects: &[Project],
+        comparison: &Comparison<'_>,
+    ) -> Result<Vec<NetworkForecast>, Stop> {
         let mut networks = Vec::new();
-        for project in &projects {
-            let forecast = match &base {
-                Ok(base) => self.forecast_network(base, project, &footprints, project_args)?,
+        for project in projects {
+            let forecast = match base {
+                Ok(base) => self.forecast_network(base, project, comparison)?,
                 Err(problem) => Forecast::unknown(problem.clone()),
             };
             networks.push(NetworkForecast {
@@ -102,12 +142,12 @@ impl Args {
             });
         }
 
-        if let Ok(base) = &base
-            && project_args.environment.is_none()
+        if let Ok(base) = base
+            && comparison.project_args.environment.is_none()
         {
             let reason = "your files no longer have this network, which keeps running until you \
                           run `fabkube destroy` with the old ones";
-            match base.networks_missing_from(&projects) {
+            match base.networks_missing_from(projects) {
                 Ok(missing) => {
                     networks.extend(missing.into_iter().map(|environment| NetworkForecast {
                         environment,
@@ -127,9 +167,13 @@ impl Args {
         &self,
         base: &Base,
         project: &Project,
-        footprints: &Footprints,
-        project_args: &ProjectArgs,
+        comparison: &Comparison<'_>,
     ) -> Result<Forecast, Stop> {
+        let Comparison {
+            shared,
+            footprints,
+            project_args,
+        } = comparison;
         let head = Files {
             project: Project {
                 // Nothing is saved, so nothing is lost with a job of CI.
@@ -144,12 +188,12 @@ impl Args {
             Err(problem) => return Ok(Forecast::unknown(problem)),
         };
 
-        // Warnings are for `check`, and say nothing about a change.
+        // Only the warnings that BASE lacks say something about a change.
         let problems = Problems::with_policy(WarningPolicy {
             is_strict: false,
             ..project_args.messages.warning_policy()
         });
-        let mut forecast = forecast(base_files.as_ref(), &head, footprints, problems)?;
+        let mut forecast = forecast(base_files.as_ref(), &head, shared, footprints, problems)?;
 
         // The project's own fabkube may accept other files, and render other manifests.
         let mut version_problems = Problems::new();

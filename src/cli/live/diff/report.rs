@@ -1,5 +1,6 @@
 //! The forecasts of `fabkube diff` as text, Markdown and JSON.
 
+use super::groups::group_object_steps;
 use crate::cli::live::apply::{plan, text};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::{Reporter, format_problem};
@@ -9,6 +10,7 @@ use fabkube_deploy::forecast::{Forecast, Verdict};
 use fabkube_diagnostics::words::{count, format_minute, list_at_most};
 use fabkube_reconcile::action::{Action, Step};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 const MAX_LISTED_NODES: usize = 20;
 
@@ -23,6 +25,8 @@ pub(super) struct Report<'a> {
     /// BASE, as the user has named it.
     pub base: &'a str,
     pub networks: Vec<NetworkForecast>,
+    /// The files and options that both sides get.
+    pub shared_names: &'a [String],
     pub project_args: &'a ProjectArgs,
 }
 
@@ -38,6 +42,15 @@ impl Report<'_> {
     pub(super) fn verdict(&self) -> Verdict {
         self.worst()
             .map_or(Verdict::Unknown, |network| network.forecast.verdict)
+    }
+
+    /// The codes of the new warnings that `--accept` does not let pass.
+    pub(super) fn blocking_codes(&self) -> BTreeSet<String> {
+        self.networks
+            .iter()
+            .flat_map(|network| network.forecast.blocking_warnings())
+            .map(|warning| warning.code.to_string())
+            .collect()
     }
 
     /// The verdict for all networks and its reason, as a sentence.
@@ -60,13 +73,19 @@ impl Report<'_> {
     fn reporter(&self, network: &NetworkForecast) -> Reporter {
         Reporter::new(
             self.project_args
-                .command_options(network.environment.as_deref()),
+                .command_options(network.environment.as_deref())
+                .without_values_of(&["--set", "--set-string"]),
         )
     }
 
     fn assumption(&self) -> String {
-        let base = one_line(self.base);
-        format!("assuming that the network runs with {base}, and is healthy")
+        let base = self.base;
+        let mut line = format!("assuming that the network runs with {base}, and is healthy");
+        if !self.shared_names.is_empty() {
+            let names = self.shared_names.join("`, `");
+            line += &format!("; both sides get `{names}`, whose changes do not show");
+        }
+        one_line(&line)
     }
 
     pub(super) fn text(&self) -> Text {
@@ -83,7 +102,16 @@ impl Report<'_> {
     /// whose lines GitHub and GitLab color by their first character.
     pub(super) fn markdown(&self) -> String {
         let verdict = json!(self.verdict());
-        let body = self.body().to_string();
+        let mut body = String::new();
+        for line in self.body().to_string().lines() {
+            body += &match line
+                .strip_prefix("    ")
+                .and_then(|rest| rest.split_once(' '))
+            {
+                Some((sign @ ("+" | "-"), rest)) => format!("{sign}     {rest}\n"),
+                _ => format!("{line}\n"),
+            };
+        }
         let gap = if body.is_empty() { "" } else { "\n" };
         let block = format!("{}\n\n{body}{gap}{}", self.assumption(), self.conclusion());
         format!(
@@ -123,12 +151,17 @@ impl Report<'_> {
             lines.paint(AnsiColor::Yellow.on_default(), &title);
             if renewal.changes_nothing_else {
                 let is_restart = |step: &mut &Step| matches!(step.action, Action::Restart { .. });
-                let restarts = steps.extract_if(.., is_restart);
-                let nodes: Vec<_> = restarts.map(|step| &step.subject).collect();
+                let restarts: Vec<_> = steps.extract_if(.., is_restart).collect();
                 lines.push(", and nothing else");
-                if !nodes.is_empty() {
-                    let nodes = list_at_most(MAX_LISTED_NODES, nodes.into_iter());
-                    lines.push(format!("; restart: {nodes}"));
+                if !restarts.is_empty() {
+                    let nodes = restarts.iter().map(|step| &step.subject);
+                    lines.push(format!(
+                        "; restart: {}",
+                        list_at_most(MAX_LISTED_NODES, nodes)
+                    ));
+                }
+                if restarts.iter().any(|step| step.interrupts_clients) {
+                    lines.push("\n    interrupts clients");
                 }
             }
             lines.push("\n");
@@ -141,7 +174,8 @@ impl Report<'_> {
             ));
         }
 
-        lines.push(text::format_steps(&steps));
+        let steps = group_object_steps(&steps);
+        lines.push(text::format_steps(&steps.iter().collect::<Vec<_>>()));
         for question in &forecast.open_questions {
             lines
                 .paint(
@@ -150,7 +184,7 @@ impl Report<'_> {
                 )
                 .push(format!(": {question}\n"));
         }
-        for problem in &forecast.problems {
+        for problem in forecast.problems.iter().chain(&forecast.new_warnings) {
             lines
                 .push("! ")
                 .push(format_problem(problem, &self.reporter(network)))
@@ -162,6 +196,7 @@ impl Report<'_> {
     pub(super) fn json(&self) -> Value {
         let mut steps = Vec::new();
         let mut problems = Vec::new();
+        let mut warnings = Vec::new();
         let mut networks = Vec::new();
         for network in &self.networks {
             let NetworkForecast {
@@ -176,6 +211,9 @@ impl Report<'_> {
             steps.extend(plan::steps_json(&forecast.plan).map(in_environment));
             for problem in &forecast.problems {
                 problems.push(in_environment(plan::problem_json(problem, &reporter)));
+            }
+            for warning in &forecast.new_warnings {
+                warnings.push(in_environment(plan::problem_json(warning, &reporter)));
             }
             networks.push(json!({
                 "environment": environment,
@@ -200,6 +238,8 @@ impl Report<'_> {
             "networks": networks,
             "steps": steps,
             "problems": problems,
+            "warnings": warnings,
+            "shared": self.shared_names,
         })
     }
 }

@@ -79,6 +79,17 @@ impl Build {
             return Some(format!("{refusal} after the genesis block of `{name}`"));
         };
 
+        // `newer_keys` in `_record.jq`.
+        let count = |digests: &Digests, subject| digests.digest_of(subject).parse::<u64>().ok();
+        if let Some(msp_id) = digests.subjects().find_map(|subject| {
+            let msp_id = subject.strip_prefix("retired keys of ")?;
+            (count(digests, subject) < count(record, subject)).then_some(msp_id)
+        }) {
+            return Some(format!(
+                "the Job cannot bring back retired keys of {msp_id}"
+            ));
+        }
+
         let subjects: BTreeSet<_> = record.subjects().chain(digests.subjects()).collect();
         if let Some(refusal) = edits.describe_refusal(record, digests, subjects.into_iter()) {
             return Some(refusal);
