@@ -4,6 +4,7 @@ use super::{Desired, NamespacedName, ObjectKey};
 use fabkube_channel::{ImportedOrderer, OrdererSet, OwnOrg};
 pub use fabkube_crypto::CertificateValidity;
 use fabkube_crypto::Wallet;
+use fabkube_network::agent::JobRunner;
 use fabkube_network::{Channel, Listener, Network, Storage, Workload, backup, names};
 use std::collections::{BTreeMap, BTreeSet};
 use time::Duration;
@@ -104,7 +105,7 @@ impl ProjectFacts {
                     Some((NamespacedName::from(&node.workload), address.to_string()))
                 })
                 .collect(),
-            jobs_run_fabkube: network.agents.jobs_run_fabkube(),
+            jobs_run_fabkube: network.agents.job_runner() == Some(JobRunner::Fabkube),
             kept_blocks: BTreeSet::new(),
             services: BTreeSet::new(),
             imported_orderers: BTreeMap::new(),

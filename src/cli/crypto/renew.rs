@@ -115,7 +115,7 @@ impl Args {
         if renewed.is_empty() && skipped.is_empty() {
             report::line("nothing to renew");
         }
-        report_renewed(&renewed, &selection, project_args);
+        report_renewed(&renewed, project_args);
         project_args.run_and_report(|problems| {
             problems.extend(skipped);
             problems.stop_on_errors()
@@ -123,11 +123,7 @@ impl Args {
     }
 }
 
-fn report_renewed(
-    renewals: &[Renewed],
-    selection: &RenewalSelection<'_>,
-    project_args: &ProjectArgs,
-) {
+fn report_renewed(renewals: &[Renewed], project_args: &ProjectArgs) {
     let Some(first_renewal) = renewals.first() else {
         return;
     };
@@ -150,7 +146,7 @@ fn report_renewed(
     ));
     project_args
         .reporter
-        .print_next_steps(&[deploy_advice(renewals, selection)]);
+        .print_next_steps(&[deploy_advice(renewals)]);
 }
 
 fn reject_members_with_ca(project_args: &ProjectArgs) -> anyhow::Result<()> {
@@ -160,22 +156,9 @@ fn reject_members_with_ca(project_args: &ProjectArgs) -> anyhow::Result<()> {
     project_args.run_and_report(|_problems| Err(problem.into()))
 }
 
-fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advice {
-    let changes_msp = |renewal: &Renewed| {
-        let is_in_admincerts = renewal.admincerts_count > 0;
-        let is_ca = matches!(renewal.holder, CertificateHolder::Ca);
-        is_in_admincerts || is_ca
-    };
-    // Only `apply` updates the MSPs and orderer addresses in channels; the Job does not.
-    let needs_apply = selection.adds_missing_roles
-        || selection.adds_missing_sans
-        || renewals.iter().any(changes_msp);
-    let mut next_step = if needs_apply {
-        advice!("deploy them: {}", command::apply())
-    } else {
-        advice!("deploy them: {}", command::piped_to_kubectl("render"))
-    };
-
+/// `apply` deploys each renewal. Only `diff` knows whether the pipe does too.
+fn deploy_advice(renewals: &[Renewed]) -> Advice {
+    let mut next_step = advice!("deploy them: {}", command::apply());
     let restarts_nodes = renewals.iter().any(|renewal| {
         matches!(
             renewal.holder,
@@ -185,7 +168,11 @@ fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advi
     if restarts_nodes {
         next_step += ", which restarts the nodes one by one";
     }
-    next_step
+    advice!(
+        "{}; {} tells whether the pipe is enough",
+        next_step,
+        command::fabkube("diff")
+    )
 }
 
 fn replace_keys(

@@ -159,3 +159,15 @@ fn an_edit_of_a_partner_makes_it_more_than_a_renewal() {
     assert_eq!(diff["renewedCertificates"], 2, "{diff:#}");
     assert_eq!(diff["onlyRenewal"], false);
 }
+
+#[test]
+fn renew_leaves_the_verdict_to_diff() {
+    let pair = Pair::sample();
+    for project in [&pair.base, &pair.head] {
+        project.append("values.yaml", "jobs: {enabled: false}\n");
+    }
+    let advice = pair.head.stderr("crypto renew --org Org1");
+    assert_contains!(advice, "`fabkube diff`");
+    assert_lacks!(advice, "kubectl");
+    assert_eq!(pair.json()["verdict"], "apply");
+}

@@ -5,7 +5,7 @@ use super::steps::left_behind;
 use fabkube_desired::{NamespacedName, ObjectKey};
 use fabkube_diagnostics::{Code, Stop};
 use fabkube_kubernetes::offline;
-use fabkube_network::agent::AgentConfig;
+use fabkube_network::agent::{AgentConfig, JobRunner};
 use fabkube_network::names;
 use fabkube_reconcile::action::{Action, JoinSource, Step};
 use fabkube_reconcile::observed::ObjectState;
@@ -29,7 +29,7 @@ impl Change {
     }
 
     pub(super) fn runs_scripts(&self) -> bool {
-        self.agents().has_jobs && !self.agents().jobs_run_fabkube()
+        self.agents().job_runner() == Some(JobRunner::Scripts)
     }
 
     /// The name of the agent that sets up the network; `None` if the manifests have no agent.

@@ -36,10 +36,22 @@ pub struct AgentConfig {
     pub backups: BackupConfig,
 }
 
+/// What the Jobs of a network run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum JobRunner {
+    /// Shell scripts with Fabric's tools, which deploy only everyday edits.
+    Scripts,
+    /// The image of fabkube.
+    Fabkube,
+}
+
 impl AgentConfig {
-    /// Whether there are Jobs, and they run the image of fabkube.
-    pub fn jobs_run_fabkube(&self) -> bool {
-        self.has_jobs && self.image.is_some()
+    /// What the Jobs run; `None` if the manifests have no Jobs.
+    pub fn job_runner(&self) -> Option<JobRunner> {
+        self.has_jobs.then_some(match self.image {
+            Some(_) => JobRunner::Fabkube,
+            None => JobRunner::Scripts,
+        })
     }
 }
 

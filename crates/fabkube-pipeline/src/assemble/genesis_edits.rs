@@ -10,6 +10,7 @@ use fabkube_desired::{digest, sanitize_subject};
 use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::words::list_at_most;
 use fabkube_diagnostics::{Code, Problem, Problems, advice, command, help_with_new_network_hint};
+use fabkube_network::agent::JobRunner;
 use fabkube_network::{Channel, CreatedBy, Network};
 use fabkube_project::lock::{ChannelEdits, Lock};
 use std::collections::{BTreeMap, BTreeSet};
@@ -106,7 +107,7 @@ pub(super) fn auditor_anchor_notes(
     channels: &[PreparedChannel<'_>],
 ) -> Vec<Problem> {
     let mut notes = Vec::new();
-    if !network.agents.has_jobs || network.agents.jobs_run_fabkube() {
+    if network.agents.job_runner() != Some(JobRunner::Scripts) {
         return notes;
     }
     for PreparedChannel { channel, edits, .. } in channels {
@@ -260,7 +261,7 @@ pub(crate) fn undeployable_edits_note(
     let Generated {
         network, stores, ..
     } = generated;
-    let jobs_run_scripts = network.agents.has_jobs && network.agents.image.is_none();
+    let jobs_run_scripts = network.agents.job_runner() == Some(JobRunner::Scripts);
 
     let mut edited_channels = Vec::new();
     let mut edited_parts = BTreeSet::new();

@@ -27,6 +27,7 @@ use fabkube_desired::Desired;
 use fabkube_desired::{Bundle, ChannelFacts, ManifestChecksums, ObjectKey};
 use fabkube_diagnostics::{Code, Problem, Problems, Severity, Stop, ValuesFile, advice};
 use fabkube_network::Network;
+use fabkube_network::agent::JobRunner;
 use fabkube_render::{ComparableManifest, Manifest, Object, Renderer, SecretsMode, Templates};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -175,7 +176,8 @@ pub fn build_without_deploy_checks(
         agents.push(backup_agent);
         problems.extend(failing_schedule_warning(&content.public_bundle.desired));
     }
-    let needs_bundle = !agents.is_empty() || network.agents.jobs_run_fabkube();
+    let needs_bundle =
+        !agents.is_empty() || network.agents.job_runner() == Some(JobRunner::Fabkube);
     let whole_bundle = if needs_bundle {
         Some(content.whole_bundle(&generated, &objects, problems)?)
     } else {

@@ -13,6 +13,7 @@ use fabkube_channel::{
 use fabkube_crypto::{Material, OwnCertificates};
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop, advice, command};
 use fabkube_fs::Dir;
+use fabkube_network::agent::JobRunner;
 use fabkube_network::{Channel, Network};
 use fabkube_project::AddressForm;
 use fabkube_project::lock::Lock;
@@ -54,7 +55,7 @@ impl Drafts<'_> {
     pub(super) fn record_in_lock(&self, stores: &mut Stores) {
         let lock = &mut stores.new_lock;
         let network = self.network;
-        let runs_scripts = network.agents.has_jobs && network.agents.image.is_none();
+        let runs_scripts = network.agents.job_runner() == Some(JobRunner::Scripts);
         // An earlier draft stays one, because a half-finished edit can make a node look external.
         let has_shared_block = self.shared_channels().any(|channel| {
             lock.channels.get(&channel.name) != stores.old_lock.channels.get(&channel.name)

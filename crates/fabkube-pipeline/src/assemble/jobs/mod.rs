@@ -15,7 +15,7 @@ use super::bundle::{BundleContent, agent_files};
 use crate::Generated;
 use fabkube_desired::AgentBundle;
 use fabkube_diagnostics::{Problems, Stop};
-use fabkube_network::agent::Agent;
+use fabkube_network::agent::{Agent, JobRunner};
 use fabkube_network::names;
 use fabkube_render::{Object, Renderer, Scope, Scripts, Templates};
 use files::ScriptFiles;
@@ -44,9 +44,7 @@ impl JobRenderer<'_> {
         problems: &mut Problems,
     ) -> Result<Vec<Object>, Stop> {
         let network = &self.generated.network;
-        // Without an image of fabkube, Jobs run shell scripts.
-        let runs_scripts = network.agents.image.is_none();
-        let script_files = if runs_scripts {
+        let script_files = if network.agents.job_runner() == Some(JobRunner::Scripts) {
             Some(ScriptFiles::new(self, content, problems)?)
         } else {
             None

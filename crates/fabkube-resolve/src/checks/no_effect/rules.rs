@@ -2,6 +2,7 @@
 //! The test `settings::effects` finds the settings that are missing here.
 
 use crate::context::Context;
+use fabkube_network::agent::JobRunner;
 use fabkube_network::{Listener, Network, Node, Org, Role, StateDatabase};
 use fabkube_project::choices::{
     ExposeType, MetricsProvider, NamespaceMode, RuntimeKind, SessionAffinityKind,
@@ -91,7 +92,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
         "operator" if agents.operator.is_some() => vec![user_and_group_ids_rule(cx)],
         "operator" => vec![Rule {
             paths: &["allow"],
-            is_ignored: agents.has_jobs && !has_fabkube_image,
+            is_ignored: agents.job_runner() == Some(JobRunner::Scripts),
             reason: "on Jobs without `fabkube.image`",
             help: "remove it, and make destructive changes yourself (`fabkube explain apply`)",
         }],
