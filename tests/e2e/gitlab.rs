@@ -1,12 +1,12 @@
 //! Runs the commands of the GitLab pipeline in docs/getting-started/ci.md, and promotes a
 //! chaincode's image.
 
-use crate::page::{self, Action, Step};
-use crate::process::{REPOSITORY, within};
+use crate::page::{Action, Step};
+use crate::pages::outline::ci;
+use crate::process::within;
 use crate::project::{Project, open_terminal, sh};
 use indoc::formatdoc;
 use std::fs;
-use std::path::Path;
 
 /// The namespaces of staging and production.
 const NAMESPACES: [&str; 2] = ["e2e-gitlab", "e2e-gitlab-prod"];
@@ -14,18 +14,16 @@ const NAMESPACES: [&str; 2] = ["e2e-gitlab", "e2e-gitlab-prod"];
 pub fn pipeline_promotes_an_image() {
     let mut project = Project::new("gitlab", &NAMESPACES.join(" "));
     crate::images::assets();
-    let steps = page_steps();
-    let [setup @ .., change, edit_staging, edit_prod, _, _] = steps.as_slice() else {
-        panic!("the page has too few steps");
-    };
+    let [change] = &ci::CHANGE.steps().map(adapt);
+    let [edit_staging, edit_prod] = &ci::PROMOTE.steps().map(adapt);
 
     project.sh(
         "fabkube init e2e-gitlab --org Org1 --peers 1 --orderers 1 --database leveldb \
          --chaincode assets=assets:1.0",
     );
     project.sh("cd e2e-gitlab; git init --initial-branch main");
-    for step in setup {
-        project.follow_verbatim(step);
+    for step in ci::CHANGE.earlier_steps() {
+        project.follow_verbatim(&adapt(step));
     }
 
     // Staging already runs 1.0, and this first pipeline creates production.
@@ -50,17 +48,14 @@ pub fn pipeline_promotes_an_image() {
     project.sh("git diff --quiet deployed-prod HEAD");
 }
 
-/// The steps of the page, with this test's namespaces and images.
-fn page_steps() -> Vec<Step> {
-    let mut steps = page::steps(&Path::new(REPOSITORY).join("docs/getting-started/ci.md"));
-    for step in &mut steps {
-        if let Action::Run { script, .. } = &mut step.action {
-            *script = script
-                .replace("name: trade", "name: e2e-gitlab")
-                .replace("registry.example.com/", "");
-        }
+/// Gives a step of the page this test's namespaces and images.
+fn adapt(mut step: Step) -> Step {
+    if let Action::Run { script, .. } = &mut step.action {
+        *script = script
+            .replace("name: trade", "name: e2e-gitlab")
+            .replace("registry.example.com/", "");
     }
-    steps
+    step
 }
 
 /// The tag of the chaincode's image in each of the [`NAMESPACES`], after its rollout.

@@ -1,11 +1,11 @@
 //! Follows the README and the three guides as they are written.
 
-use crate::page::{self, Action};
+use crate::pages::outline::{CHANGES, README, TUTORIAL, ci};
+use crate::pages::sections::{Walkthrough, runs_the_pipe};
 use crate::process::{REPOSITORY, within};
 use crate::project::{Project, open_terminal, sh};
 use serde_json::{Value, json};
 use std::fs;
-use std::path::Path;
 use std::time::Instant;
 
 const WORKFLOW: &str = ".github/workflows/fabric.yml";
@@ -19,7 +19,7 @@ pub fn readme() {
     ));
     let members = ["Org1MSP", "Org2MSP"];
     assert_eq!(
-        project.follow_page("README.md"),
+        project.follow_page(&README),
         [json!(["300ms", members, "1.0"])]
     );
     assert!(project.has_car(""));
@@ -33,13 +33,13 @@ pub fn first_network_changes_and_ci() {
     let mut project = Project::new("guides", "trade trade-prod");
     let (one, two) = (["Org1MSP"], ["Org1MSP", "Org2MSP"]);
     assert_eq!(
-        project.follow_page("docs/getting-started/tutorial.md"),
+        project.follow_page(&TUTORIAL),
         [json!(["300ms", one, "1.0"])]
     );
     assert!(project.has_car(""));
 
     assert_eq!(
-        project.follow_page("docs/getting-started/changes.md"),
+        project.follow_page(&CHANGES),
         [
             json!(["1s", one, "1.0"]),
             json!(["1s", one, "1.1"]),
@@ -55,14 +55,11 @@ pub fn first_network_changes_and_ci() {
 
 /// Adds what the page asks for in its sentences: an edit, and three pushes.
 fn ci(project: &mut Project) {
-    let steps = page::steps(&Path::new(REPOSITORY).join("docs/getting-started/ci.md"));
-    // The test for GitLab follows the two steps that promote an image.
-    let [setup @ .., change, _, _, destroy, start_again] = steps.as_slice() else {
-        panic!("the page has too few steps");
-    };
+    let [change] = &ci::CHANGE.steps();
+    let [destroy, start_again] = &ci::START_AGAIN.steps();
     project.terminal.stand_in("cargo", "");
     project.sh("fabkube chaincode invoke assets Create car1 Ada");
-    for step in setup {
+    for step in &ci::CHANGE.earlier_steps() {
         project.follow_verbatim(step);
     }
     project.push();
@@ -85,16 +82,15 @@ fn ci(project: &mut Project) {
 
 impl Project {
     /// Returns the [state](Self::state) after each step that runs the pipe.
-    fn follow_page(&mut self, file: &str) -> Vec<Value> {
+    fn follow_page<const PIPES: usize>(&mut self, page: &Walkthrough<PIPES>) -> [Value; PIPES] {
         let mut states = Vec::new();
-        for step in page::steps(&Path::new(REPOSITORY).join(file)) {
+        for step in page.steps() {
             self.follow_verbatim(&step);
-            if matches!(&step.action, Action::Run { script, .. } if script.contains("| kubectl apply"))
-            {
+            if runs_the_pipe(&step) {
                 states.push(self.state(""));
             }
         }
-        states
+        states.try_into().unwrap()
     }
 
     /// The channel's batch timeout, its members, and the version of its chaincode.

@@ -156,6 +156,7 @@ fn main() -> ExitCode {
         trial(seeds::pivt::long_pivts_own_samples),
         trial(sequences::long_pipe_agrees_with_apply),
         trial(upgrade::long_from_fabric_1_4),
+        trial(pages::outline::pages_fit_their_tests).with_ignored_flag(false),
     ];
     libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
 }

@@ -1,10 +1,10 @@
 //! The life of a network under Argo CD, which prunes and heals.
 
 use super::controller::{self, APPLICATION, ArgoCd};
-use super::recipe;
 use crate::files::Files;
 use crate::needs;
 use crate::network::Network;
+use crate::pages::outline::gitops;
 use crate::scenarios::{edit_settings, settings};
 use serde_json::json;
 
@@ -41,7 +41,7 @@ fn all_steps(tracking: &str) {
 
 fn render(network: &Network) {
     network.write();
-    network.sh(recipe("--output-dir deploy"));
+    network.sh(&gitops::RENDER.content());
 }
 
 fn commit(network: &Network, message: &str) {
@@ -75,7 +75,7 @@ fn green(network: &Network) {
         let status = &application["status"];
         status["sync"]["status"] == "Synced" && status["health"]["status"] == "Healthy"
     });
-    network.sh(&format!("{} --check", recipe("--output-dir deploy").trim()));
+    network.sh(&format!("{} --check", gitops::RENDER.content().trim()));
 }
 
 fn deploy(network: &Network, tracking: &str) {

@@ -1,8 +1,8 @@
 //! Argo CD's controllers as processes of this machine, with the guide's Application.
 
-use super::recipe;
 use crate::needs;
 use crate::network::Network;
+use crate::pages::outline::gitops;
 use crate::process::within;
 use serde_json::{Value, json};
 use std::fs::File;
@@ -151,7 +151,7 @@ fn configure(network: &Network, tracking: &str) {
 /// Creates the guide's Application. It gets the network's name, which is the hardest case: with
 /// tracking by label, Argo CD then claims the Secrets and records too.
 pub fn create_application(network: &Network) {
-    let mut application: Value = serde_yaml::from_str(recipe("kind: Application")).unwrap();
+    let mut application: Value = serde_yaml::from_str(&gitops::APPLICATION.content()).unwrap();
     application["metadata"] = json!({"name": network.name});
     application["spec"]["source"]["repoURL"] = format!("file://{}", network.dir().display()).into();
     create(network, &application);

@@ -1,8 +1,8 @@
 //! The manifests as a Helm chart.
 
-use super::recipe;
 use crate::files::Files;
 use crate::network::Network;
+use crate::pages::outline::gitops;
 use crate::{leftovers, needs};
 
 pub fn long_typo_and_rollback() {
@@ -32,7 +32,9 @@ pub fn long_typo_and_rollback() {
 /// Runs the recipe in a shell that continues after errors, like a terminal.
 fn upgrade(network: &Network) -> Result<String, String> {
     network.write();
-    let commands = recipe("helm upgrade").replace("-n fabric", "-n $NS");
+    let commands = gitops::HELM_UPGRADE
+        .content()
+        .replace("-n fabric", "-n $NS");
     network.try_sh(&format!("set +e +o pipefail\n{commands}"))
 }
 

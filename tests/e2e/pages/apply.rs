@@ -1,23 +1,23 @@
 //! docs/guides/apply.md and docs/guides/teardown.md: a peer replaces another one, and then the
 //! network ends.
 
-use super::{Page, Project};
+use super::Project;
+use super::outline::{apply, teardown};
 
 pub fn long_apply_and_teardown() {
     let mut project = Project::init("apply", "--org Org2 --orderers 1 --peers 1");
     project.deploy();
     replace_peer(&mut project);
 
-    let mut page = Page::open("teardown");
-    project.procedure(&page.section("Delete the volumes of a removed node"));
+    project.procedure(&teardown::REMOVED_NODE.steps());
     assert_eq!(names(&mut project, "pvc -l app=org2-peer0"), "");
 
-    project.follow(&page.section("Stop a network, keep its data"));
+    project.follow(&teardown::STOP.steps());
     assert_eq!(names(&mut project, "sts,deploy,svc"), "");
     project.deploy();
     project.read();
 
-    project.follow(&page.section("Delete a network and its data"));
+    project.follow(&teardown::DELETE.steps());
     assert_eq!(names(&mut project, "pvc,secret"), "");
 
     project.sh("cp channel-artifacts/mychannel.block .old");
@@ -26,7 +26,7 @@ pub fn long_apply_and_teardown() {
         "BatchTimeout: 300ms",
         "BatchTimeout: 200ms",
     );
-    project.follow(&page.section("Start again"));
+    project.follow(&teardown::START_AGAIN.steps());
     project.wait();
     project
         .try_sh("cmp .old channel-artifacts/mychannel.block")
@@ -37,9 +37,8 @@ pub fn long_apply_and_teardown() {
 }
 
 fn replace_peer(project: &mut Project) {
-    let mut page = Page::open("apply");
-    let apply = page.section("Changes that need `fabkube apply`");
-    project.follow(&page.section("Start a peer from a snapshot"));
+    let apply = apply::NEED_APPLY.steps();
+    project.follow(&apply::SNAPSHOT.steps());
     project.write();
     project.edit("crypto-config.yaml", |file| {
         file["PeerOrgs"][1]["Template"]["Count"] = 2.into();

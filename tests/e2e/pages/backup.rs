@@ -1,7 +1,8 @@
 //! docs/guides/backup.md.
 
+use super::Project;
+use super::outline::backup;
 use super::procedures::script;
-use super::{Page, Project};
 use crate::needs;
 use crate::page::Step;
 use crate::process::within;
@@ -12,21 +13,20 @@ use std::time::Instant;
 
 pub fn long_backup() {
     needs::program("rclone");
-    let mut page = Page::open("backup");
     let mut project = Project::smallest("backup");
-    let [settings, commit, deploy, back_up] = page.steps("Back up");
+    let [settings, commit, deploy, back_up] = backup::BACK_UP.steps();
     let _server = prepare_bucket_and_repository(&mut project, &settings);
     project.procedure([&commit, &deploy, &back_up]);
     project.going_back(|project| {
         project.sh(LOSE_THE_NAMESPACE);
         project.sh(LOSE_THE_LAPTOP);
-        project.follow(&page.section("Restore"));
+        project.follow(&backup::RESTORE.steps());
         let label = project.label.clone();
         project.sh(&format!("kubectl label namespace $NS {label}"));
     });
 
-    switch_to_a_claim(&mut project, &mut page);
-    move_to_other_volumes(&mut project, &mut page);
+    switch_to_a_claim(&mut project);
+    move_to_other_volumes(&mut project);
     project.finish();
 }
 
@@ -34,8 +34,8 @@ pub fn long_backup() {
 /// restores the ledgers.
 pub fn long_an_empty_network_keeps_the_real_backup() {
     needs::program("rclone");
-    let [settings, commit, deploy, _] = Page::only("backup", "Back up").steps("Back up");
-    let [clone, list, restore] = Page::only("backup", "Restore").steps("Restore");
+    let [settings, commit, deploy, _] = backup::BACK_UP.steps();
+    let [clone, list, restore] = backup::RESTORE.steps();
     let mut project = Project::init("disaster", "--orderers 1 --peers 1");
     // Unlike in the other tests, the peer waits for private data as long as Fabric's default says.
     project.edit("values.yaml", |values| values["peer"]["config"] = json!({}));
@@ -109,14 +109,14 @@ fn scheduled_backups(project: &Project) -> Vec<String> {
         .collect()
 }
 
-fn switch_to_a_claim(project: &mut Project, page: &mut Page) {
+fn switch_to_a_claim(project: &mut Project) {
     project.create(&json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"},
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
     }));
     project.write();
     project.edit("values.yaml", |values| values["backup"]["s3"] = json!({}));
-    project.follow(&page.section("Choose a store"));
+    project.follow(&backup::CHOOSE_STORE.steps());
     project.check();
 
     run_cron_job(project, "nightly");
@@ -127,7 +127,7 @@ fn switch_to_a_claim(project: &mut Project, page: &mut Page) {
 }
 
 /// The store is a claim in the same namespace, which `destroy` must keep.
-fn move_to_other_volumes(project: &mut Project, page: &mut Page) {
+fn move_to_other_volumes(project: &mut Project) {
     let classes = project.json("kubectl get storageclasses -o json");
     let provisioner = classes["items"][0]["provisioner"].as_str();
     project.create(&json!({
@@ -135,7 +135,7 @@ fn move_to_other_volumes(project: &mut Project, page: &mut Page) {
         "provisioner": provisioner.unwrap_or("kubernetes.io/no-provisioner"),
         "volumeBindingMode": "WaitForFirstConsumer",
     }));
-    project.procedure(&page.section("Move to other volumes"));
+    project.procedure(&backup::OTHER_VOLUMES.steps());
     let claim = project.json("kubectl -n $NS get pvc data-orderer-orderer0-0 -o json");
     assert_eq!(claim["spec"]["storageClassName"], "fast");
 }

@@ -3,6 +3,7 @@
 use super::Project;
 use super::backup::{S3_SECRET, S3Server};
 use super::damage::{await_damage, in_volume};
+use super::outline::backup_format;
 use crate::needs;
 
 pub fn long_five_backups_in_a_folder() {
@@ -123,9 +124,7 @@ fn damage_and_repair_the_store(project: &mut Project) {
 
 /// Runs the page's script, and compares the blocks with those of the peer.
 fn recover_without_fabkube(project: &mut Project) {
-    let page = include_str!("../../../docs/internals/backup-format.md");
-    let (_, script) = page.split_once("```bash\n").unwrap();
-    let (script, _) = script.split_once("```").unwrap();
+    let script = backup_format::RECOVERY.content();
     std::fs::write(project.dir().with_file_name("recover"), script).unwrap();
     let blocks = "ledgersData/chains/chains/mychannel/blockfile_000000";
     project.sh(&format!(

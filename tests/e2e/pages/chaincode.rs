@@ -1,30 +1,25 @@
 //! The pages about daily work: channels, chaincode, clients, monitoring and ledger.
 
+use super::Project;
+use super::outline::{chaincode, channels, clients, ledger, monitoring, private_data};
 use super::procedures::PIPE;
-use super::sections::skip;
-use super::{Page, Project};
 use crate::process::{REPOSITORY, lock_ports, within, write_admin_script};
 use serde_json::Value;
 
 pub fn long_channels_chaincode_clients_and_ledger() {
     let mut project = Project::init("work", "--org Org2 --orderers 1 --peers 1");
-    let mut page = Page::open("channels");
-    skip(
-        &page.section("Auditors and members without peers"),
-        "`members` runs this network",
-    );
     project.sh("fabkube render >/dev/null; cp channel-artifacts/mychannel.block .old");
     project.replace(
         "configtx.yaml",
         "BatchTimeout: 300ms",
         "BatchTimeout: 200ms",
     );
-    project.follow(&page.section("If a genesis block no longer matches configtx.yaml"));
+    project.follow(&channels::OUTDATED_BLOCK.steps());
     project
         .try_sh("cmp .old channel-artifacts/mychannel.block")
         .unwrap_err();
     project.deploy();
-    project.procedure(&page.section("Sign an update offline"));
+    project.procedure(&channels::SIGN_OFFLINE.steps());
     let size = "/groups/Orderer/values/BatchSize/value/max_message_count";
     assert_eq!(project.config().pointer(size).unwrap(), 100);
 
@@ -33,7 +28,7 @@ pub fn long_channels_chaincode_clients_and_ledger() {
     monitoring(&mut project);
     ledger(&mut project);
 
-    let example: Value = serde_yaml::from_str(page.example("name: trade")).unwrap();
+    let example: Value = serde_yaml::from_str(&channels::SECOND_CHANNEL.content()).unwrap();
     project.edit("network.yaml", |file| {
         file["network"]["channels"] = example["network"]["channels"].clone();
     });
@@ -44,12 +39,7 @@ pub fn long_channels_chaincode_clients_and_ledger() {
 }
 
 fn chaincode(project: &mut Project) {
-    let mut page = Page::open("chaincode");
-    skip(
-        &page.section("Build from source"),
-        "the tests have no registry",
-    );
-    let [list, deploy] = page.steps("Add a chaincode");
+    let [list, deploy] = chaincode::ADD.steps();
     project.sh(&format!(
         "mkdir -p samples/app; cp -r '{REPOSITORY}/samples/app/chaincode' samples/app"
     ));
@@ -57,8 +47,7 @@ fn chaincode(project: &mut Project) {
     let mut own_network = Value::Null;
     project.edit("network.yaml", |file| own_network = file["network"].clone());
     project.follow([&list]);
-    let private_data = Page::open("private-data");
-    let example: Value = serde_yaml::from_str(private_data.example("name: prices")).unwrap();
+    let example: Value = serde_yaml::from_str(&private_data::COLLECTION.content()).unwrap();
     project.edit("network.yaml", |file| {
         let mut assets = file["network"]["chaincodes"][0].take();
         assets["collections"] = example["collections"].clone();
@@ -75,8 +64,7 @@ fn chaincode(project: &mut Project) {
 }
 
 fn clients(project: &mut Project) {
-    let mut page = Page::open("clients");
-    let [connect, set, deploy] = page.steps("1. Get an identity");
+    let [connect, set, deploy] = clients::IDENTITY.steps();
     // The application is Fabric's `peer`.
     let query = r#"peer chaincode query -C mychannel -n store -c '{"Args":["get","key0"]}'"#;
     write_admin_script(&project.folder, &format!("{query} | grep Ada"));
@@ -98,16 +86,13 @@ fn clients(project: &mut Project) {
         save key .shop/keystore/priv_sk"#);
     assert!(project.accepts(".shop"));
 
-    project.follow(&page.section("Connection profiles for older SDKs"));
+    project.follow(&clients::PROFILES.steps());
     assert!(project.json("cat connection.json")["peers"].is_object());
 }
 
 fn monitoring(project: &mut Project) {
-    let mut page = Page::open("monitoring");
-    let setup = page.section("Monitor and tune a network with Prometheus metrics");
-    skip(&setup, "the cluster has no Prometheus Operator");
-    project.follow(&page.section("TLS"));
-    project.procedure(&page.section("Make a network faster"));
+    project.follow(&monitoring::TLS.steps());
+    project.procedure(&monitoring::FASTER.steps());
 }
 
 /// `bench` and `ledger` must count what the chaincode counts, while most calls lose a conflict.
@@ -136,11 +121,10 @@ fn ledger(project: &mut Project) {
     let private = project.json("fabkube ledger history store key0 --collection deals -o json");
     assert_eq!(private.as_array().unwrap().len(), 1);
 
-    let mut page = Page::open("ledger");
     project.sh(&format!("TRANSACTION={}", &history[0].0[..12]));
-    project.follow(&page.section("Why a transaction failed"));
-    project.follow(&page.section("Approvals that wait for a commit"));
-    project.follow(&page.section("Keys and their history"));
+    project.follow(&ledger::FAILURE.steps());
+    project.follow(&ledger::APPROVALS.steps());
+    project.follow(&ledger::HISTORY.steps());
 
     // Without its argument, this function panics.
     project

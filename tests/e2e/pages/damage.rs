@@ -1,28 +1,19 @@
 //! docs/guides/damage.md.
 
+use super::Project;
+use super::outline::damage;
 use super::procedures::script;
-use super::sections::skip;
-use super::{Page, Project};
 use crate::page::Step;
 use crate::process::within;
 use serde_json::json;
 
-const LOST_BLOCKS: &str = "The orderers have lost blocks";
-const DELETED_CLAIM: &str = "A deleted claim";
-
 pub fn long_damage_with_couchdb() {
-    let mut page = Page::open("damage");
-    skip(&page.section(LOST_BLOCKS), "`long_lost_blocks` follows it");
-    skip(
-        &page.section(DELETED_CLAIM),
-        "`long_deleted_claims` follows it",
-    );
     let mut project = Project::init("damage", "--orderers 3 --peers 2");
     project.set("peer: {stateDatabase: couchdb}");
     project.deploy();
 
-    let [delete_machine, empty, join] = page.steps("Replace a lost machine");
-    skip(&[delete_machine], "the cluster has only one machine");
+    // The first step deletes a machine, which the cluster needs.
+    let [_, empty, join] = damage::LOST_MACHINE.steps();
     project.procedure([&empty, &join]);
 
     // Its CouchDB stays, and is then ahead of its blocks.
@@ -31,7 +22,7 @@ pub fn long_damage_with_couchdb() {
     project.sh("fabkube apply");
     project.check();
 
-    let [start] = page.steps("Recover from damage");
+    let [start] = damage::RECOVER.steps();
     project.write();
     // With this folder, the peer does not notice that its CouchDB is older than its volume.
     let decoy = "rm -r ledgersData; mkdir -p ledgersData/chains/chains/decoy";
@@ -60,7 +51,6 @@ pub fn long_damage_with_couchdb() {
 }
 
 pub fn long_lost_blocks() {
-    let mut page = Page::only("damage", LOST_BLOCKS);
     let mut project = Project::smallest("blocks");
     project.write();
     let orderer = "orderer-orderer0";
@@ -69,7 +59,7 @@ pub fn long_lost_blocks() {
     in_volume(&mut project, orderer, "rm -r *; mv .old/* .");
     await_damage(&mut project);
 
-    project.follow(&page.section(LOST_BLOCKS));
+    project.follow(&damage::LOST_BLOCKS.steps());
     project.wait();
     // As the page says, this costs the newer blocks and all private data.
     project.expect("store get key0; store get key1", "Ada\n\n");
@@ -78,8 +68,7 @@ pub fn long_lost_blocks() {
 }
 
 pub fn long_deleted_claims() {
-    let [retain, release, restart, apply] =
-        Page::only("damage", DELETED_CLAIM).steps(DELETED_CLAIM);
+    let [retain, release, restart, apply] = damage::DELETED_CLAIM.steps();
     let mut project = Project::init("claims", "--orderers 1 --peers 2");
     project.set("peer: {stateDatabase: couchdb}");
     project.deploy();
@@ -134,7 +123,7 @@ pub fn long_deleted_claims() {
 
 /// The pipe protects the volumes of a project whose blocks are pinned, here by sealing its keys.
 pub fn long_deleted_namespace() {
-    let [retain, release, _, apply] = Page::only("damage", DELETED_CLAIM).steps(DELETED_CLAIM);
+    let [retain, release, _, apply] = damage::DELETED_CLAIM.steps();
     let mut project = Project::smallest("rescue");
     project.write();
     project.sh("ssh-keygen -q -t ed25519 -N '' -f ~/me.key; fabkube crypto seal --to ~/me.key.pub");

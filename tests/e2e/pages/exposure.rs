@@ -1,9 +1,8 @@
 //! A running network gets ready for production: security, exposure and production.
 
-use super::procedures::PIPE;
-use super::sections::skip;
-use super::{Page, Project};
-use crate::page::Action;
+use super::Project;
+use super::outline::{exposure, production, security};
+use super::procedures::{PIPE, script};
 
 pub fn long_security_exposure_and_production() {
     let mut project = Project::smallest("exposure");
@@ -14,16 +13,15 @@ pub fn long_security_exposure_and_production() {
 }
 
 fn exposure(project: &mut Project) {
-    let mut page = Page::open("exposure");
     let machine = project.machine();
     // No DNS has the page's domain, so the nodes get the machine's address as their `host`.
     for node in ["peer", "orderer"] {
         project.set(&format!("{node}: {{expose: {{host: '{machine}'}}}}"));
     }
     project.set("nodePorts: {range: 30060-30069}");
-    let [gateway, create, routes, deploy] = page.steps("Expose nodes");
-    skip(&[gateway, create, routes], "`pages::traefik` follows it");
-    let [ports] = page.steps("Node ports");
+    // `pages::traefik` follows the first steps.
+    let [_, _, _, deploy] = exposure::EXPOSE.steps();
+    let [ports] = exposure::NODE_PORTS.steps();
     project.procedure([&ports, &deploy]);
 
     let port = project.sh(r#"kubectl -n $NS get services -l app=org1-peer0 -o 'jsonpath={.items[?(@.spec.type=="NodePort")].spec.ports[0].nodePort}'"#);
@@ -32,18 +30,15 @@ fn exposure(project: &mut Project) {
 }
 
 fn security(project: &mut Project) {
-    let mut page = Page::open("security");
-    let vault = page.section("Keep Secrets in Vault or a cloud");
-    skip(&vault, "`pages::store` follows them");
-    let [policies, probe] = page.steps("Network policies");
-    skip(&[probe], "not every test cluster enforces NetworkPolicies");
+    // The second step probes the policies, which not every test cluster enforces.
+    let [policies, _] = security::POLICIES.steps();
 
     project.write();
-    project.follow(&page.section("Pod Security"));
-    project.follow(&page.section("Mutual TLS"));
+    project.follow(&security::POD_SECURITY.steps());
+    project.follow(&security::MUTUAL_TLS.steps());
     project.follow([&policies]);
-    project.follow(&page.section("Allow egress in a namespace that denies it"));
-    project.follow(&page.section("Allow the tunnels of Linkerd and Istio ambient"));
+    project.follow(&security::EGRESS.steps());
+    project.follow(&security::TUNNELS.steps());
     project.sh(PIPE);
     project.check();
     let query = "peer channel getinfo -c mychannel";
@@ -53,18 +48,19 @@ fn security(project: &mut Project) {
 }
 
 fn production(project: &mut Project) {
-    let mut page = Page::open("production");
     project.write();
     project.add_namespace("org1");
     project.sh("kubectl -n $NS delete service org1-peer0-external");
-    let steps = page.section("One namespace per organization");
-    project.follow(&steps[..1]);
-    let Action::Run { script, .. } = &steps[1].action else {
-        panic!("{} has no commands", steps[1].place);
-    };
+    let [settings, apply] = production::NAMESPACE_PER_ORG.steps();
+    project.follow([&settings]);
     project.consenting(|project| {
         // The first plan could not know that the new peer does not get the private data.
-        assert!(project.try_sh(script).unwrap_err().contains("FK1220"));
+        assert!(
+            project
+                .try_sh(script(&apply))
+                .unwrap_err()
+                .contains("FK1220")
+        );
         project.sh("fabkube apply --allow FK1220");
     });
     project.wait();

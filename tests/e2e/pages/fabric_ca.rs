@@ -1,7 +1,8 @@
 //! docs/guides/fabric-ca.md, with a thief who enrolls again with a leaked key.
 
+use super::Project;
+use super::outline::fabric_ca;
 use super::procedures::script;
-use super::{Page, Project};
 use crate::needs;
 use crate::page::Step;
 use crate::process::{lock_ports, within};
@@ -10,14 +11,13 @@ const USER1: &str = "crypto-config/peerOrganizations/org1.example.com/users/User
 
 pub fn long_a_revoked_user_stays_out() {
     let bin = needs::path("FABKUBE_FABRIC_CA_BIN");
-    let mut page = Page::open("fabric-ca");
     let mut project = Project::init("fabric-ca", "--orderers 1 --peers 1");
     project.sh(&format!("PATH='{}':$PATH", bin.display()));
-    project.follow(&page.section("1. Switch on the CA servers"));
+    project.follow(&fabric_ca::SWITCH_ON.steps());
     project.wait();
 
-    let [connect, log_in] = page.steps("2. Log in as registrar");
-    let enroll = page.section("3. Register and enroll a user");
+    let [connect, log_in] = fabric_ca::LOG_IN.steps();
+    let enroll = fabric_ca::ENROLL.steps();
     connected(&mut project, &connect, |project| {
         project.follow([&log_in]);
         project.follow(&enroll);
@@ -40,7 +40,7 @@ pub fn long_a_revoked_user_stays_out() {
     });
     project.sh("fabkube apply");
 
-    let revoke = page.section("Revoke a user");
+    let revoke = fabric_ca::REVOKE.steps();
     connected(&mut project, &connect, |project| {
         project.follow(&revoke);
         let again = project.try_sh("fabric-ca-client reenroll -H $home/thief");

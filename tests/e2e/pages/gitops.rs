@@ -1,7 +1,7 @@
 //! docs/guides/gitops.md with Kustomize and a pipeline, and docs/guides/environments.md.
 
-use super::sections::skip;
-use super::{Page, Project};
+use super::Project;
+use super::outline::{environments, gitops};
 use crate::process::within;
 
 pub fn long_gitops_and_environments() {
@@ -11,17 +11,7 @@ pub fn long_gitops_and_environments() {
 }
 
 fn gitops(project: &mut Project) {
-    let mut page = Page::open("gitops");
-    skip(
-        &page.section("Encrypt the Secrets for Flux"),
-        "the cluster has no Flux",
-    );
-    skip(
-        &page.section("Deploy as a Helm chart"),
-        "`gitops::helm` follows it",
-    );
-
-    let [render, secrets] = page.steps("Deploy with Argo CD, Flux or Kustomize");
+    let [render, secrets] = gitops::KUSTOMIZE.steps();
     project.follow([&render]);
     project.sh("kubectl apply -k deploy");
     project.follow([&secrets]);
@@ -31,14 +21,13 @@ fn gitops(project: &mut Project) {
         "BatchTimeout: 300ms",
         "BatchTimeout: 200ms",
     );
-    project.procedure(&page.section("Deploy with kubectl in a pipeline"));
+    project.procedure(&gitops::PIPELINE.steps());
     let timeout = "/groups/Orderer/values/BatchTimeout/value/timeout";
     assert_eq!(project.config().pointer(timeout).unwrap(), "200ms");
 }
 
 fn environments(project: &mut Project) {
-    let mut page = Page::open("environments");
-    project.follow(&page.section("Make your network an environment"));
+    project.follow(&environments::FIRST.steps());
     project.sh(r#"echo "namespaces: {name: $NS}" >environments/prod/values.yaml"#);
     project.edit("values.yaml", |values| {
         values.as_object_mut().unwrap().remove("namespaces");
@@ -48,12 +37,8 @@ fn environments(project: &mut Project) {
 
     project.add_namespace("fabric-staging");
     project.sh(r#"kubectl config rename-context "$(kubectl config current-context)" staging"#);
-    project.follow(&page.section("Add an environment"));
-    skip(
-        &page.section("Make staging smaller"),
-        "it starts a new project, and needs no cluster",
-    );
-    project.follow(&page.section("Give an environment its own channels or chaincodes"));
+    project.follow(&environments::ADD.steps());
+    project.follow(&environments::OWN_CHANNELS.steps());
     project.sh("fabkube check
         fabkube status -e staging --wait
         fabkube chaincode invoke -e staging store put key0 Bob

@@ -1,62 +1,59 @@
 //! docs/guides/keys.md and certificates.md, with three orderers and two peers, so that the network can stay available.
 
-use super::{Page, Project};
+use super::Project;
+use super::outline::{certificates, keys};
 
 const ORG1: &str = "crypto-config/peerOrganizations/org1.example.com";
 
 pub fn long_keys() {
-    let mut page = Page::open("keys");
     let mut project = Project::init("keys", "--orderers 3 --peers 2");
     project.replace("crypto-config.yaml", "NodeOUs: true", "NodeOUs: false");
     project.replace("configtx.yaml", "MSP.peer'", "MSP.member'");
     project.set("certificates: {lifetime: 60d}");
     project.deploy();
     // Without NodeOUs, channels list their administrators, so a renewal would need `apply`.
-    add_node_ous(&mut project, &mut page);
+    add_node_ous(&mut project);
 
     project.set("certificates: {lifetime: 200d}");
-    let mut certificates_page = Page::open("certificates");
-    renew_certificates(&mut project, &mut certificates_page);
+    renew_certificates(&mut project);
 
-    project.follow(&page.section("Add named users"));
+    project.follow(&keys::NAMED_USERS.steps());
     assert!(project.accepts(&format!("{ORG1}/users/alice@org1.example.com/msp")));
 
     project.set("certificates: {lifetime: 10y}");
-    renew_ca(&mut project, &mut certificates_page);
+    renew_ca(&mut project);
     restore_lost_keys(&mut project);
     project.finish();
 }
 
 /// All certificates expire, also those with which the Job reaches the orderers.
-fn renew_certificates(project: &mut Project, page: &mut Page) {
-    // The test sets its own lifetimes.
-    page.section("Choose a lifetime");
+fn renew_certificates(project: &mut Project) {
     let expiring = "fabkube crypto list --expiring 90d";
     project.try_sh(expiring).unwrap_err();
     // None is due yet, so the page's commands only deploy this renewal.
     project.sh("fabkube crypto renew --expiring 90d");
     let before = project.pods();
-    project.with_client(|project| project.procedure(&page.section("Renew by hand")));
+    project.with_client(|project| project.procedure(&certificates::RENEW.steps()));
     project.sh(expiring);
     assert!(project.pods().iter().all(|pod| !before.contains(pod)));
 }
 
-fn add_node_ous(project: &mut Project, page: &mut Page) {
+fn add_node_ous(project: &mut Project) {
     let user = format!("{ORG1}/users/User1@org1.example.com/msp");
     project.sh(&format!("cp -a {user} .without-role"));
     project.write();
     project.replace("crypto-config.yaml", "NodeOUs: false", "NodeOUs: true");
-    project.follow(&page.section("Add NodeOUs"));
+    project.follow(&keys::NODE_OUS.steps());
     project.sh("fabkube apply");
     project.check();
     assert!(project.accepts(&user));
     assert!(!project.accepts(".without-role"));
 }
 
-fn renew_ca(project: &mut Project, page: &mut Page) {
+fn renew_ca(project: &mut Project) {
     let msp = "/groups/Application/groups/Org1MSP/values/MSP/value/config";
     let before = project.config();
-    project.procedure(&page.section("Renew a CA"));
+    project.procedure(&certificates::RENEW_CA.steps());
     let after = project.config();
     for list in ["root_certs", "tls_root_certs"] {
         let path = format!("{msp}/{list}");

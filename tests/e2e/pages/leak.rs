@@ -1,14 +1,11 @@
 //! docs/guides/leak.md. With fewer than three orderers, none could get a new key.
 
-use super::sections::skip;
-use super::{Page, Project};
+use super::Project;
+use super::outline::leak;
 
 const USERS: &str = "crypto-config/peerOrganizations/org1.example.com/users";
 
 pub fn long_leak() {
-    let mut page = Page::open("leak");
-    let store = page.section("With a secret store");
-    skip(&store, "`pages::store` follows them");
     let mut project = Project::init("leak", "--orderers 3 --peers 1");
     project.set("orgs: {org1.example.com: {users: {alice: {role: client}}}}");
     project.deploy();
@@ -23,8 +20,8 @@ pub fn long_leak() {
     let consenters = "/groups/Orderer/values/ConsensusType/value/metadata/consenters";
     let before = project.config();
     project.write();
-    project.follow(&page.section("1. Revoke or replace it"));
-    project.follow(&page.section("2. Apply it"));
+    project.follow(&leak::REVOKE.steps());
+    project.follow(&leak::APPLY.steps());
     project.check();
     assert!(!project.accepts(".user1"));
     let after = project.config();
@@ -35,7 +32,7 @@ pub fn long_leak() {
     }
 
     assert!(project.accepts(".alice"));
-    project.consenting(|project| project.procedure(&page.section("Replace a CA")));
+    project.consenting(|project| project.procedure(&leak::REPLACE_CA.steps()));
     assert!(!project.accepts(".alice"));
     assert!(project.accepts(&format!("{USERS}/alice@org1.example.com/msp")));
     project.finish();

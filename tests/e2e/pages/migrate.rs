@@ -1,26 +1,21 @@
 //! docs/guides/migrate.md, from a network that Fabric's own programs have made and aged. The shell
 //! functions that these tests call are in `old-network/reader.sh`.
 
+use super::Project;
+use super::outline::migrate;
 use super::procedures::script;
-use super::sections::skip;
-use super::{Page, Project};
 use crate::page::Step;
 use crate::process::REPOSITORY;
 use serde_json::Value;
 use std::fs;
 
-const COMPARE: &str = "Compare your files with the channels";
-const REPLACE: &str = "Replace the nodes";
-
 const KEPT_CHANGE_OF_OTHERS: &str = "FK0926";
 const PLAN_HAS_CHANGED: &str = "FK0928";
 
 pub fn long_copy_the_data_in_and_out() {
-    let mut page = Page::open("migrate");
-    skip_other_sections(&mut page);
-    let [fetch, compare] = page.steps(COMPARE);
-    let [settings, open, ignore, copy_in, close, start] = page.steps("Copy the data");
-    let [stop, copy_out] = page.steps("Leave fabkube");
+    let [fetch, compare] = migrate::COMPARE.steps();
+    let [settings, open, ignore, copy_in, close, start] = migrate::COPY.steps();
+    let [stop, copy_out] = migrate::LEAVE.steps();
 
     let mut project = project_of_old_network("copy", "couchdb");
     let config = project.json("admin config");
@@ -30,7 +25,7 @@ pub fn long_copy_the_data_in_and_out() {
 
     // This reader overlooks two of the differences.
     project.sh("correct_anchor_peers");
-    list_chaincode(&project, &page);
+    list_chaincode(&project);
     project.follow([&settings, &open, &ignore]);
     project.sh("stop_old_nodes; download ledgers");
     project.follow([&copy_in, &close]);
@@ -52,9 +47,8 @@ pub fn long_copy_the_data_in_and_out() {
 }
 
 pub fn long_replace_the_nodes() {
-    let mut page = Page::only("migrate", REPLACE);
-    let [fetch, compare] = Page::only("migrate", COMPARE).steps(COMPARE);
-    let [add_nodes, approve, remove_nodes] = page.steps(REPLACE);
+    let [fetch, compare] = migrate::COMPARE.steps();
+    let [add_nodes, approve, remove_nodes] = migrate::REPLACE.steps();
 
     let mut project = project_of_old_network("replace", "leveldb");
     let config = project.json("admin config");
@@ -72,7 +66,7 @@ pub fn long_replace_the_nodes() {
     project.follow([&add_nodes]);
 
     // The old peers still endorse, also for applications that have moved.
-    list_chaincode(&project, &page);
+    list_chaincode(&project);
     project.sh("admin write during; call_new_gateway");
     project.follow([&approve]);
     project.sh("use_new_nodes orderer3 peer1; admin read_all");
@@ -86,17 +80,6 @@ pub fn long_replace_the_nodes() {
         without_nodes(project.json("admin config")),
         without_nodes(config)
     );
-}
-
-fn skip_other_sections(page: &mut Page) {
-    skip(&page.section(REPLACE), "another test follows it");
-    skip(
-        &page.section("Move from test-network"),
-        "it needs the files of another project",
-    );
-    for heading in ["Move from PIVT's Helm charts", "Keep using Argo Workflows"] {
-        skip(&page.section(heading), "`seeds::pivt` follows it");
-    }
 }
 
 /// Starts the old network, and returns a project with its keys and its outdated files.
@@ -114,10 +97,10 @@ fn project_of_old_network(name: &str, database: &str) -> Project {
 }
 
 /// Adds the page's example to network.yaml.
-fn list_chaincode(project: &Project, page: &Page) {
+fn list_chaincode(project: &Project) {
     let path = project.dir().join("network.yaml");
     let channels = fs::read_to_string(&path).unwrap();
-    fs::write(path, channels + page.example("name: store")).unwrap();
+    fs::write(path, channels + &migrate::CHAINCODE.content()).unwrap();
 }
 
 #[track_caller]

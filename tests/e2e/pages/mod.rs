@@ -3,7 +3,6 @@
 
 mod data;
 mod procedures;
-mod sections;
 
 pub mod apply;
 pub mod backup;
@@ -18,13 +17,14 @@ pub mod keys;
 pub mod leak;
 pub mod migrate;
 pub mod operator;
+pub mod outline;
 pub mod own_ca;
 pub mod parties;
 pub mod partners;
+pub mod sections;
 pub mod settings;
 pub mod store;
 pub mod traefik;
 pub mod upgrade;
 
 use crate::project::Project;
-pub use sections::Page;

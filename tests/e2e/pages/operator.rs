@@ -1,16 +1,11 @@
 //! docs/guides/operator.md.
 
-use super::sections::skip;
-use super::{Page, Project};
+use super::Project;
+use super::outline::operator;
 
 pub fn operator() {
-    let mut page = Page::open("operator");
-    skip(
-        &page.section("Build the image"),
-        "the tests pack the program under test",
-    );
     let mut project = Project::init("operator", "--orderers 1 --peers 2");
-    let [set, deploy] = page.steps("Deploy");
+    let [set, deploy] = operator::DEPLOY.steps();
     project.follow([&set, &deploy]);
     project.write();
     assert_eq!(project.sh("kubectl -n $NS get jobs -o name"), "");

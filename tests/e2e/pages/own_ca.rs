@@ -1,7 +1,8 @@
 //! docs/guides/own-ca.md, with a Fabric CA for each organization on this machine. Their keys are
 //! never in the project.
 
-use super::{Page, Project};
+use super::Project;
+use super::outline::own_ca;
 use crate::needs;
 use std::net::TcpListener;
 
@@ -10,10 +11,9 @@ const ORDERERS: &str = "crypto-config/ordererOrganizations/example.com";
 
 pub fn long_five_procedures_without_the_key_of_a_ca() {
     let bin = needs::path("FABKUBE_FABRIC_CA_BIN");
-    let mut page = Page::open("own-ca");
     let mut project = Project::init("own-ca", "--orderers 2 --peers 1");
     project.sh(&format!("PATH='{}':$PATH", bin.display()));
-    project.follow(&page.section("Set up"));
+    project.follow(&own_ca::SET_UP.steps());
     let _servers = [ORG1, ORDERERS].map(|org| start_ca(&mut project, &bin, org));
     for order in orders(&mut project, "fabkube render") {
         order.run(&mut project, "enroll");
@@ -25,32 +25,32 @@ pub fn long_five_procedures_without_the_key_of_a_ca() {
     select_ca(&mut project, ORG1);
     project.sh(&format!("enroll {user} client"));
 
-    add_nodes(&mut project, &mut page);
+    add_nodes(&mut project);
 
     let placed_orders = orders(&mut project, "fabkube crypto renew --expiring 400d");
     Order::find(&placed_orders, "peer0").prepare(&mut project);
     let before = project.pods();
-    project.procedure(&page.section("Renew certificates"));
+    project.procedure(&own_ca::RENEW.steps());
     assert_ne!(project.pods(), before);
 
-    replace_key(&mut project, &mut page);
+    replace_key(&mut project);
 
     assert!(project.accepts(&format!("{user}/msp")));
     let refusal = project.try_sh("fabkube crypto revoke User1@org1.example.com");
     select_ca(&mut project, ORG1);
     set_id(&mut project, &refusal.unwrap_err());
     project.sh(&format!("cp -a {user} ~/thief@org1"));
-    project.follow(&page.section("Revoke a user"));
+    project.follow(&own_ca::REVOKE.steps());
     project.check();
     assert!(!project.accepts(&format!("{user}/msp")));
     let again = project.try_sh("renew ~/thief@org1").unwrap_err();
     assert!(again.contains("Authentication failure"), "{again}");
 
-    expose_orderers(&mut project, &mut page);
+    expose_orderers(&mut project);
     project.finish();
 }
 
-fn add_nodes(project: &mut Project, page: &mut Page) {
+fn add_nodes(project: &mut Project) {
     let second = "      - Hostname: orderer1\n";
     let third = format!("{second}      - Hostname: orderer2\n");
     project.replace("crypto-config.yaml", second, &third);
@@ -60,7 +60,7 @@ fn add_nodes(project: &mut Project, page: &mut Page) {
     let placed_orders = orders(project, "fabkube apply");
     Order::find(&placed_orders, "orderer2").run(project, "enroll");
     Order::find(&placed_orders, "peer1").prepare(project);
-    project.procedure(&page.section("Add a peer or an orderer"));
+    project.procedure(&own_ca::ADD_NODE.steps());
 }
 
 /// Gives each list with an entry for `orderer1` such an entry for `orderer2` too.
@@ -84,7 +84,7 @@ fn add_third_consenter(value: &mut serde_json::Value) {
     }
 }
 
-fn replace_key(project: &mut Project, page: &mut Page) {
+fn replace_key(project: &mut Project) {
     let orderer = format!("{ORDERERS}/orderers/orderer0.example.com");
     project.sh(&format!("cp -a {orderer}/msp .leaked"));
     assert!(orderers_accept(project, ".leaked"));
@@ -94,7 +94,7 @@ fn replace_key(project: &mut Project, page: &mut Page) {
         "fabkube crypto renew --new-key --node orderer0.example.com",
     );
     Order::find(&placed_orders, "orderer0").prepare(project);
-    let [adopt, revoke] = page.steps("Replace a key");
+    let [adopt, revoke] = own_ca::REPLACE_KEY.steps();
     project.follow([&adopt]);
     let warning = project.try_sh("fabkube check --deny-warnings").unwrap_err();
     set_id(project, &warning);
@@ -122,13 +122,13 @@ fn orderers_accept(project: &mut Project, msp: &str) -> bool {
     }
 }
 
-fn expose_orderers(project: &mut Project, page: &mut Page) {
+fn expose_orderers(project: &mut Project) {
     let machine = project.machine();
     project.set(&format!(
         "orderer: {{expose: {{type: nodePort, host: {machine}}}}}
 nodePorts: {{range: 30050-30059}}"
     ));
-    let [renew, apply] = page.steps("Expose a node");
+    let [renew, apply] = own_ca::EXPOSE.steps();
     let placed_orders = orders(project, "fabkube crypto renew --missing-sans");
     for name in ["orderer1", "orderer2"] {
         Order::find(&placed_orders, name).run(project, "renew");

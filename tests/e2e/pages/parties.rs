@@ -1,18 +1,12 @@
 //! docs/guides/parties.md, with the samples that it names. All companies share the one cluster, so
 //! each has its own namespace, and node ports take the place of load balancers.
 
-use super::{Page, Project};
+use super::Project;
+use super::outline::parties;
 use crate::process::{REPOSITORY, within};
 use serde_json::json;
 
 pub fn long_join_and_found() {
-    let mut page = Page::open("parties");
-    // `partners` has the tests of these sections.
-    for heading in super::partners::HEADINGS {
-        page.section(heading);
-    }
-    let reason = "it uses the default namespace; `follower` and `consortium` take the same route";
-    super::sections::skip(&page.section("Follow a channel"), reason);
     let mut project = Project::empty("parties");
     project.sh(&format!(
         "mkdir samples; cp -r '{REPOSITORY}'/samples/{{parties,founders}} samples"
@@ -28,12 +22,12 @@ pub fn long_join_and_found() {
         prepare(&mut project, company, number);
     }
 
-    project.follow(&page.section("Join a running channel"));
+    project.follow(&parties::JOIN.steps());
     project.sh("fabkube apply -C ../mill");
     transact(&mut project, &["harbor", "mill"]);
     project.sh("fabkube destroy; fabkube destroy -C ../mill");
 
-    project.follow(&page.section("Create a channel together"));
+    project.follow(&parties::FOUND.steps());
     project.sh(
         "cd ../mill; fabkube import ../harbor.yaml ../quay.yaml; fabkube apply || [ $? = 3 ]
         cd ../quay; fabkube import ../harbor.yaml ../mill.yaml; fabkube apply || [ $? = 3 ]",

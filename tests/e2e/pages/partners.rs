@@ -1,18 +1,12 @@
 //! docs/guides/parties.md, with a company that uses only Fabric's own programs: `standin/harbor`.
 
+use super::Project;
+use super::outline::parties;
 use super::procedures::PIPE;
-use super::{Page, Project};
 use crate::process::{REPOSITORY, within};
 use serde_json::json;
 use std::net::UdpSocket;
 use std::process::Command;
-
-/// The sections that this test follows.
-pub const HEADINGS: [&str; 3] = [
-    "Join the channel of a company without fabkube",
-    "When the others change the channel",
-    "Admit a company without fabkube",
-];
 
 /// Stops Harbor's nodes, also if the test fails.
 struct Harbor(String);
@@ -79,8 +73,7 @@ fn put(project: &mut Project, key: &str) {
 }
 
 fn join(project: &mut Project) {
-    let [init, describe, import, list, apply] =
-        Page::only("parties", HEADINGS[0]).steps(HEADINGS[0]);
+    let [init, describe, import, list, apply] = parties::JOIN_WITHOUT_FABKUBE.steps();
     project.follow([&init]);
     expose(project, "e2e-page-partners", "31870-31874");
     project.replace("crypto-config.yaml", "Count: 2", "Count: 1");
@@ -111,7 +104,7 @@ fn follow_changes(project: &mut Project) {
     });
 
     project.sh(r#"harbor fetch config "$PWD/trade_config.block""#);
-    let [import] = Page::only("parties", HEADINGS[1]).steps(HEADINGS[1]);
+    let [import] = parties::CHANGES_OF_OTHERS.steps();
     let import = super::procedures::script(&import).trim();
     assert!(project.try_sh(import).unwrap_err().contains("--trust"));
     project.sh(&format!(
@@ -136,7 +129,7 @@ fn admit(project: &mut Project) {
     project.sh("fabkube init ../host --org Dock --channel dock --peers 1 --orderers 1; cd ../host");
     expose(project, "e2e-partners-host", "31875-31879");
     project.sh("fabkube apply; harbor configtxgen -printOrg HarborMSP > mill.json");
-    let [import] = Page::only("parties", HEADINGS[2]).steps(HEADINGS[2]);
+    let [import] = parties::ADMIT_WITHOUT_FABKUBE.steps();
     let import = super::procedures::script(&import).trim();
     project.sh(&format!(
         r"{import} > entry; sed -i -e '/^Organizations:/r entry' -e 's/\[\*Dock\]/[*Dock, *HarborMSP]/' configtx.yaml

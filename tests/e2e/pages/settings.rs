@@ -1,7 +1,8 @@
 //! docs/guides/settings.md and docs/guides/troubleshoot.md.
 
+use super::Project;
+use super::outline::{settings, troubleshoot};
 use super::procedures::PIPE;
-use super::{Page, Project};
 use serde_json::{Value, json};
 
 pub fn long_settings_and_troubleshoot() {
@@ -12,20 +13,24 @@ pub fn long_settings_and_troubleshoot() {
 }
 
 fn settings(project: &mut Project) {
-    let mut page = Page::open("settings");
-    project.procedure(&page.section("Set CPU and memory: resource requests and limits"));
+    project.procedure(&settings::RESOURCES.steps());
     let limit = "kubectl -n $NS get pod org1-peer0-0 -o jsonpath={..limits.memory} | grep 4Gi";
     project.sh(limit);
 
-    project.follow(&page.section("Let your editor check the file"));
+    project.follow(&settings::EDITOR.steps());
     assert!(project.json("cat values.schema.json")["properties"]["peer"].is_object());
 
-    project.follow(&page.section("Set values on the command line"));
+    project.follow(&settings::COMMAND_LINE.steps());
     project.sh("fabkube plan --check");
 
     project.write();
-    for example in ["logSpec: warning", "sidecar.istio.io", "NO_PROXY", "[::]"] {
-        project.set(page.example(example));
+    for example in [
+        settings::LOGGING,
+        settings::MESH,
+        settings::PROXY,
+        settings::IPV6,
+    ] {
+        project.set(&example.content());
     }
     project.set("peer: {config: {chaincode: {executetimeout: 60s}}}");
     project.sh(PIPE);
@@ -42,8 +47,7 @@ fn settings(project: &mut Project) {
 
 /// Everything here runs with only the rights that the page lists.
 fn troubleshoot(project: &mut Project) {
-    let mut page = Page::open("troubleshoot");
-    let rules = page.example("pods/portforward").to_owned()
+    let rules = troubleshoot::RIGHTS.content()
         + "- {apiGroups: [batch, rbac.authorization.k8s.io], resources: [jobs, roles, rolebindings], verbs: *all}\n"
         + "- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: *all}";
     project.create(&json!({
@@ -66,14 +70,14 @@ fn troubleshoot(project: &mut Project) {
         "BatchTimeout: 200ms",
     );
     project.deploy();
-    project.follow(&page.section("Troubleshoot"));
+    project.follow(&troubleshoot::FIRST_LOOK.steps());
     project.sh("fabkube logs job");
     let pod_uid = "kubectl -n $NS get pod org1-peer0-0 -o 'jsonpath={.metadata.uid}'";
     let old_pod = project.sh(pod_uid);
-    project.follow(&page.section("Restart a node"));
+    project.follow(&troubleshoot::RESTART.steps());
     assert_ne!(project.sh(pod_uid), old_pod);
-    project.follow(&page.section("A chaincode does not answer"));
-    project.follow(&page.section("TLS and `x509` errors"));
+    project.follow(&troubleshoot::SILENT_CHAINCODE.steps());
+    project.follow(&troubleshoot::TLS_ERRORS.steps());
     project.sh("fabkube repair org1-peer0; fabkube destroy; fabkube apply; KUBECONFIG=$ADMIN");
     project.check();
 }

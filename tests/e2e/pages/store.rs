@@ -1,8 +1,9 @@
 //! The sections of docs/guides/security.md and docs/guides/leak.md about a secret store, with
 //! External Secrets and Vault.
 
+use super::Project;
+use super::outline::{leak, security};
 use super::procedures::script;
-use super::{Page, Project};
 use crate::needs;
 
 const USER: &str = "crypto-config/peerOrganizations/org1.example.com/users/User1@org1.example.com";
@@ -15,8 +16,7 @@ pub fn long_external_secrets_with_vault() {
     needs::variable("VAULT_ADDR");
     needs::variable("VAULT_TOKEN");
 
-    let section = "Keep Secrets in Vault or a cloud";
-    let [settings, upload, deploy] = Page::only("security", section).steps(section);
+    let [settings, upload, deploy] = security::VAULT.steps();
     let mut project = Project::init("store", "--orderers 3 --peers 1");
     project.follow([&settings]);
     project.set(&format!("externalSecrets: {{store: {store}}}"));
@@ -32,8 +32,7 @@ pub fn long_external_secrets_with_vault() {
 }
 
 fn replace_leaked_keys(project: &mut Project) {
-    let section = "With a secret store";
-    let [replace, deploy] = Page::only("leak", section).steps(section);
+    let [replace, deploy] = leak::SECRET_STORE.steps();
     project.sh(&format!(
         "fabkube backup create before
         cp -a {USER}/msp .user

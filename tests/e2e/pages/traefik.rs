@@ -1,6 +1,7 @@
 //! A running network is exposed with TLSRoutes, through a real Traefik.
 
-use super::{Page, Project};
+use super::Project;
+use super::outline::exposure;
 use crate::needs;
 use crate::process::within;
 use serde_json::json;
@@ -16,8 +17,7 @@ pub fn long_transaction_through_tls_routes() {
     install_traefik(&mut project, &image);
     resolve_hosts(&mut project);
 
-    let heading = "Expose nodes";
-    project.procedure(&Page::only("exposure", heading).section(heading));
+    project.procedure(&exposure::EXPOSE.steps());
     let endpoints = &project.config()["groups"]["Orderer"]["groups"];
     assert!(endpoints.to_string().contains(&format!("{ORDERER}:443")));
     // The peer now sends this transaction through Traefik, and gets its block that way.

@@ -2,15 +2,14 @@
 //! capabilities of 1.4 to Fabric 3.1 with BFT. `init` writes no such network, so it comes from
 //! [`Files`].
 
-use super::{Page, Project};
+use super::Project;
+use super::outline::upgrade;
 use crate::files::Files;
 use crate::nodes::store_files;
-use crate::upgrade;
 use serde_json::json;
 
 pub fn long_from_solo_to_bft() {
-    let mut page = Page::open("upgrade");
-    let [apply] = page.steps("Upgrade Fabric");
+    let [apply] = upgrade::UPGRADE.steps();
     let mut project = Project::empty("upgrade");
     // Nobody can undo these changes, so each of them is destructive.
     project.sh("CONSENT=--allow-destructive");
@@ -48,7 +47,7 @@ pub fn long_from_solo_to_bft() {
         project.follow([&apply]);
         assert_version(project, "3.1");
         write(project, &files);
-        project.follow(&page.section("Go back"));
+        project.follow(&upgrade::GO_BACK.steps());
     });
     assert_version(&mut project, "2.5");
 
@@ -89,5 +88,5 @@ fn write(project: &mut Project, files: &Files) {
 
 fn write_with_system_channel(project: &mut Project, files: &Files) {
     let name = project.name();
-    upgrade::write_with_system_channel(files, project.dir(), &name);
+    crate::upgrade::write_with_system_channel(files, project.dir(), &name);
 }

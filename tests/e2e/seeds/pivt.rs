@@ -2,13 +2,10 @@
 //! build their chaincodes in Docker.
 
 use crate::needs;
-use crate::pages::Page;
+use crate::pages::outline::migrate;
 use crate::process::{REPOSITORY, within};
 use crate::project::Project;
 use std::path::Path;
-
-const MOVE: &str = "Move from PIVT's Helm charts";
-const WORKFLOWS: &str = "Keep using Argo Workflows";
 
 pub fn long_grow_through_workflows_and_restore() {
     needs::custom_resource("workflows.argoproj.io");
@@ -19,7 +16,7 @@ pub fn long_grow_through_workflows_and_restore() {
     put(&mut project, "mychannel", "first");
 
     project.sh("cp extended/* .");
-    project.follow(&Page::only("migrate", WORKFLOWS).section(WORKFLOWS));
+    project.follow(&migrate::WORKFLOWS.steps());
     project.sh(
         "kubectl -n $NS wait workflows --all --for jsonpath={.status.phase}=Succeeded --timeout 2m",
     );
@@ -72,7 +69,7 @@ fn prepare(name: &str, samples: &Path, sample: &str) -> Project {
 fn follow_the_move(project: &mut Project) {
     let authorities = "cat crypto-config/*Organizations/*/*ca/*.pem";
     let before = project.sh(authorities);
-    project.follow(&Page::only("migrate", MOVE).section(MOVE));
+    project.follow(&migrate::FROM_PIVT.steps());
     project.sh("kubectl -n $NS wait jobs --all --for condition=Complete --timeout 2m");
     project.wait();
     assert_eq!(project.sh(authorities), before);
