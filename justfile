@@ -26,9 +26,9 @@ conformance bin:
     1.4.*) tests=(conformance::calls:: system_channel fabric_1_4) ;;
     2.[012].*) tests=(system_channel) ;;
     2.[34].*) tests=(system_channel fabric_2_3) ;;
-    2.5.*) tests=(conformance:: --skip fabric_1_4 --skip fabric_2_3_and_2_4 --skip fabric_3) ;;
-    3.*) tests=(conformance:: --skip fabric_1_4 --skip fabric_2_3_and_2_4 --skip system_channel) ;;
+    2.5.*) tests=(conformance:: --skip=fabric_1_4 --skip=fabric_2_3_and_2_4 --skip=fabric_3) ;;
+    3.*) tests=(conformance:: --skip=fabric_1_4 --skip=fabric_2_3_and_2_4 --skip=system_channel) ;;
     *) echo "unknown Fabric version \`$version\`" >&2; exit 2 ;;
     esac
-    cargo test --test it -- --ignored --nocapture "${tests[@]}" \
-        --skip fabric_ca:: --skip hsm:: --skip k8s_builder::
+    .ci/run-ignored --test=it --nocapture "${tests[@]}" \
+        --skip=fabric_ca:: --skip=hsm:: --skip=k8s_builder::

@@ -37,10 +37,15 @@ fn call(network: &Network, verb: &str, arguments: &[&str]) -> Result<String, Str
 }
 
 /// Succeeds if a peer is a ready endpoint of the gateway Service.
-fn gets_calls(network: &Network, peer: u32) -> Result<String, String> {
-    network.try_sh(&format!(
-        "kubectl -n $NS get endpointslices -l kubernetes.io/service-name={GATEWAY} -o 'jsonpath={{.items[*].endpoints[?(@.conditions.ready==true)].targetRef.name}}' | grep org1-peer{peer}-0"
-    ))
+fn gets_calls(network: &Network, peer: u32) -> Result<(), String> {
+    let ready = network.sh(&format!(
+        "kubectl -n $NS get endpointslices -l kubernetes.io/service-name={GATEWAY} -o 'jsonpath={{.items[*].endpoints[?(@.conditions.ready==true)].targetRef.name}}'"
+    ));
+    if ready.contains(&format!("org1-peer{peer}-0")) {
+        Ok(())
+    } else {
+        Err(format!("peer{peer} is not among `{ready}`"))
+    }
 }
 
 pub fn long_a_peer_gets_calls_once_it_has_caught_up() {

@@ -124,7 +124,7 @@ fn upgrade_and_switch_off(production: &Production) {
     production.deploy(&json!({})).unwrap();
     within(90, || production.try_put("trade"));
     production.has_definitions("1.0 #3", "1.0 #3");
-    network.sh("touch stop; until [ -e stopped ]; do sleep 1; done; ! grep -B 3 FAILED calls.log");
+    network.finish_calls(".");
 }
 
 pub fn long_a_partner_approves_only_the_upgraded_channel() {
@@ -173,11 +173,11 @@ pub fn long_a_partner_approves_only_the_upgraded_channel() {
         company.files.chaincode["channels"][0] = upgrade;
         company.files.chaincode["version"] = "2.0".into();
     }
-    let old_server = "kubectl -n $NS get deployment/org1-cc-assets-1-0";
+    let old_server = "deployment/org1-cc-assets-1-0";
     host.pipe().unwrap_err();
     host.exits(3, "fabkube apply --yes");
-    host.sh(old_server);
+    host.sh(&format!("kubectl -n $NS get {old_server}"));
     guest.apply("").unwrap();
     host.apply("").unwrap();
-    host.try_sh(old_server).unwrap_err();
+    host.lacks(old_server);
 }

@@ -169,7 +169,5 @@ pub fn long_job_killed_after_each_mark_and_join() {
         let reason = result_of(intruder).unwrap_err();
         assert!(reason.contains("FK0920"), "{reason}");
     }
-    network.ask(
-        "{ peer channel fetch 0 /dev/null -c other $ORDERER 2>&1 || true; } | grep -c NOT_FOUND",
-    );
+    network.orderer_lacks("other");
 }

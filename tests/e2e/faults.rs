@@ -165,9 +165,7 @@ pub fn long_same_files_after_each_surprise() {
 
     network.lose_volume("orderer-orderer0");
     assert_next_job_refuses(&network, "lacks it");
-    network
-        .try_as_admin("peer channel fetch 0 /dev/null -c trade $ORDERER")
-        .expect_err("the orderer has begun the channel again");
+    network.orderer_lacks("trade");
 }
 
 /// Makes the channel's configuration that of the files, with Fabric's `peer`.

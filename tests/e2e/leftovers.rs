@@ -7,11 +7,13 @@ use serde_json::json;
 
 /// The numbers of the objects that could pile up, in all namespaces of the network.
 pub fn count_objects(network: &Network) -> String {
-    network.sh(
+    let counts = network.sh(
         "for namespace in $(kubectl get namespaces -l $OWN -o jsonpath={..name}); do
             kubectl -n $namespace get deployments,services,serviceaccounts,configmaps -o name
         done | cut -d / -f 1 | sort | uniq -c",
-    )
+    );
+    assert!(counts.contains("service"), "{counts}");
+    counts
 }
 
 /// Waits until the network has as many objects as `expected`, and `status` has no warning.
@@ -61,9 +63,7 @@ pub fn long_five_upgrades_and_a_rollback() {
         upgrade(&mut network, version);
     }
     has_no_leftovers(&network, &after_first_upgrade);
-    network.sh(
-        "cd ../client; touch stop; until [ -e stopped ]; do sleep 1; done; ! grep -B 3 FAILED calls.log",
-    );
+    network.finish_calls("../client");
 
     // A missing image, and then a peer that is down.
     network.files.chaincode["version"] = "7".into();

@@ -8,10 +8,9 @@ use std::process::Command;
 
 /// The file or folder that an environment variable names.
 pub fn path(variable: &str) -> PathBuf {
-    match std::env::var_os(variable).map(PathBuf::from) {
-        Some(path) if path.exists() => path,
-        _ => not_run(variable),
-    }
+    let path = PathBuf::from(self::variable(variable));
+    assert!(path.exists(), "{variable}: {} not found", path.display());
+    path
 }
 
 /// The text of an environment variable.
@@ -28,7 +27,9 @@ pub fn program(name: &str) {
 
 /// The definition of a custom resource in the cluster, by its plural name and its group.
 pub fn custom_resource(name: &str) {
-    if run(Command::new("kubectl").args(["get", "crd", name])).is_err() {
+    variable("KUBECONFIG");
+    let found = run(Command::new("kubectl").args(["get", "crd", name, "--ignore-not-found"]));
+    if found.unwrap().is_empty() {
         not_run(&format!("{name} in the cluster"));
     }
 }

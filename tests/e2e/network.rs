@@ -107,7 +107,8 @@ impl Network {
     /// that does not fit, and the Job would stop only because of that block.
     #[track_caller]
     pub fn pin_blocks(&self) {
-        self.sh("fabkube render --secrets omit >/dev/null; ! grep 'draft: true' fabkube.lock");
+        let lock = self.sh("fabkube render --secrets omit >/dev/null; cat fabkube.lock");
+        assert!(!lock.contains("draft: true"), "{lock}");
     }
 
     /// Applies the manifests, and does not wait.
@@ -147,11 +148,17 @@ impl Network {
     pub fn jobs_result(&self) -> Option<Result<(), String>> {
         let list = self.json("kubectl get configmaps,jobs,pods -A -l fabkube/job=$NS -o json");
         let items = list["items"].as_array().unwrap();
-        let mut result = Ok(());
-        for name in items
+        let names: Vec<&str> = items
             .iter()
             .filter_map(|item| item["data"]["current"].as_str())
-        {
+            .collect();
+        assert!(
+            !names.is_empty(),
+            "{}: the manifests have no Job",
+            self.name
+        );
+        let mut result = Ok(());
+        for name in names {
             let job = items.iter().find(|item| item["metadata"]["name"] == name)?;
             job["status"]["conditions"].as_array()?;
             if !job["status"]["conditions"].to_string().contains("Fail") {
@@ -227,6 +234,34 @@ impl Network {
         within(90, || {
             self.try_sh("kubectl -n $NS get pods -o json | jq -e 'all(.items[]; .metadata.deletionTimestamp == null)'")
         });
+    }
+
+    /// Stops the loop of calls that writes `calls.log` in a folder. It must have made a call, and
+    /// none may have failed.
+    #[track_caller]
+    pub fn finish_calls(&self, folder: &str) {
+        let log = self.sh(&format!(
+            "cd {folder}; touch stop; timeout 5m sh -c 'until [ -e stopped ]; do sleep 1; done'; cat calls.log"
+        ));
+        assert!(!log.is_empty() && !log.contains("FAILED"), "{log}");
+    }
+
+    /// The running orderer must answer that it does not have this channel.
+    #[track_caller]
+    pub fn orderer_lacks(&self, channel: &str) {
+        let fetch = format!("peer channel fetch 0 /dev/null -c {channel} $ORDERER");
+        within(150, || match self.try_as_admin(&fetch) {
+            Ok(_) => panic!("{}: the orderer has `{channel}`", self.name),
+            Err(answer) if answer.contains("NOT_FOUND") => Ok(()),
+            Err(answer) => Err(answer),
+        });
+    }
+
+    /// The object, such as `deployment/shop`, must not be in the namespace.
+    #[track_caller]
+    pub fn lacks(&self, object: &str) {
+        let found = self.sh(&format!("kubectl -n $NS get {object} --ignore-not-found"));
+        assert_eq!(found, "");
     }
 
     /// Runs `fabkube apply`.

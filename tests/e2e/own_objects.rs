@@ -80,7 +80,7 @@ pub fn long_removed_or_named() {
 
     let output = network.exits(0, "fabkube -C ../clone apply --yes");
     assert_eq!(output.matches("[FK1121]").count(), 1, "{output}");
-    network.exits(1, "kubectl -n $NS get deployment/shop");
+    network.lacks("deployment/shop");
     let command = output.split('`').find(|text| text.contains(" delete mice"));
     network.sh(command.unwrap());
 
@@ -90,7 +90,7 @@ pub fn long_removed_or_named() {
 
     let output = network.exits(0, "fabkube destroy --delete-volumes --confirm $NS");
     assert_eq!(output.matches("[FK1121]").count(), 3, "{output}");
-    network.exits(1, "kubectl -n $NS get statefulset/db");
+    network.lacks("statefulset/db");
     network.sh(
         "kubectl -n $NS get pvc/data-db-0 secret/login endpoints/legacy job/migrate quota/jobs
         kubectl -n $NS get serviceaccount default -o yaml | grep corp

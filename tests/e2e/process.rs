@@ -1,5 +1,6 @@
 //! Runs programs, and repeats them until they succeed.
 
+use crate::page::assert_no_breakdown;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,10 +27,11 @@ pub fn search_path() -> String {
 pub fn run(command: &mut Command) -> Result<String, String> {
     let output = command.output().map_err(|error| error.to_string())?;
     let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_no_breakdown(&format!("{command:?}"), &format!("{stdout}{stderr}"));
     if output.status.success() {
         return Ok(stdout);
     }
-    let stderr = String::from_utf8_lossy(&output.stderr);
     Err(format!("{}\n{stdout}{stderr}", output.status))
 }
 

@@ -3,6 +3,7 @@
 use crate::page::{Action, Step, Terminal};
 use crate::process::{lock_ports, program, run, search_path, within, write_admin_script};
 use serde_json::Value;
+use std::cell::Cell;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -15,14 +16,25 @@ const WRAPPER: &str = r#"fabkube() {
   if [[ ($1 == apply || -p /dev/stdout) && $* =~ $deploys ]]; then
     environment=${BASH_REMATCH[2]}
     compare check $environment >/dev/null &&
-      timeout --foreground 8m fabkube "$@" && compare remember $environment
+      fabkube_in_time "$@" && compare remember $environment
   else
-    timeout --foreground 8m fabkube "$@"
+    fabkube_in_time "$@"
   fi
+}
+fabkube_in_time() {
+  local status=0
+  timeout --foreground 8m fabkube "$@" || status=$?
+  ((status != 124)) || echo 'fabkube has not ended in time' >&2
+  return $status
 }"#;
 
 /// The file in a test's folder in which `tests/e2e/compare` lists its results.
 const COMPARISONS: &str = "comparisons";
+
+thread_local! {
+    /// How often `diff` and `plan` have agreed, in the finished projects of this thread's test.
+    pub static AGREEMENTS: Cell<usize> = const { Cell::new(0) };
+}
 
 /// `delete_namespaces` is like `kubectl delete namespace`, but does not wait, and also deletes
 /// protected volume claims. `unprotect` takes the finalizer from the claims of a namespace.
@@ -148,6 +160,11 @@ impl Project {
     }
 
     #[track_caller]
+    pub fn bytes(&self, file: &str) -> Vec<u8> {
+        fs::read(self.dir().join(file)).expect(file)
+    }
+
+    #[track_caller]
     pub fn replace(&self, file: &str, old: &str, new: &str) {
         let path = self.dir().join(file);
         let text = fs::read_to_string(&path).unwrap();
@@ -206,22 +223,37 @@ impl Project {
     pub fn pods(&self) -> Vec<String> {
         let selector = "app.kubernetes.io/part-of=$NS,statefulset.kubernetes.io/pod-name";
         let list = self.json(&format!("kubectl get pods -A -l {selector} -o json"));
-        list["items"]
-            .as_array()
-            .unwrap()
-            .iter()
+        let pods = list["items"].as_array().unwrap();
+        assert!(!pods.is_empty(), "no pod has {selector}");
+        pods.iter()
             .map(|pod| pod["metadata"]["uid"].as_str().unwrap().to_owned())
             .collect()
+    }
+
+    /// How often `diff` and `plan` have agreed so far.
+    pub fn agreements(&self) -> usize {
+        let lines = self.comparisons();
+        lines
+            .lines()
+            .filter(|line| line.starts_with("compared"))
+            .count()
+    }
+
+    fn comparisons(&self) -> String {
+        fs::read_to_string(self.folder.join(COMPARISONS)).unwrap_or_default()
     }
 }
 
 impl Drop for Project {
     fn drop(&mut self) {
-        let comparisons = fs::read_to_string(self.folder.join(COMPARISONS)).unwrap_or_default();
+        let comparisons = self.comparisons();
         for line in comparisons.lines() {
             eprintln!("diff: {line}");
         }
         if !std::thread::panicking() {
+            let failure = comparisons.lines().find(|line| line.starts_with("failed"));
+            assert_eq!(failure, None);
+            AGREEMENTS.set(AGREEMENTS.get() + self.agreements());
             self.sh_verbatim(&format!("delete_namespaces -l {}", self.label));
             fs::remove_dir_all(&self.folder).unwrap();
         }

@@ -61,6 +61,8 @@ fn run_all(name: &str, way: Way, fabric: &'static str) {
         scenario(&mut network);
         network.has_asset("first");
     }
+    // Most scenarios edit a healthy network, so `compare` must not have skipped them.
+    assert!(network.project.agreements() >= SCENARIOS.len() / 2);
 }
 
 /// A second call with the first arguments would fail, because the asset exists.
@@ -308,7 +310,8 @@ fn snapshot(network: &mut Network) {
     network.green();
     let fetch = "peer channel fetch 0 /dev/null -c trade";
     network.try_in_peer("org1-peer0", fetch).unwrap();
-    network.try_in_peer("org1-peer2", fetch).unwrap_err();
+    let answer = network.try_in_peer("org1-peer2", fetch).unwrap_err();
+    assert!(answer.contains("NOT_FOUND"), "{answer}");
 }
 
 fn organization(network: &mut Network) {

@@ -38,6 +38,7 @@ mod hostile;
 mod images;
 mod import;
 mod init;
+mod judges;
 mod layers;
 mod ledger;
 mod login;

@@ -28,9 +28,10 @@ pub fn long_apply_and_teardown() {
     );
     project.follow(&teardown::START_AGAIN.steps());
     project.wait();
-    project
-        .try_sh("cmp .old channel-artifacts/mychannel.block")
-        .unwrap_err();
+    assert_ne!(
+        project.bytes(".old"),
+        project.bytes("channel-artifacts/mychannel.block")
+    );
     project.expect("store get key0", "\n");
     project.keys.clear();
     project.finish();

@@ -15,9 +15,10 @@ pub fn long_channels_chaincode_clients_and_ledger() {
         "BatchTimeout: 200ms",
     );
     project.follow(&channels::OUTDATED_BLOCK.steps());
-    project
-        .try_sh("cmp .old channel-artifacts/mychannel.block")
-        .unwrap_err();
+    assert_ne!(
+        project.bytes(".old"),
+        project.bytes("channel-artifacts/mychannel.block")
+    );
     project.deploy();
     project.procedure(&channels::SIGN_OFFLINE.steps());
     let size = "/groups/Orderer/values/BatchSize/value/max_message_count";

@@ -73,15 +73,13 @@ pub fn long_deleted_claims() {
     project.set("peer: {stateDatabase: couchdb}");
     project.deploy();
     project.write();
-    let list_pods = "kubectl -n $NS get pods -l 'app.kubernetes.io/component in (peer,orderer)' \
-                     -o 'jsonpath={..metadata.uid}'";
-    let pods = project.sh(list_pods);
+    let pods = project.pods();
     project.sh("kubectl -n $NS delete pvc --all --wait=false");
 
     let assert_names_claim = |project: &mut Project, commands: &str| {
         let output = project.try_sh(commands).unwrap_err();
         assert!(output.contains("data-orderer-orderer0-0"), "{output}");
-        assert_eq!(project.sh(list_pods), pods, "{commands}");
+        assert_eq!(project.pods(), pods, "{commands}");
     };
     for command in ["status", "backup create", "repair org1-peer0", "destroy"] {
         assert_names_claim(&mut project, &format!("fabkube {command}"));
@@ -102,7 +100,7 @@ pub fn long_deleted_claims() {
     within(200, || {
         project.try_sh("fabkube logs operator | grep FK1130")
     });
-    assert_eq!(project.sh(list_pods), pods);
+    assert_eq!(project.pods(), pods);
 
     project.sh(
         "volume=$(kubectl -n $NS get pvc data-orderer-orderer0-0 -o 'jsonpath={.spec.volumeName}')

@@ -32,9 +32,10 @@ pub fn long_build_and_upgrade_a_chaincode() {
     network.green();
     network.put("first");
     check_containers(&network, "1.0");
-    network
+    let answer = network
         .try_store("org1-peer0", &["read", "first"])
         .unwrap_err();
+    assert!(answer.contains("is not known"), "{answer}");
 
     // Only a new build knows this function.
     network

@@ -117,6 +117,16 @@ fn console(block: &[&str]) -> Vec<Action> {
     actions
 }
 
+/// Fails the test if a program has crashed, has reached its time limit, or is missing. Otherwise, a
+/// test would take that for the refusal that it expects, or hide it by trying again.
+pub fn assert_no_breakdown(command: &str, output: &str) {
+    let signs = ["panicked at", "has not ended in time", "command not found"];
+    assert!(
+        std::thread::panicking() || !signs.iter().any(|sign| output.contains(sign)),
+        "`{command}` has broken down:\n{output}"
+    );
+}
+
 /// A shell that keeps its folder, variables and functions between steps. It has a temporary home
 /// folder.
 pub struct Terminal {
@@ -202,12 +212,12 @@ impl Terminal {
         let scratch = self.scratch.path();
         // Unlike a pipe, a file does not wait for commands in the background.
         let output = File::create(scratch.join("output")).unwrap();
-        let script = format!(
+        let with_trap = format!(
             "trap '{{ export -p; declare -f; }} >\"$SCRATCH/variables\"; pwd >\"$SCRATCH/dir\"' EXIT\n\
              {script}"
         );
         let status = self
-            .subshell(&script)
+            .subshell(&with_trap)
             .stdout(output.try_clone().unwrap())
             .stderr(output)
             .status()
@@ -215,6 +225,7 @@ impl Terminal {
         let read = |name: &str| fs::read_to_string(scratch.join(name)).unwrap();
         self.dir = read("dir").trim_end().into();
         let printed = read("output");
+        assert_no_breakdown(script, &printed);
         if status.success() {
             Ok(printed)
         } else {

@@ -200,7 +200,7 @@ fn the_workflow_checks_and_unseals_two_environments_with_git() {
     }
     commit(&project);
     let first = clone(&project);
-    run(&first, "! git grep -l 'PRIVATE KEY'").ok();
+    run(&first, "git grep -l 'PRIVATE KEY'").wrong();
     run_job(&first, "check").ok();
 
     for name in ["staging", "prod"] {

@@ -225,6 +225,8 @@ fn a_render_that_is_killed_at_any_write_loses_no_block_with_strace() {
                 .current_dir(project.path())
                 .output()
                 .unwrap();
+            // strace ends with the signal of its program, and with 1 if it cannot trace it.
+            assert!(matches!(output.status.code(), None | Some(0)), "{output:?}");
             kills += usize::from(!output.status.success());
             project.ok("render");
             assert_contains!(project.read("fabkube.lock"), "draft: true");

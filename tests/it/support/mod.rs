@@ -335,11 +335,14 @@ pub struct Ran {
 }
 
 impl Ran {
+    /// Fails if fabkube has crashed, which a test must not take for a refusal.
     pub fn new(output: Output) -> Self {
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert!(!stderr.contains("panicked at"), "{stderr}");
         Self {
             code: output.status.code().unwrap_or(-1),
             stdout: String::from_utf8(output.stdout).unwrap(),
-            stderr: String::from_utf8(output.stderr).unwrap(),
+            stderr,
         }
     }
 
