@@ -2,7 +2,7 @@
 
 use crate::files::Files;
 use crate::network::Network;
-use crate::process::eventually;
+use crate::process::{eventually, within};
 use serde_json::json;
 use std::collections::BTreeSet;
 
@@ -173,12 +173,19 @@ fn update_by_hand(network: &Network) {
     network.write();
     let fetch = "peer channel fetch config config.block -c trade $ORDERER";
     eventually(|| network.try_as_admin(fetch));
+    let height = network.height();
     network
         .try_as_admin(
             "fabkube channel update --envelope --from config.block --output update.tx
-        peer channel update -c trade -f update.tx $ORDERER; sleep 2",
+        peer channel update -c trade -f update.tx $ORDERER",
         )
         .unwrap();
+    within(60, || {
+        let is_committed = network.height() > height;
+        is_committed
+            .then_some(())
+            .ok_or("the peer lacks the update".into())
+    });
 }
 
 /// Deletes the last Job, because kubectl runs none twice. The next one must name `apply`.

@@ -3,13 +3,14 @@
 #[path = "../it/released/steps.rs"]
 mod steps;
 
-use crate::images;
+use crate::nodes::store_files;
 use crate::process::{REPOSITORY, within};
 use crate::project::Project;
 
 pub fn upgrade_and_restore() {
     let mut project = Project::new("released", "e2e-released");
-    images::chaincode("tests/chaincode", &["store:1.0"]);
+    // This packs the image of `store`.
+    store_files(1);
     project.sh(&format!(
         "NS=e2e-released FROZEN='{REPOSITORY}/tests/released/e23d8c803'
         cp -R \"$FROZEN/network/.\" .

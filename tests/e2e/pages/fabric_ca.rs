@@ -6,6 +6,7 @@ use super::procedures::script;
 use crate::needs;
 use crate::page::Step;
 use crate::process::{lock_ports, within};
+use std::net::TcpStream;
 
 const USER1: &str = "crypto-config/peerOrganizations/org1.example.com/users/User1@org1.example.com";
 
@@ -70,7 +71,12 @@ fn connected(project: &mut Project, connect: &Step, work: impl FnOnce(&mut Proje
         project.try_sh("fabric-ca-client getcainfo -H $home/probe")
     });
     work(project);
-    project.sh("pkill -P $forwarder; sleep 3");
+    project.sh("pkill -P $forwarder");
+    // The next `connect` needs the ports.
+    within(60, || match TcpStream::connect("127.0.0.1:7054") {
+        Ok(_) => Err("`connect` still listens".into()),
+        Err(_) => Ok(()),
+    });
 }
 
 /// Makes a complete MSP folder from one that the CA's client has written, and returns its path.
