@@ -25,12 +25,12 @@ jobs:
         with: {persist-credentials: false}
       # Pinned, because each release of Rust adds lints.
       - run: rustup default 1.95.0
-      - name: Install the programs without which .ci/run skips tests
-        run: sudo apt-get update && sudo apt-get install --yes age shellcheck strace
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
       - run: .ci/run
+        env:
+          FABKUBE_STRICT_TESTS: "1"
 
   oldest-rust:
     runs-on: ubuntu-24.04
