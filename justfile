@@ -7,7 +7,7 @@ quick:
     cargo test --lib --bins --test diagnostics
     cargo test --test it -- plan:: status:: samples::
 
-# Test the main promises on the cluster of KUBECONFIG; `long` or a part of a name selects other tests.
+# Test the main promises on the cluster of KUBECONFIG; `1/4` to `4/4`, `extra`, `long` or a word of a name selects other tests.
 e2e *names:
     tests/e2e/run {{names}}
 

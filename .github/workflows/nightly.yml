@@ -14,10 +14,16 @@ defaults:
     shell: bash # with pipefail
 
 jobs:
-  long:
+  parts:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1/4, 2/4, 3/4, 4/4, extra]
     uses: ./.github/workflows/cluster.yml
     with:
-      command: just e2e long
+      command: just e2e ${{ matrix.part }}
+      machines: true
+      services: ${{ matrix.part == 'extra' }}
 
   generated:
     uses: ./.github/workflows/cluster.yml
@@ -25,12 +31,12 @@ jobs:
       command: |
         CGO_ENABLED=0 go build -C tests/chaincode -o "$RUNNER_TEMP/chaincode" .
         tests/e2e/pack store:1.0 '["/usr/local/bin/chaincode"]' "$RUNNER_TEMP/chaincode"
-        cargo test --locked --test it -- --ignored --nocapture generated::
+        .ci/run-ignored --test=it --nocapture generated::
 
   dry-run:
     uses: ./.github/workflows/cluster.yml
     with:
-      command: FABKUBE_FULL_TESTS=1 cargo test --locked --test it -- --ignored settings::junk
+      command: FABKUBE_FULL_TESTS=1 .ci/run-ignored --test=it settings::junk
 
   histories:
     runs-on: ubuntu-24.04
@@ -91,7 +97,7 @@ jobs:
       - name: Allow user namespaces, which give each node its own hosts file
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - uses: Swatinem/rust-cache@6323deb102c322ba6fcbdcafc7e3dddab59af2b6 # v2.9.2
-      - run: 'cargo test --locked --test it -- --ignored alerts:: fabric_ca:: hsm:: k8s_builder:: redaction::'
+      - run: '.ci/run-ignored --test=it alerts:: fabric_ca:: hsm:: k8s_builder:: redaction::'
         env:
           FABKUBE_FABRIC_BIN: ${{ runner.temp }}/fabric/bin
           FABKUBE_FABRIC_CA_BIN: ${{ runner.temp }}/ca/bin

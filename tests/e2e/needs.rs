@@ -1,4 +1,4 @@
-//! What only some tests need. Without it, a test stops at once, and is reported as ignored.
+//! What only some tests need. Without it, a test stops at once, and is reported as not run.
 
 use crate::process::run;
 use serde_json::Value;

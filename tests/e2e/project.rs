@@ -70,7 +70,8 @@ const REPLACEMENTS: &[(&str, &str)] = &[
 ];
 
 /// A project whose owner has an empty home folder, and a copy of the kubeconfig. Its folder and its
-/// namespaces are deleted at the end, unless the test has failed.
+/// namespaces are deleted at the end. A failed test keeps its folder, and also its namespaces unless
+/// it runs in a part.
 pub struct Project {
     pub terminal: Terminal,
     /// Contains the project, the kubeconfig and the clones of CI.
@@ -256,6 +257,18 @@ impl Drop for Project {
             AGREEMENTS.set(AGREEMENTS.get() + self.agreements());
             self.sh_verbatim(&format!("delete_namespaces -l {}", self.label));
             fs::remove_dir_all(&self.folder).unwrap();
+        } else if crate::parts::is_selected() {
+            // A network that kept running would take the processors from all later tests.
+            let (label, folder) = (&self.label, self.folder.display());
+            let script = format!(
+                "for namespace in $(kubectl get namespaces -l {label} -o name); do
+                  timeout 2m kubectl cluster-info dump --namespaces ${{namespace#*/}} --output-directory '{folder}/cluster' || true
+                done
+                delete_namespaces -l {label}"
+            );
+            if let Err(output) = self.stdout(&script) {
+                eprintln!("{output}");
+            }
         }
     }
 }

@@ -102,7 +102,8 @@ fn create(network: &Network, object: &Value) {
     ));
 }
 
-/// Defines a custom resource without a schema, unless the cluster knows it.
+/// Defines a custom resource without a schema, unless the cluster knows it. The script `run` deletes
+/// it by its label.
 fn define(network: &Network, kind: &str) {
     let plural = format!("{}s", kind.to_lowercase());
     let name = format!("{plural}.argoproj.io");
@@ -112,7 +113,7 @@ fn define(network: &Network, kind: &str) {
     let anything = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
     let definition = json!({
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-        "metadata": {"name": name},
+        "metadata": {"name": name, "labels": {"fabkube-e2e": "argo"}},
         "spec": {
             "group": "argoproj.io", "scope": "Namespaced",
             "names": {"kind": kind, "plural": plural},

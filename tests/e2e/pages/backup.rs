@@ -138,6 +138,7 @@ fn move_to_other_volumes(project: &mut Project) {
     project.procedure(&backup::OTHER_VOLUMES.steps());
     let claim = project.json("kubectl -n $NS get pvc data-orderer-orderer0-0 -o json");
     assert_eq!(claim["spec"]["storageClassName"], "fast");
+    project.sh("kubectl delete storageclass fast");
 }
 
 pub fn long_couchdb_in_s3_and_an_interrupted_restore() {

@@ -116,7 +116,9 @@ pub fn long_deleted_claims() {
     }
     project.follow([&restart, &apply]);
     project.check();
-    project.finish();
+    project.write();
+    // The rescued volumes would outlive the namespace.
+    project.sh("kubectl delete pv --wait=false $volumes");
 }
 
 /// The pipe protects the volumes of a project whose blocks are pinned, here by sealing its keys.

@@ -28,9 +28,9 @@ pub fn long_bft_with_operator_and_backup() {
 
 /// Ends in Mill's project.
 fn admit_mill(project: &mut Project) {
-    project.add_namespace("e2e-mill");
-    project.sh("fabkube init ../e2e-mill --join --org Mill --peers 1 --database leveldb --fabric-version 3.1.5
-        cd ../e2e-mill");
+    project.add_namespace("e2e-follower-mill");
+    project.sh("fabkube init ../e2e-follower-mill --join --org Mill --peers 1 --database leveldb --fabric-version 3.1.5
+        cd ../e2e-follower-mill");
     project.replace("configtx.yaml", "MSP.client')", "MSP.member')");
     project.sh(
         r"fabkube crypto generate; fabkube channel org Mill >../mill.json
@@ -38,7 +38,7 @@ fn admit_mill(project: &mut Project) {
         sed -i -e '/^Organizations:/r entry' -e 's/\[\*Org1\]/[*Org1, *MillMSP]/' configtx.yaml",
     );
     // From now on, the chaincode also needs Mill's endorsement.
-    project.sh("fabkube apply || [ $? = 3 ]; NS=e2e-mill; cd ../$NS");
+    project.sh("fabkube apply || [ $? = 3 ]; NS=e2e-follower-mill; cd ../$NS");
 }
 
 /// Mill does not know the collection at first, and writes the lines that fabkube prints.

@@ -61,9 +61,9 @@ pub fn long_reverted_organization() {
 /// There are no network policies. Only `apply` can add an org here, because no Job has all keys.
 pub fn long_reverted_organization_in_its_own_namespace() {
     let namespaces = json!({"mode": "per-org", "of": {
-        "Org1": "e2e-apart", "Org2": "e2e-apart-2", "Orderer": "e2e-apart-orderer",
+        "Org1": "e2e-reverted-apart", "Org2": "e2e-reverted-apart-2", "Orderer": "e2e-reverted-apart-orderer",
     }});
-    revert_added_organization("apart", Way::Apply, namespaces);
+    revert_added_organization("reverted-apart", Way::Apply, namespaces);
 }
 
 fn revert_added_organization(name: &str, way_of_adding: Way, namespaces: Value) {

@@ -1,0 +1,144 @@
+//! Each test on a cluster, in its part. The first four parts should take about the same time. Each
+//! begins with its longest tests, so that no long one runs alone at the end.
+
+use crate::runner::trial;
+use crate::{
+    aging, channels, chaos, consortium, drafts, drain, editing, everyday, faults, gitlab, gitops,
+    guides, holders, k8s_builder, leak, leftovers, members, mutual, obedient, operations,
+    own_objects, pages, partner, refused, released, scenarios, seeds, sequences, upgrade,
+};
+use libtest_mimic::Trial;
+
+const NAMES: [&str; 5] = ["1/4", "2/4", "3/4", "4/4", "extra"];
+
+/// All tests. A filter also matches the kind of a test, so the name of a part selects its tests.
+pub fn trials() -> Vec<Trial> {
+    NAMES
+        .into_iter()
+        .zip([first(), second(), third(), fourth(), extra()])
+        .flat_map(|(name, tests)| tests.into_iter().map(move |test| test.with_kind(name)))
+        .collect()
+}
+
+/// Whether the command line selects a whole part.
+pub fn is_selected() -> bool {
+    std::env::args().any(|argument| NAMES.contains(&argument.as_str()))
+}
+
+fn first() -> Vec<Trial> {
+    vec![
+        trial(refused::long_edits_with_services),
+        trial(pages::damage::long_damage_with_couchdb),
+        trial(editing::long_each_edit_after_a_render),
+        trial(faults::long_job_killed_after_each_step),
+        trial(leftovers::long_five_upgrades_and_a_rollback),
+        trial(pages::parties::long_join_and_found),
+        trial(chaos::long_operator_and_scheduled_backup),
+        trial(pages::chaincode::long_channels_chaincode_clients_and_ledger),
+        trial(pages::settings::long_settings_and_troubleshoot),
+        trial(pages::exposure::long_security_exposure_and_production),
+        trial(channels::long_upgrade_and_switch_off_by_the_pipe),
+        trial(scenarios::long_from_each_way_to_each_other),
+        trial(faults::long_two_pipes_and_a_change_by_hand),
+        trial(drafts::long_edit_and_pipe_from_raft_to_bft),
+        trial(leftovers::long_with_the_operator),
+        trial(pages::operator::operator),
+        trial(aging::long_a_peer_gets_calls_once_it_has_caught_up),
+        trial(partner::joins_and_signs),
+        trial(editing::long_fewer_orderers_get_the_same_remedy_everywhere),
+    ]
+}
+
+fn second() -> Vec<Trial> {
+    vec![
+        trial(refused::long_edits_with_domains_and_policies),
+        trial(pages::backup_format::long_five_backups_in_a_folder),
+        trial(pages::upgrade::long_from_solo_to_bft),
+        trial(guides::first_network_changes_and_ci),
+        trial(obedient::long_advice_loses_no_data),
+        trial(refused::long_apply_finishes_edits_of_orderers),
+        trial(drafts::long_a_running_draft_is_taken_back),
+        trial(pages::follower::long_bft_with_operator_and_backup),
+        trial(holders::long_histories_with_fabric_2_5),
+        trial(pages::apply::long_apply_and_teardown),
+        trial(refused::long_apply_finishes_reverted_renames),
+        trial(scenarios::long_namespace_per_org),
+        trial(operations::apply_new_keys_and_restore),
+        trial(everyday::long_patch_set_and_revert),
+        trial(mutual::long_companies_follow_each_other),
+        trial(refused::long_reverted_organization),
+        trial(guides::readme),
+        trial(refused::long_apply_replaces_the_org_of_the_orderers),
+        trial(members::long_an_endorser_becomes_an_auditor),
+    ]
+}
+
+fn third() -> Vec<Trial> {
+    vec![
+        trial(sequences::long_pipe_agrees_with_apply),
+        trial(scenarios::with_scripts),
+        trial(editing::long_mistakes_over_a_running_network),
+        trial(drafts::long_job_killed_after_each_mark_and_join),
+        trial(leak::long_new_cas_with_bft),
+        trial(pages::migrate::long_replace_the_nodes),
+        trial(holders::long_histories_with_fabric_3_1_and_couchdb),
+        trial(pages::leak::long_leak),
+        trial(leftovers::long_with_a_namespace_per_org),
+        trial(pages::damage::long_deleted_claims),
+        trial(scenarios::long_bft),
+        trial(channels::long_a_partner_approves_only_the_upgraded_channel),
+        trial(faults::long_channels_get_different_edits),
+        trial(released::upgrade_and_restore),
+        trial(pages::damage::long_deleted_namespace),
+        trial(refused::long_reverted_organization_in_its_own_namespace),
+        trial(pages::damage::long_lost_blocks),
+        trial(refused::long_two_edits_in_a_row),
+        trial(own_objects::long_removed_or_named),
+    ]
+}
+
+fn fourth() -> Vec<Trial> {
+    vec![
+        trial(aging::long_peers_join_at_any_age),
+        trial(scenarios::long_fabric_3_1),
+        trial(scenarios::long_with_image),
+        trial(scenarios::long_with_apply),
+        trial(pages::keys::long_keys),
+        trial(seeds::companies::long_share_a_channel_and_replace_keys),
+        trial(members::long_in_their_own_namespaces),
+        trial(pages::migrate::long_copy_the_data_in_and_out),
+        trial(consortium::long_found_admit_and_expel),
+        trial(members::long_added_to_a_running_channel),
+        trial(pages::partners::follow_a_channel_and_admit_a_company),
+        trial(members::long_from_the_start),
+        trial(faults::long_same_files_after_each_surprise),
+        trial(channels::long_upgrade_and_switch_off_by_apply),
+        trial(gitlab::pipeline_promotes_an_image),
+        trial(pages::gitops::long_gitops_and_environments),
+        trial(upgrade::long_from_fabric_1_4),
+        trial(seeds::gateway::long_balances_and_survives_a_rollout),
+    ]
+}
+
+/// The tests that need several machines, or other services than Kubernetes and Fabric.
+fn extra() -> Vec<Trial> {
+    vec![
+        trial(gitops::argo::long_tracking_by_annotation),
+        trial(gitops::argo::long_tracking_by_label),
+        trial(pages::backup_format::long_five_backups_in_s3),
+        trial(seeds::pivt::long_grow_through_workflows_and_restore),
+        trial(seeds::pivt::long_pivts_own_samples),
+        trial(pages::own_ca::long_five_procedures_without_the_key_of_a_ca),
+        trial(pages::store::long_external_secrets_with_vault),
+        trial(pages::backup::long_an_empty_network_keeps_the_real_backup),
+        trial(pages::backup::long_backup),
+        trial(pages::backup::long_couchdb_in_s3_and_an_interrupted_restore),
+        trial(drain::long_client_loses_no_call),
+        trial(gitops::helm::long_typo_and_rollback),
+        trial(k8s_builder::long_peers_start_and_upgrade_a_chaincode),
+        trial(pages::fabric_ca::long_a_revoked_user_stays_out),
+        trial(pages::traefik::long_transaction_through_tls_routes),
+        trial(seeds::docker::long_build_and_upgrade_a_chaincode),
+        trial(seeds::kafka::long_orders_on_another_machine),
+    ]
+}
