@@ -9,7 +9,7 @@ use indoc::formatdoc;
 use std::fs;
 
 /// The namespaces of staging and production.
-const NAMESPACES: [&str; 2] = ["e2e-gitlab", "e2e-gitlab-prod"];
+const NAMESPACES: [&str; 2] = ["e2e-gitlab-fabric", "e2e-gitlab-prod"];
 
 pub fn pipeline_promotes_an_image() {
     let mut project = Project::new("gitlab", &NAMESPACES.join(" "));

@@ -11,7 +11,7 @@ use std::time::Instant;
 const WORKFLOW: &str = ".github/workflows/fabric.yml";
 
 pub fn readme() {
-    let mut project = Project::new("readme", "demo");
+    let mut project = Project::new("readme", "demo-fabric");
     // The program under test is already built.
     project.terminal.stand_in("cargo", "");
     project.sh(&format!(
@@ -30,7 +30,7 @@ pub fn readme() {
 }
 
 pub fn first_network_changes_and_ci() {
-    let mut project = Project::new("guides", "trade trade-prod");
+    let mut project = Project::new("guides", "trade-fabric trade-prod");
     let (one, two) = (["Org1MSP"], ["Org1MSP", "Org2MSP"]);
     assert_eq!(
         project.follow_page(&TUTORIAL),

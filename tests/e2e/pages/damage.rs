@@ -29,7 +29,13 @@ pub fn long_damage_with_couchdb() {
     in_volume(&mut project, "org1-peer1", decoy);
     await_damage(&mut project);
     project.try_sh("fabkube repair").unwrap_err();
-    project.consenting(|project| repair(project, &start));
+    project.consenting(|project| {
+        // The peer's private data is gone, so nothing shows that the other peer has all of it.
+        let refusal = project.try_sh("fabkube repair").unwrap_err();
+        assert!(refusal.contains("FK1220"), "{refusal}");
+        project.sh("CONSENT+=' --allow FK1220'");
+        repair(project, &start);
+    });
 
     project.write();
     let truncate = "truncate -s 9 $(find . -path '*/index/MANIFEST-*')";

@@ -28,7 +28,7 @@ pub fn long_bft_with_operator_and_backup() {
 
 /// Ends in Mill's project.
 fn admit_mill(project: &mut Project) {
-    project.add_namespace("e2e-follower-mill");
+    project.add_namespace("e2e-follower-mill-fabric");
     project.sh("fabkube init ../e2e-follower-mill --join --org Mill --peers 1 --database leveldb --fabric-version 3.1.5
         cd ../e2e-follower-mill");
     project.replace("configtx.yaml", "MSP.client')", "MSP.member')");

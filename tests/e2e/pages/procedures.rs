@@ -8,8 +8,9 @@ use crate::project::{Project, as_typed};
 use serde_json::Value;
 use std::fs;
 
-/// Peers stop quickly, and do not wait long for private data.
+/// The namespace is named like the network. Peers stop quickly, and do not wait long for private data.
 const VALUES: &str = "
+namespaces: {name: own, create: true}
 peer:
   terminationGracePeriodSeconds: 2
   config: {peer: {gossip: {pvtData: {pullRetryThreshold: 3s, reconcileSleepInterval: 5s}}}}";

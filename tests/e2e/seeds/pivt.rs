@@ -60,7 +60,7 @@ fn prepare(name: &str, samples: &Path, sample: &str) -> Project {
         mkdir channel-artifacts
         '{bin}/configtxgen' -configPath . -profile OrdererGenesis -channelID testchainid \
           -outputBlock channel-artifacts/genesis.block
-        echo \"{{network: {{name: $NS}}, namespaces: {{name: $NS}}}}\" >values.yaml"
+        echo \"{{network: {{name: $NS}}, namespaces: {{name: $NS, create: true}}}}\" >values.yaml"
     ));
     project
 }

@@ -54,7 +54,7 @@ use_new_nodes() {
 
 create_project() {
     download crypto-config.yaml configtx.yaml collections.json crypto-config partner/peerOrganizations/org3.example.com/msp
-    printf '%s\n' "network: {name: $NS}" "namespaces: {name: $NS}" 'peer: {stateDatabase: leveldb}' \
+    printf '%s\n' "network: {name: $NS}" "namespaces: {name: $NS, create: true}" 'peer: {stateDatabase: leveldb}' \
         "orgs: {org1.example.com: {peer: {stateDatabase: $DATABASE}}}" 'allow: [FK1160]' >values.yaml
     printf '%s\n' 'network:' '  channels: [{name: mychannel, profile: Trade}]' >network.yaml
 }
