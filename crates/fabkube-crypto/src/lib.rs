@@ -31,6 +31,7 @@ pub use store::check::gitignore::{
 };
 pub use store::check::orphans::note_orphaned_folders;
 pub use store::deleted_admins::check_deleted_admins;
+pub use store::expired_ca::{ExpiredCa, time_shift_help, upgrade_for_expired_tls_ca};
 pub use store::expiry::{CertificateValidity, expiry_help, renewal_help};
 pub use store::inventory::{CertificateEntry, EntryRole, list_certificates};
 pub use store::layout::{is_archive_dir, tls_root_path, user_dir};

@@ -3,7 +3,7 @@
 use super::{Desired, NamespacedName, ObjectKey};
 use fabkube_channel::{ImportedOrderer, OrdererSet, OwnOrg};
 pub use fabkube_crypto::CertificateValidity;
-use fabkube_crypto::Wallet;
+use fabkube_crypto::{ExpiredCa, Wallet};
 use fabkube_network::agent::JobRunner;
 use fabkube_network::{Channel, Listener, Network, Storage, Workload, backup, names};
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +17,11 @@ pub struct ProjectFacts {
     pub volumes: Vec<DesiredVolume>,
     /// The validity period of each of the project's certificates.
     pub certificates: Vec<CertificateValidity>,
+    /// The last expired certificate of each of the project's CAs, even if it was renewed.
+    pub expired_cas: Vec<ExpiredCa>,
+    /// The `TLSHandshakeTimeShift` of each orderer that has one. It is zero unless both listeners
+    /// have it.
+    pub tls_time_shifts: BTreeMap<NamespacedName, Duration>,
     /// The user's period for warnings before a certificate expires.
     pub expiry_warning_period: Option<Duration>,
     /// The [`Wallet::revoked_user_serials`] of each org, by MSP ID.
@@ -72,6 +77,11 @@ impl ProjectFacts {
         Self {
             volumes: desired_volumes(network),
             certificates: certificates.collect(),
+            expired_cas: wallets
+                .iter()
+                .flat_map(|wallet| wallet.expired_cas.clone())
+                .collect(),
+            tls_time_shifts: tls_time_shifts(network),
             expiry_warning_period: network.monitoring.expiry_warning_period,
             revoked_user_serials: network
                 .orgs
@@ -142,6 +152,21 @@ impl ProjectFacts {
                 .iter()
                 .any(|workload| workload.key.namespace == namespace)
     }
+}
+
+fn tls_time_shifts(network: &Network) -> BTreeMap<NamespacedName, Duration> {
+    let mut shifts = BTreeMap::new();
+    for node in network.nodes() {
+        let general = node.overrides.duration("General.TLS.TLSHandshakeTimeShift");
+        let cluster = node
+            .overrides
+            .duration("General.Cluster.TLSHandshakeTimeShift");
+        if general.or(cluster).is_some() {
+            let shift = Duration::nanoseconds(general.min(cluster).unwrap_or(0));
+            shifts.insert(NamespacedName::from(&node.workload), shift);
+        }
+    }
+    shifts
 }
 
 /// The project's members of a channel that it shares with other companies. Empty for any other

@@ -11,6 +11,7 @@ mod control;
 pub mod damage;
 pub mod hazard;
 pub mod deleted_claims;
+mod expired_cas;
 pub mod history;
 mod genesis;
 mod input;

@@ -7,7 +7,7 @@ use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Severity, Stop};
 use fabkube_network::fabric::log_spec;
 use fabkube_network::kubernetes::structures;
-use fabkube_network::{Addressing, FabricVersion, Period, Stage, Tls, addresses, names};
+use fabkube_network::{Addressing, FabricVersion, Patch, Period, Stage, Tls, addresses, names};
 use fabkube_project::lock::Lock;
 use fabkube_project::values::{Values, is_default};
 use fabkube_project::{AddressForm, Inputs};
@@ -75,6 +75,15 @@ impl<'a> Context<'a> {
             managed_variables: RefCell::default(),
             problems: RefCell::new(problems),
         }
+    }
+
+    /// Whether one of the user's patches may replace an image.
+    pub(crate) fn may_patch_images(&self) -> bool {
+        let mut patches = self.inputs.values.settings.patches.iter();
+        patches.any(|settings| {
+            Patch::new(settings, BTreeSet::new(), self.version)
+                .is_ok_and(|patch| patch.may_set_images)
+        })
     }
 
     /// Records variables that fabkube sets in a container, so that patches cannot change them.

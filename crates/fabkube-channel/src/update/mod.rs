@@ -13,6 +13,7 @@ pub(crate) mod signing;
 pub(crate) mod desired;
 pub(crate) mod faults;
 mod checks;
+mod expired_cas;
 mod foreign;
 mod followed;
 mod ou_issuers;

@@ -2,6 +2,7 @@
 
 use super::replace::{Replacement, has_same_key_and_issuer};
 use super::{CertificateHolder, Renewal};
+use crate::store::expired_ca::upgrade_for_expired_tls_ca;
 use crate::store::layout;
 use crate::store::reader::{PairState, StoredCa, StoredOrg};
 use crate::x509::certificate::Certificate;
@@ -69,6 +70,17 @@ impl Renewal<'_> {
             }
         };
 
+        // Until the renewal, FK0310 stops each deployment, and so each restart.
+        if usage == Usage::Tls
+            && old_cert.not_after <= self.now
+            && let Some(upgrade) = upgrade_for_expired_tls_ca(self.request.network.fabric_version)
+        {
+            let message = "nodes would not start again after the renewal of an expired TLS CA";
+            let help = advice!("{}, and then run this command again", upgrade);
+            problems.push(Problem::new(Code::ExpiredCaInChannel, message).help(help));
+            return None;
+        }
+
         let profile = CertProfile::for_ca(org, usage);
         match reissue::renew_root_ca(old_cert, key, &profile, self.now) {
             Ok(new_cert) => {
@@ -95,7 +107,7 @@ impl Renewal<'_> {
         let deadline = match usage {
             _ if !has_expired => "before that day",
             Usage::Identity => "now, because channels reject new identities until then",
-            Usage::Tls => "now, because nodes of other orgs refuse connections until then",
+            Usage::Tls => "now, because nodes refuse connections until then",
         };
         Problem::new(Code::OldCaInChannels, message).help(advice!(
             "add the new certificate with {} {deadline}",

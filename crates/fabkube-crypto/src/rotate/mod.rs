@@ -4,6 +4,7 @@
 
 mod adopt;
 mod authority;
+mod backdating;
 mod checks;
 mod new_authority;
 mod new_keys;
@@ -265,6 +266,7 @@ impl Renewal<'_> {
         if self.is_unattended() && task.is_only_ending {
             profile.sans = task.old_cert.sans();
         }
+        self.backdate_if_needed(task, &issuer.certificate, &mut profile)?;
         let new_cert = issuer.reissue(
             task.old_cert,
             &profile,

@@ -55,9 +55,15 @@ pub fn newer_with_same_key<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -> Optio
 
     let left_leaf = left_chain.first()?;
     let right_leaf = right_chain.first()?;
-    let is_left_newer =
-        (left_leaf.not_before, left_leaf.not_after) > (right_leaf.not_before, right_leaf.not_after);
+    let is_left_newer = recency(left_leaf) > recency(right_leaf);
     Some(if is_left_newer { left_pem } else { right_pem })
+}
+
+/// A key by which newer certificates come later. After a CA has expired, a renewed certificate can
+/// start before the expired one that it replaces.
+fn recency(certificate: &Certificate) -> impl Ord {
+    let is_valid = certificate.not_after > issue::now();
+    (is_valid, certificate.not_before, certificate.not_after)
 }
 
 /// The newer of two certificates of the same holder, which may have got a new key. `None` if one is
@@ -71,7 +77,7 @@ pub fn newer_of_same_holder<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -> Opti
 
     if left_cert.subject != right_cert.subject {
         None
-    } else if left_cert.not_before > right_cert.not_before {
+    } else if recency(&left_cert) > recency(&right_cert) {
         Some(left_pem)
     } else {
         Some(right_pem)

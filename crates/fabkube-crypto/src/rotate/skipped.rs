@@ -88,9 +88,11 @@ impl Skipped<'_> {
                         .ca_names
                         .iter()
                         .any(|name| ca_has_name(name, org, stored_org, entry.usage));
-                let is_ending = ca.lifetime().is_ca
-                    && (by_date.includes(ca.lifetime(), now)
-                        || self.limiting_cas.contains(&ca.holder));
+                // A long period, which selects all certificates, also includes new CAs.
+                let ends_soon = by_date.includes(ca.lifetime(), now)
+                    && DateSelection::Due.includes(ca.lifetime(), now);
+                let is_ending =
+                    ca.lifetime().is_ca && (ends_soon || self.limiting_cas.contains(&ca.holder));
                 if is_ending && !is_renewed {
                     places.push(Place::file(&entry.path));
                     ending_cas.push(ca);

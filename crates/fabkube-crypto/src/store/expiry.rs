@@ -1,5 +1,6 @@
 //! Reports the certificates that have expired or will soon, with one command that renews them all.
 
+use super::expired_ca::{start_under_expired_ca, time_shift_help, upgrade_for_expired_tls_ca};
 use super::inventory::{CertificateEntry, EntryRole, org_entries};
 use super::reader::StoredOrg;
 use super::request::KeyRequest;
@@ -10,6 +11,7 @@ use fabkube_diagnostics::advice::Advice;
 use fabkube_diagnostics::command::shell_quoted;
 use fabkube_diagnostics::words::and_more;
 use fabkube_diagnostics::{Code, Place, Problem, Problems, advice, command};
+use fabkube_network::FabricVersion;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::zip;
 use time::{Duration, OffsetDateTime};
@@ -19,7 +21,10 @@ use time::{Duration, OffsetDateTime};
 pub struct CertificateValidity {
     /// The common name of the certificate's holder.
     pub holder: String,
+    /// The `Domain` of the holder's org.
+    pub org: String,
     pub role: EntryRole,
+    pub usage: Usage,
     pub not_before: OffsetDateTime,
     pub not_after: OffsetDateTime,
     pub is_self_signed: bool,
@@ -31,7 +36,9 @@ impl CertificateValidity {
         let certificate = entry.certificate.as_ref()?;
         (!entry.is_revoked).then(|| Self {
             holder: entry.name.clone(),
+            org: entry.org.clone(),
             role: entry.role,
+            usage: entry.usage,
             not_before: certificate.not_before,
             not_after: certificate.not_after,
             is_self_signed: certificate.subject == certificate.issuer,
@@ -50,6 +57,14 @@ impl CertificateValidity {
 /// The help that renews the `selected` certificates, which `selection` has chosen. Its command
 /// names each CA among them, because no date selects a CA.
 pub fn renewal_help<'a>(
+    selection: DateSelection,
+    selected: impl IntoIterator<Item = &'a CertificateValidity>,
+) -> Advice {
+    let renewal = renewal_step(selection, selected);
+    advice!("{}, then {}", renewal, command::apply())
+}
+
+fn renewal_step<'a>(
     selection: DateSelection,
     selected: impl IntoIterator<Item = &'a CertificateValidity>,
 ) -> Advice {
@@ -72,11 +87,7 @@ pub fn renewal_help<'a>(
             names.join(", ")
         );
     }
-    help += advice!(
-        "run {}, then {}",
-        command::fabkube(arguments),
-        command::apply()
-    );
+    help += advice!("run {}", command::fabkube(arguments));
     help
 }
 
@@ -85,6 +96,7 @@ pub fn renewal_help<'a>(
 pub fn expiry_help(
     certificates: &[CertificateValidity],
     custom_period: Option<Duration>,
+    version: FabricVersion,
     now: OffsetDateTime,
 ) -> Advice {
     let warns_before_due = certificates.iter().any(|certificate| {
@@ -98,7 +110,38 @@ pub fn expiry_help(
     let selected = certificates
         .iter()
         .filter(|certificate| selection.includes(certificate.lifetime(), now));
-    renewal_help(selection, selected)
+    let expired_tls_cas: Vec<_> = certificates
+        .iter()
+        .filter(|ca| ca.lifetime().is_ca && ca.usage == Usage::Tls && ca.not_after <= now)
+        .collect();
+
+    let help = match ca_that_parts_orderers(certificates, &expired_tls_cas) {
+        Some(ca) => advice!(
+            "{};\nthen {}",
+            renewal_step(selection, selected),
+            time_shift_help(start_under_expired_ca(ca), ca.not_after, now)
+        ),
+        None => renewal_help(selection, selected),
+    };
+    match upgrade_for_expired_tls_ca(version) {
+        Some(upgrade) if !expired_tls_cas.is_empty() => advice!("{};\nthen {}", upgrade, help),
+        _ => help,
+    }
+}
+
+/// The lifetime of the first TLS CA to expire, if there are several orderers, and the CAs of all
+/// have expired. If only some have, `apply` finds out whether the others are a quorum.
+fn ca_that_parts_orderers(
+    certificates: &[CertificateValidity],
+    expired_tls_cas: &[&CertificateValidity],
+) -> Option<Lifetime> {
+    let cas_of_orderers: Vec<_> = certificates
+        .iter()
+        .filter(|leaf| leaf.role == EntryRole::Orderer && leaf.usage == Usage::Tls)
+        .map(|leaf| expired_tls_cas.iter().find(|ca| ca.org == leaf.org))
+        .collect::<Option<_>>()?;
+    let first_ca = cas_of_orderers.iter().min_by_key(|ca| ca.not_after)?;
+    (cas_of_orderers.len() > 1).then(|| first_ca.lifetime())
 }
 
 /// Reports all certificates that need a warning in one problem, with the code of the worst.
@@ -142,10 +185,11 @@ pub(crate) fn report_expiry(
         let named_count = 1;
         message += &format!(",{} {rest}", and_more(ending.len(), named_count));
     }
+    let version = request.network.fabric_version;
     problems.push(
         Problem::new(code, message)
             .at(&Place::file(&first_entry.path))
-            .help(expiry_help(&certificates, custom_period, now)),
+            .help(expiry_help(&certificates, custom_period, version, now)),
     );
 }
 

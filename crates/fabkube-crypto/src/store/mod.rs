@@ -13,6 +13,7 @@ pub(crate) mod ca_rotation;
 pub(crate) mod material;
 pub(crate) mod generate;
 pub(crate) mod inventory;
+pub(crate) mod expired_ca;
 pub(crate) mod expiry;
 pub(crate) mod provision;
 pub(crate) mod unfit;

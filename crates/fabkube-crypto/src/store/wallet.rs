@@ -2,6 +2,7 @@
 //! checks: a network with an expired certificate must still be visible.
 
 use super::ca_rotation;
+use super::expired_ca::{ExpiredCa, last_expired_ca};
 use super::inventory::{self, CertificateEntry};
 use super::material::OrgCerts;
 use super::reader::retired::{RetiredCa, archived_msps};
@@ -11,6 +12,7 @@ use super::signing_identity::SigningIdentity;
 use crate::msp::folder::MspFolder;
 use crate::msp::revocations::Revocations;
 use crate::x509::certificate::Certificate;
+use crate::x509::issue;
 use crate::x509::key::PrivateKey;
 use crate::x509::key::signer::MessageSigner;
 use crate::x509::profile::{Member, Usage};
@@ -35,6 +37,9 @@ pub struct Wallet {
     pub tls_roots_pem: Vec<u8>,
     /// The CAs that the org has replaced, the newest first.
     pub retired_cas: Vec<RetiredCa>,
+    /// The last expired certificate of the org's CA and of its TLS CA, even if they were renewed.
+    /// Empty from [`Wallet::public`].
+    pub expired_cas: Vec<ExpiredCa>,
     /// The org's MSP folder. Empty from [`Wallet::public`].
     pub msp: MspFolder,
     /// What the project has kept of the org's earlier MSPs. Empty from [`Wallet::public`].
@@ -78,9 +83,21 @@ pub fn read_wallets(
             }
         }
 
+        let mut expired_cas = Vec::new();
+        for usage in Usage::BOTH {
+            expired_cas.extend(last_expired_ca(
+                store,
+                org,
+                stored_org,
+                usage,
+                issue::now(),
+            )?);
+        }
+
         let identity_cas = stored_org.ca_certificates(Usage::Identity);
         let tls_cas = stored_org.ca_certificates(Usage::Tls);
         wallets.push(Wallet {
+            expired_cas,
             msp: stored_org.msp.clone(),
             former_msps: archived_msps(store, org)?,
             revocations: Revocations::from_msp(&stored_org.msp),

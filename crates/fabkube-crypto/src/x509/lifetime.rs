@@ -58,6 +58,12 @@ impl Lifetime {
     }
 }
 
+/// How long a certificate that has started `age` ago must still last, so that it is not due at
+/// once.
+pub(crate) fn min_time_left(age: Duration) -> Duration {
+    age.min(MAX_DUE_PERIOD * 2)
+}
+
 /// A selection of certificates by their end. It is printed as its option, such as `--due`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DateSelection {

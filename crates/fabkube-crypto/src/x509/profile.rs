@@ -229,6 +229,8 @@ pub(crate) struct CertProfile {
     pub sans: Vec<String>,
     /// The values of Fabric's attributes for access control, by attribute name.
     pub attributes: BTreeMap<String, String>,
+    /// When the certificate starts; `None` for now.
+    pub start: Option<time::OffsetDateTime>,
     pub lifetime: Duration,
 }
 
@@ -248,6 +250,7 @@ impl CertProfile {
             purpose: Purpose::Authority,
             sans: Vec::new(),
             attributes: BTreeMap::new(),
+            start: None,
             lifetime: org.ca.issued_cert_lifetime.max(MIN_CA_LIFETIME),
         }
     }
@@ -292,6 +295,7 @@ impl CertProfile {
             purpose,
             sans,
             attributes,
+            start: None,
             lifetime: org.ca.issued_cert_lifetime,
         }
     }

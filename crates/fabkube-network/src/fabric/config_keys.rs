@@ -1,14 +1,14 @@
 //! The keys of core.yaml and orderer.yaml in each Fabric version.
 //!
 //! The lists are next to this file, with one key per line. If not all releases have a key, ranges
-//! of release lines follow it. For core.yaml, the list has the keys of the file that Fabric ships;
-//! for orderer.yaml also the other fields of its `localconfig`, because orderers refuse unknown
-//! keys. A key that came with a patch release counts for its whole release line. `*` matches any
-//! name that no line before has. A last word gives the type, as Fabric 2.5 and 3.1 read the key.
+//! of release lines or of patches follow it. For core.yaml, the list has the keys of the file that
+//! Fabric ships; for orderer.yaml also the other fields of its `localconfig`, because orderers
+//! refuse unknown keys. `*` matches any name that no line before has. A last word gives the type,
+//! as Fabric 2.5 and 3.1 read the key.
 
 use super::config_values::ValueType;
-use super::versions::ReleaseRange;
 use crate::{FabricVersion, Role};
+use std::ops::RangeInclusive;
 
 const CORE_KEYS: &str = include_str!("core-keys.txt");
 const ORDERER_KEYS: &str = include_str!("orderer-keys.txt");
@@ -40,9 +40,24 @@ fn parse_key_line(line: &'static str, version: FabricVersion) -> Option<ConfigKe
     let mut words = line.split_whitespace();
     let path = words.next()?.split('.').collect();
     let value_type = words.clone().find_map(ValueType::parse);
-    let spans: Vec<ReleaseRange> = words.filter_map(ReleaseRange::parse).collect();
-    let is_included = spans.is_empty() || spans.iter().any(|span| span.contains(version));
+    let spans: Vec<_> = words.filter_map(parse_range).collect();
+    let release = [version.major, version.minor, version.patch];
+    let is_included = spans.is_empty() || spans.iter().any(|span| span.contains(&release));
     is_included.then_some(ConfigKey { path, value_type })
+}
+
+/// Parses a range of releases: `2.2.4..2.5` includes both ends, with all patches of 2.5; `2.2..` and
+/// `..2.5` are open on one side. `None` if it is invalid.
+fn parse_range(text: &str) -> Option<RangeInclusive<[u32; 3]>> {
+    let parse_bound = |bound: &str, missing_number| {
+        let mut numbers = [missing_number; 3];
+        for (number, digits) in numbers.iter_mut().zip(bound.split_terminator('.')) {
+            *number = digits.parse().ok()?;
+        }
+        Some(numbers)
+    };
+    let (since, until) = text.split_once("..")?;
+    Some(parse_bound(since, 0)?..=parse_bound(until, u32::MAX)?)
 }
 
 /// What a path names in core.yaml or orderer.yaml.
@@ -177,7 +192,11 @@ mod tests {
             // Removed in one release, and added again later.
             ("2.0.0", "General.TLS.TLSHandshakeTimeShift", Unknown),
             ("2.1.0", "General.TLS.TLSHandshakeTimeShift", Unknown),
-            ("2.2.0", "General.TLS.TLSHandshakeTimeShift", Key),
+            ("2.2.0", "General.TLS.TLSHandshakeTimeShift", Unknown),
+            ("2.2.1", "General.TLS.TLSHandshakeTimeShift", Key),
+            ("1.4.12", "General.TLS.TLSHandshakeTimeShift", Key),
+            ("3.1.5", "General.MaxConcurrentStreams", Unknown),
+            ("3.1.6", "General.MaxConcurrentStreams", Key),
         ] {
             let keys = ConfigKeys::for_role(Role::Orderer, version.parse().unwrap()).unwrap();
             let words: Vec<&str> = path.split('.').collect();
@@ -193,9 +212,7 @@ mod tests {
             let key = words.next().unwrap_or_default();
             assert!(!key.is_empty() && !key.contains(".."), "{line}");
             assert!(
-                words
-                    .all(|word| ReleaseRange::parse(word).is_some()
-                        || ValueType::parse(word).is_some()),
+                words.all(|word| parse_range(word).is_some() || ValueType::parse(word).is_some()),
                 "{line}"
             );
         }

@@ -34,6 +34,11 @@ pub struct Features {
     /// wraps the error that they look for (`createOrReadWAL` in
     /// `orderer/consensus/etcdraft/storage.go`).
     pub repairs_raft_log: bool,
+    /// Nodes start although a channel has an expired TLS CA (2.2.6 and 2.4.3; `setupTLSCAs` in
+    /// `msp/mspimplsetup.go`).
+    pub starts_with_expired_tls_ca: bool,
+    /// Orderers serve only 100 block streams by default (`General.Limits`, 3.1.6).
+    pub limits_block_streams: bool,
     /// Peers support the chaincode lifecycle with approvals (`_lifecycle`), and external builders.
     pub has_v2_lifecycle: bool,
     /// Peers can list the chaincodes that Fabric 1.4 has instantiated (`lscc`, removed in Fabric
@@ -96,6 +101,9 @@ impl FabricVersion {
             bft_matches_by_public_key: self >= FabricVersion::new(3, 1, 2),
             repairs_raft_log: self < FabricVersion::new(2, 5, 16)
                 || (since(3, 0) && self < FabricVersion::new(3, 1, 5)),
+            starts_with_expired_tls_ca: self >= FabricVersion::new(2, 4, 3)
+                || (before(2, 3) && self >= FabricVersion::new(2, 2, 6)),
+            limits_block_streams: self >= FabricVersion::new(3, 1, 6),
             has_v2_lifecycle: since(2, 0),
             can_list_instantiated_chaincodes: before(3, 0),
             has_ccaas_builder: self >= FabricVersion::new(2, 4, 1),

@@ -51,13 +51,17 @@ impl<'de> Deserialize<'de> for FabricVersion {
     }
 }
 
-/// The newest patch release of each current release line. `2.5` means this release.
-const NEWEST_RELEASES: &[FabricVersion] = &[
+/// The patch release that each current release line means. A change would upgrade the running
+/// networks whose files name only the line.
+const CURRENT_RELEASES: &[FabricVersion] = &[
     FabricVersion::new(1, 4, 12),
     FabricVersion::new(2, 2, 15),
     FabricVersion::new(2, 5, 16),
     FabricVersion::new(3, 1, 5),
 ];
+
+/// The newest known patch releases, where they are newer than those that their lines mean.
+const NEWEST_PATCHES: &[FabricVersion] = &[RELEASE_FOR_NEW_PROJECTS, FabricVersion::new(3, 1, 6)];
 
 /// The newest patch releases of lines that messages never recommend, because later lines have the
 /// same features.
@@ -76,7 +80,7 @@ const SUPERSEDED_RELEASES: &[FabricVersion] = &[
 impl FromStr for FabricVersion {
     type Err = String;
 
-    /// `2.5.16`, or a release line such as `2.5`, which means its newest patch release; also
+    /// `2.5.16`, or a release line such as `2.5`, which means a fixed patch release; also
     /// `v2.5.16`, as in git tags.
     fn from_str(text: &str) -> Result<Self, String> {
         let parts: Option<Vec<u32>> = text
@@ -91,11 +95,11 @@ impl FromStr for FabricVersion {
             _ => return Err(format!("invalid Fabric version `{text}`")),
         };
 
-        let newest_release = newest_patch_release(major, minor)
+        let release = release_of_line(major, minor)
             .ok_or_else(|| format!("unknown Fabric version `{text}`"))?;
         Ok(Self {
-            patch: patch.unwrap_or(newest_release.patch),
-            ..newest_release
+            patch: patch.unwrap_or(release.patch),
+            ..release
         })
     }
 }
@@ -127,12 +131,22 @@ impl FabricVersion {
     /// The newest patch release of this version's line that fabkube knows, if this version is newer
     /// than that; otherwise `None`.
     pub fn fallback_for_unknown_patch(self) -> Option<Self> {
-        newest_patch_release(self.major, self.minor).filter(|release| *release < self)
+        self.newest_known_patch().filter(|release| *release < self)
+    }
+
+    /// The newest patch release of this version's line that fabkube knows.
+    pub fn newest_known_patch(self) -> Option<Self> {
+        let newer_patch = NEWEST_PATCHES
+            .iter()
+            .find(|release| (release.major, release.minor) == (self.major, self.minor));
+        newer_patch
+            .copied()
+            .or_else(|| release_of_line(self.major, self.minor))
     }
 }
 
-fn newest_patch_release(major: u32, minor: u32) -> Option<FabricVersion> {
-    NEWEST_RELEASES
+fn release_of_line(major: u32, minor: u32) -> Option<FabricVersion> {
+    CURRENT_RELEASES
         .iter()
         .chain(SUPERSEDED_RELEASES)
         .copied()
@@ -141,7 +155,7 @@ fn newest_patch_release(major: u32, minor: u32) -> Option<FabricVersion> {
 
 /// All release lines that can be deployed: `2.5`.
 pub fn deployable_release_lines() -> Vec<String> {
-    let mut releases: Vec<&FabricVersion> = NEWEST_RELEASES
+    let mut releases: Vec<&FabricVersion> = CURRENT_RELEASES
         .iter()
         .chain(SUPERSEDED_RELEASES)
         .filter(|release| **release >= OLDEST_DEPLOYABLE)
@@ -204,34 +218,11 @@ impl ReleaseRange {
         }
     }
 
-    /// Parses a range: `2.2..2.5` includes both ends; `2.2..` and `..2.5` are open on one side.
-    /// `None` if it is invalid.
-    pub fn parse(text: &str) -> Option<Self> {
-        let (since, until) = text.split_once("..")?;
-        let since = if since.is_empty() {
-            (1, 0)
-        } else {
-            parse_release_line(since)?
-        };
-        let until = if until.is_empty() {
-            None
-        } else {
-            Some(parse_release_line(until)?)
-        };
-        Some(Self { since, until })
-    }
-
     /// Whether a release is in this range.
     pub fn contains(self, version: FabricVersion) -> bool {
         let release_line = (version.major, version.minor);
         self.since <= release_line && self.until.is_none_or(|until| release_line <= until)
     }
-}
-
-/// Parses a release line such as `2.5`.
-fn parse_release_line(text: &str) -> Option<(u32, u32)> {
-    let (major, minor) = text.split_once('.')?;
-    Some((major.parse().ok()?, minor.parse().ok()?))
 }
 
 /// Every `OrdererType` and the releases whose configtxgen knows it (fabric
@@ -361,7 +352,7 @@ fn look_up_releases(table: &[(&str, ReleaseRange)], name: &str) -> Option<Releas
 pub fn recommended_release(required_ranges: &[ReleaseRange]) -> Option<FabricVersion> {
     [DEFAULT_VERSION]
         .into_iter()
-        .chain(NEWEST_RELEASES.iter().rev().copied())
+        .chain(CURRENT_RELEASES.iter().rev().copied())
         .find(|version| required_ranges.iter().all(|range| range.contains(*version)))
 }
 
@@ -380,6 +371,10 @@ pub const OLDEST_ON_ARM: FabricVersion = FabricVersion::new(2, 5, 0);
 
 /// The default release, if the files need no other.
 pub const DEFAULT_VERSION: FabricVersion = FabricVersion::new(2, 5, 16);
+
+/// The release that `init` writes: the default of Fabric's `scripts/install-fabric.sh`, whose images
+/// are therefore published.
+pub const RELEASE_FOR_NEW_PROJECTS: FabricVersion = FabricVersion::new(2, 5, 17);
 
 /// Parses a Fabric version; `None`, and a problem, if it is invalid. A patch release that is newer
 /// than this fabkube is reported, but accepted.
@@ -422,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn release_line_resolves_to_its_latest_patch() {
+    fn release_line_keeps_its_patch() {
         assert_eq!("2.5".parse(), Ok(FabricVersion::new(2, 5, 16)));
         assert_eq!("2.5.4".parse(), Ok(FabricVersion::new(2, 5, 4)));
         assert_eq!("2.4".parse(), Ok(FabricVersion::new(2, 4, 9)));
@@ -442,11 +437,10 @@ mod tests {
                 .unwrap()
                 .fallback_for_unknown_patch()
         };
-        assert_eq!(fallback("3.1.99"), Some(DEFAULT_FABRIC_3_VERSION));
-        assert_eq!(
-            [fallback("3.1"), fallback("2.5.16"), fallback("1.3.0")],
-            [None; 3]
-        );
+        assert_eq!(fallback("3.1.99"), Some(FabricVersion::new(3, 1, 6)));
+        for known in ["3.1", "3.1.6", "2.5.16", "2.5.17", "1.3.0"] {
+            assert_eq!(fallback(known), None, "{known}");
+        }
     }
 
     #[test]

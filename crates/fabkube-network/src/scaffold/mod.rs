@@ -3,9 +3,9 @@
 mod fabric;
 pub mod sample;
 
+use crate::fabric::versions::RELEASE_FOR_NEW_PROJECTS;
 use crate::{
-    DEFAULT_FABRIC_3_VERSION, DEFAULT_VERSION, FabricVersion, Network, OrgKind, names,
-    parse_fabric_version,
+    DEFAULT_FABRIC_3_VERSION, FabricVersion, Network, OrgKind, names, parse_fabric_version,
 };
 use fabkube_diagnostics::{Code, Place, Problem, Problems, Stop};
 use fabkube_project::choices::DatabaseKind;
@@ -324,7 +324,7 @@ fn check_chaincode_choice(chaincode: &ChaincodeChoice, problems: &mut Problems) 
 /// The release to pin. It must have the capabilities of the channels in the new configtx.yaml.
 fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
     let default_version = match choices.consensus {
-        ConsensusChoice::Raft | ConsensusChoice::Kafka => DEFAULT_VERSION,
+        ConsensusChoice::Raft | ConsensusChoice::Kafka => RELEASE_FOR_NEW_PROJECTS,
         ConsensusChoice::Bft => DEFAULT_FABRIC_3_VERSION,
     };
     let Some(version_text) = &choices.fabric_version else {

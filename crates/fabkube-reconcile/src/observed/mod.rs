@@ -34,6 +34,8 @@ pub type QueryResult<T> = Result<T, fabric_client::Error>;
 /// The running network.
 #[derive(Clone, Debug, Default)]
 pub struct Observed {
+    /// When the network was observed; `None` if the observation is only assumed.
+    pub time: Option<time::OffsetDateTime>,
     /// All workloads that fabkube has rendered into the network's namespaces, for any network.
     pub workloads: BTreeMap<NamespacedName, ObservedWorkload>,
     /// Why the workloads of a namespace could not be read, by namespace.
@@ -515,6 +517,8 @@ pub struct ObservedChannel {
     pub config: Option<QueryResult<Membership>>,
     /// The whole running configuration. `None` if it was not read.
     pub running_config: Option<RunningConfig>,
+    /// The expired CAs in the running configuration.
+    pub expired_cas: Vec<fabkube_crypto::ExpiredCa>,
     /// The sequence of the running configuration. `None` if it was not read.
     pub config_sequence: Option<u64>,
     /// The running configuration compared with the files, or the problems that prevent an update to

@@ -25,6 +25,7 @@ mod definitions;
 mod desertion;
 mod difference;
 mod digests;
+mod expired_cas;
 mod gateways;
 mod groups;
 mod guards;
@@ -154,6 +155,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
             plan.unread_channels.insert(view.name().to_owned());
         }
     }
+    planner.judge_expired_cas(&views, &mut plan);
     plan.warnings.extend(warnings(&planner, &views));
     plan.has_silent_nodes = planner
         .managed_nodes()

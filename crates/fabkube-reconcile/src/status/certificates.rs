@@ -2,6 +2,7 @@
 //! have come back.
 
 use super::{Cause, Diagnosis};
+use crate::expired_cas::ExpiredCas;
 use crate::older;
 use fabkube_crypto::{CertificateValidity, EntryRole, expiry_help};
 use fabkube_diagnostics::{advice, command};
@@ -30,7 +31,8 @@ impl Diagnosis<'_> {
 
         let project = self.project;
         let custom_period = project.expiry_warning_period;
-        let help = expiry_help(&project.certificates, custom_period, now);
+        let version = self.desired.version;
+        let help = expiry_help(&project.certificates, custom_period, version, now);
         let mut ending: Vec<_> = project
             .certificates
             .iter()
@@ -63,7 +65,35 @@ impl Diagnosis<'_> {
                 holder: certificate.holder.clone(),
             });
         }
+        self.check_cas_in_channels(now);
         expiring_certificates.into_iter().collect()
+    }
+
+    /// Reports the expired CAs that only channels still have.
+    fn check_cas_in_channels(&mut self, now: OffsetDateTime) {
+        let desired = self.desired;
+        let expired_cas = ExpiredCas {
+            scope: self.scope,
+            project: self.project,
+            observed: self.observed,
+            now,
+        };
+        for channel in &desired.channels {
+            if let Some(fault) = expired_cas.fault(channel) {
+                let message = format!("the channel {}", fault.message);
+                let mut finding = Cause::CertificateExpired.finding(message, fault.help);
+                if fault.is_doubtful {
+                    finding = finding.into_warning();
+                }
+                self.report(&channel.name, finding);
+            }
+        }
+        if let Some((message, help)) = expired_cas.needless_time_shift() {
+            self.report(
+                &desired.name,
+                Cause::CertificateExpiring.finding(message, help),
+            );
+        }
     }
 
     /// Reports files, Secrets and nodes with keys from before a revocation or a new CA.

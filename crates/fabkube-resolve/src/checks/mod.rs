@@ -18,6 +18,7 @@ use super::cluster::{namespaces, network_policies};
 use super::context::Context;
 use super::topology::Topology;
 use super::topology::orgs::TopologyCompleteness;
+use super::workloads::block_streams;
 use fabkube_diagnostics::Stop;
 use fabkube_network::{Network, Stage};
 
@@ -56,6 +57,7 @@ pub(super) fn run(
         no_effect::check(cx, network);
         unused::check(cx, network);
         sizes::check(cx, network);
+        block_streams::check_limit(cx, network);
         counterparts::check(cx, network);
         state_databases::check(cx, network);
         collections::check(cx, network);

@@ -207,6 +207,24 @@ pub(crate) fn check_image_version(cx: &Context<'_>, image: &ImageSettings) {
     }
 }
 
+/// The patch release of the network's release line that a node's image has; `None` if a digest or a
+/// tag hides it.
+pub(crate) fn release_in_image(cx: &Context<'_>, image: &ImageSettings) -> Option<FabricVersion> {
+    if !image.digest.is_empty() || image.tag.contains("sha256:") {
+        return None;
+    }
+    if image.tag.is_empty() {
+        return Some(cx.version);
+    }
+    let release = image_reference::fabric_release_in_tag(&image.repository, &image.tag)?;
+    let line = format!("{}.{}.", cx.version.major, cx.version.minor);
+    let patch = release.strip_prefix(&line)?.parse().ok()?;
+    Some(FabricVersion {
+        patch,
+        ..cx.version
+    })
+}
+
 /// Warns of pods on ARM machines whose Fabric image exists only for other machines.
 pub(crate) fn check_architecture(
     cx: &Context<'_>,

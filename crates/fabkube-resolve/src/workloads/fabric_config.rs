@@ -18,11 +18,13 @@ pub(super) struct NodeConfig {
 }
 
 /// Checks the user's part of core.yaml or orderer.yaml, and reports unknown and reserved keys.
-/// Returns it with `managed_env`, minus the variables that it may override and does.
+/// Returns it with `managed_env`, minus the variables that it may override and does. `version` is
+/// that of the node's image.
 pub(super) fn resolve(
     cx: &Context<'_>,
     user_config: &FreeMap,
     role: Role,
+    version: FabricVersion,
     managed_env: Vec<EnvVar>,
 ) -> NodeConfig {
     // Most nodes have no `config`, so avoid loading the long list of valid keys for them.
@@ -35,7 +37,8 @@ pub(super) fn resolve(
 
     let mut checker = Checker {
         role,
-        valid_keys: ConfigKeys::for_role(role, cx.version),
+        version,
+        valid_keys: ConfigKeys::for_role(role, version),
         managed_env,
         cx,
     };
@@ -50,6 +53,7 @@ pub(super) fn resolve(
 
 struct Checker<'a> {
     role: Role,
+    version: FabricVersion,
     /// The valid keys of the node's file; `None` if they are not known for this Fabric version.
     valid_keys: Option<ConfigKeys>,
     managed_env: Vec<EnvVar>,
@@ -161,13 +165,19 @@ impl Checker<'_> {
         };
 
         let file = self.file_name();
-        let FabricVersion { major, minor, .. } = self.cx.version;
+        let version = self.version;
         let dotted_path = path.join(".");
-        let message = format!("unknown key `{dotted_path}` for {file} of Fabric {major}.{minor}");
+        let message = format!("unknown key `{dotted_path}` for {file} of Fabric {version}");
 
         let keys_including_managed = valid_keys.names_in_section(section);
         let settable_keys = self.settable_keys(section);
-        let help = if unknown_key.contains('.') {
+        let patch_with_key = version.newest_known_patch().filter(|newest| {
+            ConfigKeys::for_role(self.role, *newest)
+                .is_some_and(|keys| keys.look_up(path) != KeyMatch::Unknown)
+        });
+        let mut help = if let Some(patch) = patch_with_key {
+            format!("remove it, or use Fabric {patch}, in `fabric.version` and in the image's tag")
+        } else if unknown_key.contains('.') {
             let nested_keys = unknown_key.replace('.', ": {");
             let closing_braces = "}".repeat(unknown_key.matches('.').count());
             format!("write nested maps: `{nested_keys}: …{closing_braces}`")
@@ -189,6 +199,13 @@ impl Checker<'_> {
 
         let problem = match self.role {
             Role::Peer => Problem::new(Code::UnknownCoreKey, message),
+            Role::Orderer if version.fallback_for_unknown_patch().is_some() => {
+                let code = Code::KeyOfNewerPatch;
+                help += &format!(
+                    "\nif this release has the key, add `{code}` to `allow` in values.yaml"
+                );
+                Problem::new(code, format!("{message}, which is newer than this fabkube"))
+            }
             Role::Orderer => Problem::new(
                 Code::UnknownOrdererKey,
                 format!("{message}, so orderers would not start"),

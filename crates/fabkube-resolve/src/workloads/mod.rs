@@ -1,6 +1,7 @@
 //! Everything that runs: nodes, and the pods beside them. Each kind of pod has its own file.
 
 pub(super) mod agents;
+pub(super) mod block_streams;
 mod build_images;
 pub(super) mod cli;
 pub(super) mod counterparts;

@@ -3,7 +3,10 @@
 
 use super::build_images::chaincode_build_images;
 use super::environment::{self, NodeInputs};
-use super::{counterparts, fabric_config, hsm, monitoring, operations, state_database, volumes};
+use super::{
+    block_streams, counterparts, fabric_config, hsm, monitoring, operations, state_database,
+    volumes,
+};
 use crate::chaincodes::runtime;
 use crate::context::Context;
 use crate::plan::NetworkLayout;
@@ -218,10 +221,12 @@ impl NodeBuilder<'_> {
         settings: &NodeSettings,
         managed_env: Vec<EnvVar>,
     ) -> MergedSettings {
+        let image_release = settings::release_in_image(self.cx, &settings.image);
+        let version = image_release.unwrap_or(self.cx.version);
         let fabric_config::NodeConfig {
             mut config,
             mut env,
-        } = fabric_config::resolve(self.cx, &settings.config, role, managed_env);
+        } = fabric_config::resolve(self.cx, &settings.config, role, version, managed_env);
         let user_env = pod::extra_env(self.cx, &settings.extra_env, &env);
         for variable in &settings.extra_env {
             let is_managed = env
@@ -230,7 +235,7 @@ impl NodeBuilder<'_> {
             if !is_managed
                 && let Some(problem) = variable_problem(
                     role,
-                    self.cx.version,
+                    version,
                     &variable.name,
                     variable.value.value.as_deref(),
                 )
@@ -240,11 +245,18 @@ impl NodeBuilder<'_> {
         }
         let user_overrides = counterparts::user_overrides(settings, role);
         env.extend(environment::mutual_tls(self.cx, role, &user_overrides));
-        let overrides = counterparts::add_implied_settings(
+        let mut overrides = counterparts::add_implied_settings(
             &self.cx.version.features(),
             user_overrides,
             &mut config,
         );
+        // An older orderer would refuse these keys, and not start.
+        if role == Role::Orderer
+            && image_release.is_some_and(|release| release.features().limits_block_streams)
+            && !self.cx.may_patch_images()
+        {
+            block_streams::lift_limits(&mut overrides, &mut config);
+        }
 
         let build_images = match self.chaincode_runtime(role) {
             Some(ChaincodeRuntime::Docker(_)) => {

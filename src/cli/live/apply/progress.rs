@@ -65,10 +65,13 @@ impl Printer {
     pub(crate) fn show(&self, event: RunEvent<'_>) {
         match event {
             RunEvent::WaitingForLease(holder) => self.print_line(&lease_wait_message(holder)),
-            // Only one plan has this warning, because its record then ends the wait.
+            // The plan that the user has seen can lack these warnings, and so can the last one.
             RunEvent::Planned(_, plan) => {
                 for warning in &plan.warnings {
-                    if warning.code == Code::SnapshotPeerLacksData {
+                    if matches!(
+                        warning.code,
+                        Code::SnapshotPeerLacksData | Code::ExpiredCaInChannel
+                    ) {
                         let line = format!("warning: {} ({})", warning.message, warning.code);
                         self.print_once(warning.message.clone(), &line);
                     }

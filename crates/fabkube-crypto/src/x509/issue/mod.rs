@@ -165,9 +165,10 @@ pub(crate) fn preview_certificate(
     Certificate::planned(unsigned.as_bytes(), ca).map_err(Stop::Internal)
 }
 
-fn leaf_start(ca: &Certificate, now: OffsetDateTime) -> OffsetDateTime {
+fn leaf_start(ca: &Certificate, profile: &CertProfile, now: OffsetDateTime) -> OffsetDateTime {
+    let start = profile.start.unwrap_or_else(|| backdated_start(now));
     // Fabric verifies a chain as of the start date of the leaf, so the CA must be valid then.
-    backdated_start(now).max(ca.not_before)
+    start.max(ca.not_before)
 }
 
 /// The end of a certificate that `ca` issues at `now`, unless the CA ends earlier.
@@ -176,7 +177,7 @@ pub(crate) fn leaf_end(
     profile: &CertProfile,
     now: OffsetDateTime,
 ) -> OffsetDateTime {
-    leaf_start(ca, now) + profile.lifetime
+    leaf_start(ca, profile, now) + profile.lifetime
 }
 
 fn leaf_params(
@@ -185,7 +186,7 @@ fn leaf_params(
     key: &PublicKey,
     now: OffsetDateTime,
 ) -> Result<CertificateParams, Stop> {
-    let valid_from = leaf_start(ca, now);
+    let valid_from = leaf_start(ca, profile, now);
     let mut params = certificate_params(profile, key, valid_from).map_err(Stop::Internal)?;
     // A certificate must not outlive its CA. An already expired CA is reported elsewhere.
     if ca.not_after > now {

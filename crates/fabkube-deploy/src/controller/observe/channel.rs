@@ -103,6 +103,10 @@ pub(super) async fn observe(
     ObservedChannel {
         height,
         config_sequence: config.map(|config| config.sequence),
+        expired_cas: running_config
+            .iter()
+            .flat_map(|config| config.expired_cas(fabkube_project::clock::now()))
+            .collect(),
         running_config,
         config: config_answer.map(|answer| answer.map(|config| Membership::from_config(&config))),
         comparison,

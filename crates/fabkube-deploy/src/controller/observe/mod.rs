@@ -182,6 +182,7 @@ pub async fn observe_cluster(live: &NetworkClient) -> Result<Observed, fabkube_k
     let desired = &live.desired;
     let scope = live.scope();
     let mut observed = Observed {
+        time: Some(fabkube_project::clock::now()),
         emptied_databases: live.emptied_databases.clone(),
         pods_ended_to_load_ledgers: live.pods_ended_to_load_ledgers.borrow().clone(),
         ..Observed::default()

@@ -397,7 +397,9 @@ fn an_expired_certificate_is_reported_once() {
     case.input.project.certificates.push(CertificateValidity {
         not_before: NOW - time::Duration::days(89),
         holder: "a.example.com".into(),
+        org: "example.com".into(),
         role: EntryRole::Peer,
+        usage: fabkube_crypto::Usage::Tls,
         not_after: expires,
         is_self_signed: false,
     });
